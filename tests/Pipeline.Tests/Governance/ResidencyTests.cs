@@ -97,6 +97,39 @@ public sealed class ResidencyTests : IDisposable
         Assert.Single(await _app.DecisionsAsync(), d => d.What == "inherit" && d.Subjects.Contains("datasets/out"));
     }
 
+    [Theory]
+    [InlineData("results/1", true)]
+    [InlineData("results/1", false)]
+    [InlineData("datasets/out", true)]
+    [InlineData("jobs/1", true)]
+    public async Task Write_AnotherTaskOfTheJobWritesFirstAtAnyMoment_BothAreBound(string output, bool onTheSameHost)
+    {
+        for (var (moment, looks) = (1, 1); moment <= looks; moment++)
+        {
+            using var app = new GovernedBed("westeurope");
+            using var other = new GovernedBed("westeurope", app);
+            await app.PolicyAsync("datasets/patients", "westeurope");
+            app.Jobs["1"] = other.Jobs["1"] = new DataUse("job 1", ["datasets/patients"], ["datasets/out"]);
+            looks = 0;
+            app.Faults.AfterLook = () => ++looks == moment ? (onTheSameHost ? app : other).WriteAsJobAsync("1", output) : Task.CompletedTask;
+
+            await app.WriteAsJobAsync("1", output);
+
+            Assert.Equal("westeurope", (await app.Policies.FindAsync(output, fresh: false, default)).Policy?.ToString());
+        }
+    }
+
+    [Fact]
+    public async Task Policy_WrittenWhileItIsLookedFor_CountsOnThisHostAtOnce()
+    {
+        await _app.DataAsync("datasets/patients");
+        _app.Faults.AfterLook = () => _app.Policies.WriteAsync("datasets/patients", ResidencyPolicy.Of(["eastus"]), WriteCondition.None, default);
+        await _app.Policies.FindAsync("datasets/patients", fresh: false, default);
+        _app.Faults.AfterLook = () => Task.CompletedTask;
+
+        await ExpectAsync("residency/read", () => _app.Store.OpenReadAsync("datasets", "patients/part.parquet", default));
+    }
+
     [Fact]
     public async Task Job_WhateverItsTasksReadAndWriteOnHoweverManyInstances_IsRecordedOnce()
     {

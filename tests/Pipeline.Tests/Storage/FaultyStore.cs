@@ -38,13 +38,21 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
     /// acknowledged and lost.</summary>
     public Func<string, byte[], byte[]?>? OnWrite { get; set; }
 
+    /// <summary>Runs when an object has been looked for, before the caller learns what was found.</summary>
+    public Func<Task> AfterLook { get; set; } = () => Task.CompletedTask;
+
     /// <summary>Runs once, when a listing has given its first object.</summary>
     public Func<Task>? DuringListing { get; set; }
 
     /// <summary>Dies before the n-th change from now on, once; 0 for never.</summary>
     public void KillAt(int step) => (_steps, _killAt) = (0, step);
 
-    public Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct) => inner.FindAsync(container, path, ct);
+    public async Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct)
+    {
+        var found = await inner.FindAsync(container, path, ct);
+        await AfterLook();
+        return found;
+    }
 
     public async IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, [EnumeratorCancellation] CancellationToken ct)
     {

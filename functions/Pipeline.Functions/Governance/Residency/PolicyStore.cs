@@ -15,6 +15,8 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
     private const int MostKept = 10_000;
 
     private readonly ConcurrentDictionary<string, (PolicyFinding Found, long At)> _kept = new(StringComparer.Ordinal);
+    private readonly Lock _keeping = new();
+    private long _changes;
 
     /// <summary>The policy of a subject, such as <c>datasets/flights</c>.</summary>
     /// <param name="subject">Container and name.</param>
@@ -25,11 +27,16 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
         if (!fresh && _kept.TryGetValue(subject, out var kept) && time.GetElapsedTime(kept.At) < KeptFor)
             return kept.Found;
         // The moment before the look: what is written during it may have been missed.
-        var at = time.GetTimestamp();
+        var (at, changes) = (time.GetTimestamp(), Volatile.Read(ref _changes));
         var found = await ReadAsync(subject, cancellationToken);
-        if (_kept.Count >= MostKept)
-            _kept.Clear();
-        _kept[subject] = (found, at);
+        lock (_keeping)
+        {
+            if (_kept.Count >= MostKept)
+                _kept.Clear();
+            // What this host has changed counts here at once, and a slow look does not undo a later one.
+            if (changes == _changes && (!_kept.TryGetValue(subject, out kept) || kept.At <= at))
+                _kept[subject] = (found, at);
+        }
         return found;
     }
 
@@ -51,7 +58,7 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
     {
         var (container, name) = Split(subject);
         await store.WriteAsync(container, $"{name}/{ResidencyPolicy.FileName}", new MemoryStream(policy.ToJson()), condition, cancellationToken);
-        _kept.TryRemove(subject, out _);
+        Forget(subject);
     }
 
     /// <summary>Takes a policy away.</summary>
@@ -59,7 +66,16 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
     {
         var (container, name) = Split(subject);
         await store.DeleteAsync(container, $"{name}/{ResidencyPolicy.FileName}", cancellationToken);
-        _kept.TryRemove(subject, out _);
+        Forget(subject);
+    }
+
+    private void Forget(string subject)
+    {
+        lock (_keeping)
+        {
+            _changes++;
+            _kept.TryRemove(subject, out _);
+        }
     }
 
     private async Task<PolicyFinding> ReadAsync(string subject, CancellationToken cancellationToken)

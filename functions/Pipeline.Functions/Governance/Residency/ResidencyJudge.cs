@@ -45,13 +45,17 @@ internal sealed class ResidencyJudge(PolicyStore policies, AppRegion region)
         foreach (var output in use.Outputs.Where(output => !DataUse.IsHub(output)))
         {
             var found = await policies.FindAsync(output, fresh: false, cancellationToken);
-            // A policy that another task has written a moment ago counts, though we may not have seen it yet.
+            var holdsData = false;
             if (bound is not null && found == PolicyFinding.None)
+            {
+                // Another task writes the policy and then its rows. Looked for in the opposite order, its rows are never seen without it.
+                holdsData = await policies.HoldsDataAsync(output, cancellationToken);
                 found = await policies.FindAsync(output, fresh: true, cancellationToken);
+            }
             if (Here(output, found, Write) is { } refusal)
                 return refusal;
             concerned |= found.Policy is not null;
-            if (bound is not null && await InheritsAsync(use, output, found, bound, cancellationToken) is { } unfit)
+            if (bound is not null && Inherits(use, output, found, holdsData, bound) is { } unfit)
                 return unfit;
         }
         if (bound is not null && use.LeavesBy.Count > 0)
@@ -59,7 +63,7 @@ internal sealed class ResidencyJudge(PolicyStore policies, AppRegion region)
         return new Verdict(null, concerned ? $"allowed in {region.Name}" : "no policy", concerned, bound is null ? null : ResidencyPolicy.Of(bound));
     }
 
-    private async Task<Verdict?> InheritsAsync(DataUse use, string output, PolicyFinding found, HashSet<string> bound, CancellationToken cancellationToken)
+    private static Verdict? Inherits(DataUse use, string output, PolicyFinding found, bool holdsData, HashSet<string> bound)
     {
         if (bound.Count == 0)
             return Verdict.Forbidden(Inherit, $"{Names(use.Inputs)} have no region in common where rows made of them may be processed.");
@@ -68,7 +72,7 @@ internal sealed class ResidencyJudge(PolicyStore policies, AppRegion region)
             var wider = own.Regions.Except(bound, StringComparer.Ordinal).ToList();
             return wider.Count == 0 ? null : Verdict.Forbidden(Inherit, $"{output} may be processed in {Names(wider)}, where {Names(use.Inputs)} may not ({Names(bound)} only). Write another dataset, or narrow its policy.");
         }
-        return await policies.HoldsDataAsync(output, cancellationToken)
+        return holdsData
             ? Verdict.Forbidden(Inherit, $"{output} holds data that may be processed anywhere, and {Names(use.Inputs)} may only be in {Names(bound)}. Write another dataset, or give this one a policy first.")
             : null;
     }
