@@ -51,6 +51,9 @@ public sealed class StreamQuery
     /// <summary>True if it looks at other events beside each one: those near it in time, or those before it.</summary>
     public bool HasHistory => Plan.History is not null;
 
+    /// <summary>True if rows wait until no event can come any more that would change them, as those of <c>lag</c> and of outer joins do.</summary>
+    internal bool HasWaitingRows => Plan.History is { OnTime.Count: > 0 };
+
     /// <summary>For people: the window, the keys and how each aggregate is kept, one line each.</summary>
     public IReadOnlyList<string> Description =>
     [

@@ -33,7 +33,6 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
 
     private readonly EventPseudonyms? _pseudonyms = EventPseudonyms.Of(session.Spec);
 
-    private bool _isAway;
     private long _committedAt;
     private long _steppedAt;
     private long _bytes;
@@ -69,13 +68,12 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
             return;
         // Events that wait in the log come before any passing of time.
         var caughtUp = await CatchUpAsync(cancellationToken);
-        // A partition that has had no event yet holds back no results, but until it is idle they are kept to be corrected by it.
+        // A partition that has had no event yet holds back no windows: they are kept to be corrected by it.
         var isIdle = still >= _stream.Spec.Watermark.Idle;
         if (caughtUp || (!isIdle && (_intake.LastEnqueued is not null || !_stream.Compiled.IsShuffled)))
             return;
-        if (_stream.Compiled.IsShuffled && (!session.State.Idle || (isIdle && !_isAway && _intake.Watermark is null)))
+        if (_stream.Compiled.IsShuffled && !session.State.Idle)
         {
-            _isAway = isIdle;
             await AddShuffleAsync(idle: true, cancellationToken);
             await CommitIntakeAsync(idle: true, cancellationToken);
         }
@@ -197,7 +195,7 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
     private async Task AddShuffleAsync(bool idle, CancellationToken cancellationToken)
     {
         var targets = _stream.Definition.ShufflePartitions;
-        var watermark = _intake.Watermark ?? (idle && _isAway ? SourceState.Away : null);
+        var watermark = _intake.Watermark;
         var parts = _sender?.Take() ?? await session.Task.TakeShuffleAsync(targets, _stream.Query.Shuffle(_stream.Spec.PartitionKey), cancellationToken);
         for (var target = 0; target < targets; target++)
         {

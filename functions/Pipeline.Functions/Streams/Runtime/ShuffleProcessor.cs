@@ -12,10 +12,14 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     // Who is silent for longer, in event time, may be gone for good.
     private static readonly TimeSpan Kept = TimeSpan.FromHours(1);
 
+    // Nothing is settled.
+    private const long Never = long.MinValue / 2;
+
     private readonly Dictionary<int, SourceState> _sources = new(session.State.Sources);
     private readonly List<EventReceiver> _receivers = session.Stream.Compiled.GathersEvents ? [.. session.Stream.Spec.Sources.Select((_, i) => new EventReceiver(session.Stream, i))] : [];
     private readonly List<PoisonEvent> _poison = [];
     private StreamCounters _counters = session.State.Counters;
+    private DateTimeOffset? _wokeAt = session.State.WokeAt;
 
     /// <summary>Takes messages in their order in the hub. Those of known commits are skipped; missing ones before them are read from the hub's
     /// log first.</summary>
@@ -29,9 +33,15 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// <inheritdoc/>
     public async Task TickAsync(bool isFirst, bool isBehind, CancellationToken cancellationToken)
     {
-        // A stream that was failing when this host started may have missed messages that were delivered.
-        if (isBehind || (isFirst && session.State.Alarms.Count > 0))
+        // A stream that was failing when this host started may have missed messages that were delivered. Those of expected senders may be on their way.
+        if (isBehind || (isFirst && session.State.Alarms.Count > 0) || HasWaitedEnough)
             await CatchUpAsync(session.State.LastSequence + 1, long.MaxValue, cancellationToken);
+        // A host that has just started reads what waits in the hubs first.
+        if (!isFirst && HasWaitedEnough)
+        {
+            _wokeAt = null;
+            await GoOnAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
+        }
         if (session.Totals.IsOwing && Latest() is { } now && await session.CloseWindowsAsync(now, now, now, cancellationToken))
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
         // Where all senders are idle, windows come early, as if event time went on with the clock.
@@ -68,6 +78,8 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
             isDirty = true;
             if (message.Commit > (known?.Commit ?? 0) + 1)
                 CountLost(message, known);
+            if (!message.Idle && IsSilent())
+                _wokeAt = services.Time.GetUtcNow();
             _counters = _counters with { Events = _counters.Events + 1 };
             if (message.Rows.Length > 0 || message.Reference is not null)
                 await ApplyAsync(message, cancellationToken);
@@ -75,23 +87,28 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         }
         if (isDirty)
         {
-            // That a sender is idle says that nothing has come.
-            var arrival = messages.Any(m => !m.Idle) ? services.Time.GetUtcNow() : session.State.LastArrival;
-            // Totals wait for nobody.
-            var watermark = session.Stream.Query.IsTotal ? Latest() : Watermark();
             if (_poison.Count > 0)
                 await session.AddPoisonAsync(_poison, session.State.Commit + 1, cancellationToken);
             _poison.Clear();
-            if (!session.Stream.Query.IsWindowed)
-                await session.AddRowsAsync(watermark, e => e with { EventTime = Latest() ?? 0, Enqueued = Micros.Of(arrival) }, cancellationToken);
-            else if (session.OldestToClose() is { } oldest && (watermark is null || oldest > watermark))
-                await session.CloseWindowsAsync(oldest, Latest() ?? oldest, oldest, cancellationToken);
-            else if (watermark is { } closing)
-                await session.CloseWindowsAsync(closing, Latest() ?? closing, Settled(closing), cancellationToken);
-            await CommitSourcesAsync(messages[^1].SequenceNumber, arrival, cancellationToken);
+            // That a sender is idle says that nothing has come.
+            await GoOnAsync(messages[^1].SequenceNumber, messages.Any(m => !m.Idle) ? services.Time.GetUtcNow() : session.State.LastArrival, cancellationToken);
         }
         foreach (var path in messages.Select(m => m.Reference).OfType<string>())
             await services.Store.DeleteAsync(StateStore.Container, path, cancellationToken);
+    }
+
+    /// <summary>Gives out what the senders' watermarks allow, and commits.</summary>
+    private async Task GoOnAsync(long sequence, DateTimeOffset arrival, CancellationToken cancellationToken)
+    {
+        // Totals wait for nobody.
+        var watermark = session.Stream.Query.IsTotal ? Latest() : Watermark();
+        if (!session.Stream.Query.IsWindowed)
+            await session.AddRowsAsync(watermark is { } reached ? Horizon(reached) : null, e => e with { EventTime = Latest() ?? 0, Enqueued = Micros.Of(arrival) }, cancellationToken);
+        else if (session.OldestToClose() is { } oldest && (watermark is null || oldest > watermark))
+            await session.CloseWindowsAsync(oldest, Latest() ?? oldest, oldest, cancellationToken);
+        else if (watermark is { } closing)
+            await session.CloseWindowsAsync(closing, Latest() ?? closing, Settled(closing), cancellationToken);
+        await CommitSourcesAsync(sequence, arrival, cancellationToken);
     }
 
     private async Task ApplyAsync(ShuffleMessage message, CancellationToken cancellationToken)
@@ -123,6 +140,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
             Sources = new Dictionary<int, SourceState>(_sources),
             Counters = _counters,
             LastArrival = arrival,
+            WokeAt = _wokeAt,
         }, cancellationToken);
 
     /// <summary>Reads this stream's messages from the hub's log.</summary>
@@ -165,13 +183,28 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         return _sources.Count < sources || active.Exists(s => s.Watermark is null) ? null : active.Count > 0 ? active.Min(s => s.Watermark) : Latest();
     }
 
-    // A sender that is idle goes on where it stood: until then, windows that closed without it are kept to be corrected. So are all while a sender
-    // may still have its first event.
+    // A sender that is idle goes on where it stood: until then, windows that closed without it are kept to be corrected. So are all while it is expected.
     private long Settled(long watermark) =>
-        _sources.Values.Any(s => s.Watermark is null) ? long.MinValue / 2
-            : Math.Min(watermark, _sources.Values.Where(s => s.Watermark > watermark - Micros.Of(Kept)).Min(s => s.Watermark) ?? watermark);
+        ExpectsIdle ? Never : Math.Min(watermark, _sources.Values.Where(s => s.Watermark > watermark - Micros.Of(Kept)).Min(s => s.Watermark) ?? watermark);
 
-    private long? Latest() => _sources.Values.Where(s => s.Watermark > SourceState.Away).Max(s => s.Watermark);
+    // Rows without windows are never corrected: those that wait do so for senders that are expected, too. Pairs come at once, so their events can
+    // be kept like windows. Remembered events are removed only when they have doubled, and must not fill the state meanwhile.
+    private long Horizon(long watermark) =>
+        session.State.Keys > session.Stream.Spec.State.MaxKeys / 4 ? watermark
+        : !session.Stream.Query.HasWaitingRows ? Settled(watermark)
+        : ExpectsIdle ? Never : watermark;
+
+    // Events that are sent at once reach their partitions one after the other, and the first may be days ahead by then. So silence counts
+    // against a sender only while others have events.
+    private bool ExpectsIdle => _wokeAt is not null && _sources.Values.Any(s => s.Idle);
+
+    // Also after a time in which no host ran. Events that come about as seldom as that must not prolong the wait for ever.
+    private bool IsSilent() =>
+        _sources.Values.All(s => s.Idle) || (_wokeAt is null && services.Time.GetUtcNow() - session.State.LastArrival >= session.Stream.Spec.Watermark.Idle);
+
+    private bool HasWaitedEnough => services.Time.GetUtcNow() - _wokeAt >= session.Stream.Spec.Watermark.Idle;
+
+    private long? Latest() => _sources.Values.Where(s => s.Watermark > Never).Max(s => s.Watermark);
 
     private void CountLost(ShuffleMessage message, SourceState? known)
     {

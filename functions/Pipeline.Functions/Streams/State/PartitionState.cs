@@ -38,6 +38,9 @@ internal sealed record PartitionState
     /// <summary>Whether it has been without events for so long that it holds nobody back.</summary>
     public bool Idle { get; init; }
 
+    /// <summary>Of the shuffle: when events began to come after a silence, while senders that are idle are still expected to follow; null after that.</summary>
+    public DateTimeOffset? WokeAt { get; init; }
+
     /// <summary>Events of the last seconds in which there were any.</summary>
     public EventRate Rate { get; init; } = new();
 
@@ -182,11 +185,7 @@ internal sealed record KeptResult(long Commit, StateBlob Blob, long Rows, IReadO
 /// <param name="Watermark">Its watermark, in microseconds since 1970; null for none yet.</param>
 /// <param name="Idle">Whether it is idle, so that it holds nobody back.</param>
 /// <param name="Sequence">The place of that commit's message in the shuffle hub; -1 where that is not known.</param>
-internal sealed record SourceState(long Commit, long? Watermark, bool Idle, long Sequence = -1)
-{
-    /// <summary>The watermark of a sender that has been idle without ever having had an event: nothing is kept for it.</summary>
-    public const long Away = long.MinValue / 2;
-}
+internal sealed record SourceState(long Commit, long? Watermark, bool Idle, long Sequence = -1);
 
 /// <summary>Events per second, measured over spans of a few seconds.</summary>
 /// <param name="PerSecond">Of the last whole span.</param>

@@ -5,6 +5,10 @@ public sealed class IdleTests : IDisposable
 {
     private const string Bars = "select symbol, window_start, count(*) as n from trades where symbol <> 'flush' group by symbol, tumble(time, interval '1 minute')";
 
+    private const string Pairs = "select a.id, b.id as other from trades a join trades b on a.symbol = b.symbol and b.time > a.time and b.time <= a.time + interval '15 minutes'";
+    private const string Alone = "select a.id, b.id as other from trades a left join trades b on a.symbol = b.symbol and b.time > a.time and b.time <= a.time + interval '15 minutes'";
+    private const string Before = "select id, lag(id) over (partition by symbol order by time) as before from trades";
+
     private readonly StreamBed _bed = new(partitions: 2);
     private readonly int[] _delivered = new int[2];
     private readonly int[] _shuffled = new int[2];
@@ -57,6 +61,80 @@ public sealed class IdleTests : IDisposable
         Assert.Contains("""["S","2026-01-31 12:01:00",2]""", early);
         Assert.Equal(_bed.Batch(StreamBed.BatchBars), _bed.Sink.Rows());
         Assert.Equal(0, (await host.StateAsync("bars")).Counters.Late);
+    }
+
+    [Theory]
+    [InlineData(Bars, 0)]
+    [InlineData(Bars, 90)]
+    [InlineData(Pairs, 0)]
+    [InlineData(Pairs, 90)]
+    [InlineData(Alone, 0)]
+    [InlineData(Alone, 90)]
+    [InlineData(Before, 0)]
+    [InlineData(Before, 90)]
+    public async Task Files_ThatReachOnePartitionAfterTheOtherAfterASilence_LoseNothing(string query, int silence)
+    {
+        await using (var first = _bed.Host())
+        {
+            await first.PutAsync("bars", StreamBed.Spec(query));
+            await RunAsync(first);
+            await WaitAsync(first, silence);
+        }
+
+        for (var file = 0; file < 2; file++)
+        {
+            for (var partition = 0; partition < 2; partition++)
+            {
+                await using var next = _bed.Host();
+                // Hours of events, each in turn with one of the other partition.
+                foreach (var id in Enumerable.Range(0, 20).Select(i => (file * 100) + (2 * i) + partition))
+                    _bed.Trade(partition, id, "S", 1, id * 600);
+                await RunAsync(next);
+                await WaitAsync(next, partition == 0 ? 15 : 90);
+            }
+        }
+
+        await using var host = _bed.Host();
+        await host.Runtime.FlushAsync("bars", default);
+
+        Assert.Equal(_bed.Batch(query == Bars ? StreamBed.BatchBars : query), _bed.Sink.Rows());
+        Assert.Equal(0, (await host.StateAsync("bars")).Counters.Late);
+    }
+
+    [Fact]
+    public async Task Pairs_WithEventsOfAPartitionThatWasSilentWhileOthersWentOn_AreFound()
+    {
+        await using var host = _bed.Host();
+        await host.PutAsync("pairs", StreamBed.Spec(Pairs));
+        _bed.Trade(0, 0, "S", 1, 1);
+        for (var second = 5; second < 2_000; second += 200)
+        {
+            _bed.Trade(1, second, "S", 1, second);
+            await WaitAsync(host, seconds: 15);
+        }
+
+        _bed.Trade(0, 1, "S", 1, 10);
+        await RunAsync(host);
+
+        Assert.Equal(_bed.Batch(Pairs), _bed.Sink.Rows());
+    }
+
+    [Fact]
+    public async Task Rows_ThatWaitForAPartitionWithoutEvents_ComeOnceItIsIdle()
+    {
+        await using var host = _bed.Host();
+        await host.PutAsync("rows", StreamBed.Spec(Before));
+        await WaitAsync(host, seconds: 90);
+        _bed.Trade(0, 1, "S", 1, 5);
+        _bed.Trade(0, 2, "S", 1, 6);
+        await RunAsync(host);
+
+        await WaitAsync(host, seconds: 15);
+        var early = _bed.Sink.Rows();
+        await WaitAsync(host, seconds: 15);
+
+        Assert.Empty(early);
+        Assert.Equal(_bed.Batch(Before), _bed.Sink.Rows());
     }
 
     [Theory]
