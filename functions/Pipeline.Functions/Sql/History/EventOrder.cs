@@ -8,8 +8,6 @@ namespace Pipeline.Sql;
 /// </summary>
 internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventRelation events)
 {
-    private const int MostRows = 10_000;
-
     private readonly string _time = events.Events.TimeColumn;
 
     private EventRelation Events => events;
@@ -22,17 +20,17 @@ internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventR
     {
         var calls = RowWise.OwnExpressions(query).Where(e => e.IsExpression("WINDOW")).ToList();
         IReadOnlyList<string>? groups = null;
-        var (rows, length) = (0L, 0L);
+        var needs = new List<LookBack>();
         foreach (var call in calls)
         {
             var own = await binder.Parser.PrintExpressionsAsync([.. call.Objects("partitions")], cancellationToken);
             if (!(groups ??= own).SequenceEqual(own, StringComparer.OrdinalIgnoreCase))
                 throw checks.Fault($"All OVER (…) of a stream's query have the same PARTITION BY; here it is {Text(groups)} and {Text(own)}", call);
             CheckOrder(call);
-            var back = await BackAsync(call, cancellationToken);
-            (rows, length) = (Math.Max(rows, back.Rows), Math.Max(length, back.Length));
+            needs.Add(await LookBack.OfAsync(call, query, binder, checks, cancellationToken));
         }
 
+        var kept = await KeptEvents.OfAsync(binder.Parser, events, query, groups!, needs, cancellationToken);
         var columns = calls[0].Objects("partitions").Select(p => events.Find(p, [events])?.Name).ToList();
         var isDue = TreeBuilder.Column(events.Alias, HistoryPlanner.Due);
         query["qualify"] = query.Object("qualify") is { } condition ? TreeBuilder.All([isDue, condition]) : isDue;
@@ -47,7 +45,7 @@ internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventR
         }
 
         return new HistoryPlan(
-            [new RememberedEvents(events.Events, [.. columns.OfType<string>()], 0, length, rows, groups, events.Alias)], [], [HistoryPlanner.Select(text, [events], [isWanted], IsDue)], Waits: true);
+            [new RememberedEvents(events.Events, [.. columns.OfType<string>()], 0, needs.Max(n => n.Length), kept)], [], [HistoryPlanner.Select(text, [events], [isWanted], IsDue)], Waits: true);
     }
 
     /// <summary>Plans an ASOF join: each event with the last one before it.</summary>
@@ -61,52 +59,40 @@ internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventR
         }
 
         var equal = HistoryPlanner.EqualColumns(conditions, join, relations).Distinct().ToList();
-        var equalities = conditions.Where(c => c.Type() == "COMPARE_EQUAL").Count() + join.Texts("using_columns").Count;
-        if (equal.Count < equalities) throw checks.Fault("An ASOF join of events compares columns of the same type, as they are", join);
+        var kept = await LastOfEachKeyAsync(conditions, join, relations, cancellationToken);
         var (first, second) = HistoryPlanner.Keys(relations, equal);
         var text = await HistoryPlanner.PrintAsync(binder, query, relations, cancellationToken);
         var sql = HistoryPlanner.Select(text, relations, [IsDue, $"{relations[1].Column(relations[1].Events.TimeColumn)} <= {HistoryPlan.Time(2)}"]);
-        var last = new RememberedEvents(relations[1].Events, second, 0, 0, 1, [.. equal.Select(e => relations[1].Column(e.Second))], relations[1].Alias);
+        var last = new RememberedEvents(relations[1].Events, second, 0, 0, kept);
         IReadOnlyList<RememberedEvents> remembered = relations[0].Table == relations[1].Table ? [last]
             : relations[0].Table == 0 ? [new RememberedEvents(events.Events, first, 0, 0), last] : [last, new RememberedEvents(events.Events, first, 0, 0)];
         return new HistoryPlan(remembered, [], [sql], Waits: true);
     }
 
+    /// <summary>What an ASOF join may still take: of each key, the last event that meets the join's conditions on it.</summary>
+    private async Task<KeptEvents?> LastOfEachKeyAsync(List<JsonObject> conditions, JsonObject join, IReadOnlyList<EventRelation> relations, CancellationToken cancellationToken)
+    {
+        var others = conditions.Where(c => !IsAfter(c, relations) && !HistoryPlanner.EqualColumns([c], [], relations).Any()).ToList();
+        if (others.Find(c => !relations.Any(r => IsAbout(c, r))) is { } mixed)
+            throw checks.Fault("An ASOF join of events compares their times, and columns of the same type as they are. Other conditions are about one of the events; put those about both into WHERE", mixed);
+        var among = await binder.Parser.ParseAsync("SELECT 1", cancellationToken);
+        among["from_table"] = relations[1].Node.Copy();
+        among["where_clause"] = others.FindAll(c => IsAbout(c, relations[1])) is { Count: > 0 } own ? TreeBuilder.All(own) : null;
+        var keys = HistoryPlanner.EqualColumns(conditions, join, relations).Select(e => relations[1].Column(e.Second)).Distinct();
+        return await KeptEvents.OfAsync(binder.Parser, relations[1], among, [.. keys], [new LookBack(Rows: 1)], cancellationToken);
+
+        bool IsAbout(JsonObject condition, EventRelation relation) => condition.Everything().Where(n => n.IsExpression("COLUMN_REF")).All(c => relation.Find(c, relations) is not null);
+    }
+
     // Events of the same time are in the order of their partition.
     private void CheckOrder(JsonObject call)
     {
-        if (call.Objects("orders").ToList() is not [var order] || order.Type() == "ORDER_DESCENDING" || events.Find(order.Object("expression")!, [events])?.Name != _time)
-            throw checks.Fault($"Events come in the order of their time: write OVER (PARTITION BY … ORDER BY {_time})", call);
+        if (call.Objects("orders").ToList() is not [var order] || order.Type() == "DESCENDING" || events.Find(order.Object("expression")!, [events])?.Name != _time)
+            throw checks.Fault($"Events come in the order of their time: write OVER (PARTITION BY … ORDER BY {_time}). For the latest of each key, write arg_max(x, {_time}) with GROUP BY", call);
         if (call.Text("start").Contains("_RANGE", StringComparison.Ordinal)) return;
         var second = order.Copy();
         second["expression"] = TreeBuilder.Column(events.Alias, "sequence_number");
         ((JsonArray)call["orders"]!).Add(second);
-    }
-
-    /// <summary>How far back a function looks.</summary>
-    private async Task<(long Rows, long Length)> BackAsync(JsonObject call, CancellationToken cancellationToken)
-    {
-        const string Far = "Events cannot be remembered for ever, so a function over those before says how far back it looks: lag(x, 3), or OVER (… ROWS 10 PRECEDING), or OVER (… RANGE INTERVAL '1 hour' PRECEDING)";
-        if (call.Type() == "WINDOW_LEAD" || call.Text("end").Contains("FOLLOWING", StringComparison.Ordinal))
-            throw checks.Fault("Events that follow have not come yet. Turn the question around: lag gives the event before", call);
-        if (call.Flag("ignore_nulls")) throw checks.Fault(Far, call);
-        if (call.Type() == "WINDOW_LAG")
-        {
-            var offset = call.Object("offset_expr") is { } given ? given.WholeNumber() : 1;
-            return offset is >= 0 and <= MostRows ? (offset.Value, 0) : throw checks.Fault($"lag looks back a fixed number of events, up to {MostRows}", call);
-        }
-
-        switch (call.Text("start"))
-        {
-            case "EXPR_PRECEDING_ROWS" when call.Object("start_expr").WholeNumber() is >= 0 and <= MostRows and var rows:
-                return (rows, 0);
-            case "EXPR_PRECEDING_RANGE" when await binder.IntervalAsync((await binder.Parser.PrintExpressionsAsync([call.Object("start_expr")!], cancellationToken))[0], cancellationToken) is ({ } length, 0) && length >= 0:
-                return (0, length);
-            case "CURRENT_ROW_ROWS" or "CURRENT_ROW_RANGE":
-                return (0, 0);
-            default:
-                throw checks.Fault(Far, call);
-        }
     }
 
     private static bool IsAfter(JsonObject condition, IReadOnlyList<EventRelation> relations)

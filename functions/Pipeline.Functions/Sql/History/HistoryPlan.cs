@@ -53,8 +53,5 @@ internal sealed record HistoryPlan(IReadOnlyList<RememberedEvents> Tables, IRead
 /// <param name="Keys">The columns by which events that belong together can be brought to one place; empty where all must come together.</param>
 /// <param name="Reach">An event is late once the horizon is so many microseconds behind it.</param>
 /// <param name="Keep">For how many microseconds behind the horizon events are remembered.</param>
-/// <param name="KeepRows">How many of the events before the horizon are remembered of each group, however old.</param>
-/// <param name="Groups">By which expressions over <paramref name="Alias"/> these groups are told apart.</param>
-/// <param name="Alias">What the expressions call the table.</param>
-internal sealed record RememberedEvents(
-    EventTable Events, IReadOnlyList<string> Keys, long Reach, long Keep, long KeepRows = 0, IReadOnlyList<string>? Groups = null, string Alias = "events");
+/// <param name="Kept">Those before the horizon that are remembered however old; null for none.</param>
+internal sealed record RememberedEvents(EventTable Events, IReadOnlyList<string> Keys, long Reach, long Keep, KeptEvents? Kept = null);

@@ -34,6 +34,19 @@ internal static class PerWindowRows
         return before + await context.PrintAsync(final, cancellationToken) + after;
     }
 
+    /// <summary>Puts the positions of items where ORDER BY has their names.</summary>
+    public static void OrderByPositions(JsonObject select)
+    {
+        foreach (var order in select.Objects("modifiers").SelectMany(m => m.Objects("orders")))
+        {
+            if (order.Object("expression") is { } expression && expression.IsExpression("COLUMN_REF") && expression.Texts("column_names") is [var name]
+                && select.Objects("select_list").ToList().FindIndex(i => string.Equals(i.Text("alias"), name, StringComparison.OrdinalIgnoreCase)) is var item and >= 0)
+            {
+                order["expression"] = TreeBuilder.Integer(item + 1);
+            }
+        }
+    }
+
     /// <summary>Makes a SELECT give its window and what its rows are ordered by, and writes the SELECT around it: what stands before it and after it.</summary>
     public static (string Before, string After) Around(JsonObject final, JsonObject start, JsonObject end, int columns)
     {

@@ -38,6 +38,17 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
         }
     }
 
+    /// <summary>Puts expressions where a SELECT names the start and the end of its own window.</summary>
+    public async Task NameWindowAsync(JsonObject select, JsonObject start, JsonObject end, CancellationToken cancellationToken)
+    {
+        await NameItemsAsync(select, cancellationToken);
+        foreach (var name in s_ofGroups.SelectMany(p => Tree.ObjectsIn(select[p])).SelectMany(OfGroups).Where(n => n.IsExpression("COLUMN_REF") && StreamChecks.IsWindowName(n)).ToList())
+        {
+            var isStart = StreamChecks.Marker(name.Texts("column_names")[0]) == WindowMarkers.Start;
+            name.Become((isStart ? start : end).Copy().WithAlias(name.Text("alias")));
+        }
+    }
+
     private async Task ReplaceAsync(JsonObject select, WindowCall call, JsonObject node, int index, CancellationToken cancellationToken)
     {
         var parts = new Dictionary<string, JsonObject> { [StoredWindow.Time] = node.Objects("children").First() };
@@ -61,14 +72,8 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
         }
 
         select["where_clause"] = select.Object("where_clause") is { } where ? TreeBuilder.All([where, expressions[2]]) : expressions[2];
-        await NameItemsAsync(select, cancellationToken);
         Group(select, node, index, start, window.HasOwnEnd ? end : null);
-        foreach (var name in s_ofGroups.SelectMany(p => Tree.ObjectsIn(select[p])).SelectMany(OfGroups).Where(n => n.IsExpression("COLUMN_REF") && StreamChecks.IsWindowName(n)).ToList())
-        {
-            var isStart = StreamChecks.Marker(name.Texts("column_names")[0]) == WindowMarkers.Start;
-            name.Become((isStart ? start : end).Copy().WithAlias(name.Text("alias")));
-        }
-
+        await NameWindowAsync(select, start, end, cancellationToken);
         PerWindowRows.Partition(select, start, end);
         if (window.Windows is not null && call.Function != "hop")
         {
@@ -147,15 +152,7 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
     private async Task CutAsync(JsonObject select, JsonObject place, JsonObject start, JsonObject end, CancellationToken cancellationToken)
     {
         new StreamChecks(sql, new TableSchema("", []), "").CheckModifiers(select);
-        foreach (var order in select.Objects("modifiers").SelectMany(m => m.Objects("orders")))
-        {
-            if (order.Object("expression") is { } expression && expression.IsExpression("COLUMN_REF") && expression.Texts("column_names") is [var name]
-                && select.Objects("select_list").ToList().FindIndex(i => Same(i.Text("alias"), name)) is var item and >= 0)
-            {
-                order["expression"] = TreeBuilder.Integer(item + 1);
-            }
-        }
-
+        PerWindowRows.OrderByPositions(select);
         var names = select.Objects("select_list").Select(i => i.Text("alias") is { Length: > 0 } alias ? alias : i.Texts("column_names")[^1]).ToList();
         var (before, after) = PerWindowRows.Around(select, start, end, names.Count);
         var cut = await ParseAsync($"{before}SELECT 1{after}", place, cancellationToken);

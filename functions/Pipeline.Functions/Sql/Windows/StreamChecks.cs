@@ -34,7 +34,7 @@ internal sealed class StreamChecks(string sql, TableSchema stream, string timeCo
 
         if (reads.Count > Math.Max(1, tables))
         {
-            throw Fault("The stream is read more than once. It can be joined with itself in the outermost FROM, without grouping; it cannot be looked up in a subquery. To group joined events, send them to a hub, and group them in a stream of that hub", reads[1]);
+            throw Fault("The stream is read more than once. It can be joined with itself, as in FROM events a JOIN events b ON …; it cannot be looked up in a subquery", reads[1]);
         }
 
         if (everything.Where(n => n.IsExpression("SUBQUERY")).FirstOrDefault(n => n.Everything().Any(Reads)) is { } subquery)
@@ -109,6 +109,9 @@ internal sealed class StreamChecks(string sql, TableSchema stream, string timeCo
 
     public SqlException Fault(string message, JsonObject node) => new(SqlErrorKind.Forbidden, message + ".", SqlPosition.Of(node, sql));
 
+    /// <summary>True for a reference to the stream.</summary>
+    public bool Reads(JsonObject node) => node.Type() == "BASE_TABLE" && string.Equals(node.Text("table_name"), stream.Name, StringComparison.OrdinalIgnoreCase);
+
     /// <summary>True for an unqualified <c>window_start</c> or <c>window_end</c>.</summary>
     public static bool IsWindowName(JsonObject column) => column.Texts("column_names") is [var only] && Marker(only) is not null;
 
@@ -130,6 +133,4 @@ internal sealed class StreamChecks(string sql, TableSchema stream, string timeCo
             throw Fault($"{name} differs whenever events are worked through again, so results would not be the same. Use the column enqueued_time: when the hub took the event", node);
         }
     }
-
-    private bool Reads(JsonObject node) => node.Type() == "BASE_TABLE" && string.Equals(node.Text("table_name"), stream.Name, StringComparison.OrdinalIgnoreCase);
 }

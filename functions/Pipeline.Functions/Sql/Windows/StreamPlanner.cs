@@ -45,6 +45,42 @@ internal sealed class StreamPlanner
         var written = _stream with { Columns = [.. _stream.Columns.Where(c => c.Name != Retractions.Gone)] };
         new SqlChecker(_sql, [written, written with { Name = _hub }, .. _events.Skip(1).Select(e => e.Schema), .. _references]).Check(query);
         UseOneName(query);
+        try
+        {
+            return await NestedAsync(query, cancellationToken) ?? await PlanAsync(query, cancellationToken);
+        }
+        catch (CannotSplitException e)
+        {
+            throw StreamChecks.CannotRun(e.Message);
+        }
+    }
+
+    /// <summary>Plans a query over the rows of a subquery with a state; null for other queries.</summary>
+    private async Task<StreamPlan?> NestedAsync(JsonObject query, CancellationToken cancellationToken)
+    {
+        var history = new HistoryPlanner(_binder, _checks, _events);
+        if (NestedQuery.Find(query, select => NestedWindows.HasWindow(select) || history.Find(select) is not null, _references, _checks) is not { } nested)
+        {
+            return null;
+        }
+
+        await RewriteAsync(nested.Whole.Copy(), cancellationToken);
+        return NestedWindows.HasWindow(nested.Inner)
+            ? await new NestedWindows(_binder, _sql, _checks, select => PlanAsync(select, cancellationToken)).PlanAsync(nested, cancellationToken)
+            : await new NestedHistory(_binder, _sql, _checks, select => PlanAsync(select, cancellationToken)).PlanAsync(nested, cancellationToken);
+    }
+
+    private async Task RewriteAsync(JsonObject query, CancellationToken cancellationToken)
+    {
+        if (await new FunctionRewriter(_binder, [_stream, .. _references], TimeProvider.System).RewriteAsync(query, cancellationToken) is { } reason)
+        {
+            throw StreamChecks.CannotRun(reason);
+        }
+    }
+
+    /// <summary>Plans a SELECT that reads events itself.</summary>
+    private async Task<StreamPlan> PlanAsync(JsonObject query, CancellationToken cancellationToken)
+    {
         var history = new HistoryPlanner(_binder, _checks, _events);
         if (history.FindGrouped(query) is { } joined)
         {
@@ -54,7 +90,7 @@ internal sealed class StreamPlanner
         var related = history.Find(query);
         if (_events.Skip(1).FirstOrDefault(e => related?.Any(r => r.Events == e) != true) is { } unused)
         {
-            throw _checks.Fault($"The stream joins '{unused.Schema.Name}', but the outermost FROM of its query does not. Write FROM {_stream.Name} JOIN {unused.Schema.Name} ON …, without grouping, or omit 'join'", query);
+            throw _checks.Fault($"The stream joins '{unused.Schema.Name}', but its query does not. Write FROM {_stream.Name} JOIN {unused.Schema.Name} ON …, or omit 'join'", query);
         }
 
         _checks.CheckShape(query, related?.Count ?? 1);
@@ -77,11 +113,7 @@ internal sealed class StreamPlanner
 
         var (_, result) = await PrintedPositions.BindAsync(_binder, query, _sql, cancellationToken);
         var normal = query.Copy();
-        if (await new FunctionRewriter(_binder, [_stream, .. _references], TimeProvider.System).RewriteAsync(normal, cancellationToken) is { } reason)
-        {
-            throw StreamChecks.CannotRun(reason);
-        }
-
+        await RewriteAsync(normal, cancellationToken);
         QueryPlanner.NameColumns(normal, result);
         if (_stream.Columns.Any(c => c.Name == Retractions.Gone)) await Retractions.FollowAsync(normal, _stream.Name, _binder.Parser, _checks, cancellationToken);
         if (related is not null)
@@ -90,23 +122,16 @@ internal sealed class StreamPlanner
             return new StreamPlan(result, "", references, null, []) { History = await history.PlanAsync(normal, cancellationToken) };
         }
 
-        try
+        var context = new SplitContext(_binder, [_stream, .. _references], _stream, CteInliner.Run(normal));
+        var split = await new QuerySplitter(context, [.. _stream.Columns.Select(c => c.Name)]).SplitAsync(normal, result, cancellationToken);
+        if (split is not { Blocks: [var block], Derived: [] })
         {
-            var context = new SplitContext(_binder, [_stream, .. _references], _stream, CteInliner.Run(normal));
-            var split = await new QuerySplitter(context, [.. _stream.Columns.Select(c => c.Name)]).SplitAsync(normal, result, cancellationToken);
-            if (split is not { Blocks: [var block], Derived: [] })
-            {
-                throw new CannotSplitException("parts of it would have to be computed before others");
-            }
+            throw new CannotSplitException("parts of it would have to be computed before others");
+        }
 
-            return window is null
-                ? RowWisePlan(split, block, result)
-                : await WindowedAsync(context, window.Value.Call, query, normal, block, result, looksAcross, cancellationToken);
-        }
-        catch (CannotSplitException e)
-        {
-            throw StreamChecks.CannotRun(e.Message);
-        }
+        return window is null
+            ? RowWisePlan(split, block, result)
+            : await WindowedAsync(context, window.Value.Call, query, normal, block, result, looksAcross, cancellationToken);
     }
 
     /// <summary>Groups a query without a window by one that holds all events.</summary>

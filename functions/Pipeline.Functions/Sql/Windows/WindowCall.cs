@@ -27,6 +27,19 @@ internal sealed record WindowCall(string Function, string TimeColumn, long Size,
     public bool MayShareWith(WindowCall other) =>
         Size == other.Size || Calendar is not null || other.Calendar is not null || Function == "cumulate" || other.Function == "cumulate";
 
+    /// <summary>Whether each of its windows holds all of a window of another call, or nothing.</summary>
+    public bool IsMadeOf(WindowCall inner)
+    {
+        if (Parts.Count > 0) return Parts.All(part => part.IsMadeOf(inner));
+        if (inner.Function != "tumble" || Slide == 0) return false;
+        var hasWholeSteps = inner.Calendar is null && Slide % inner.Size == 0;
+        // Earlier, some clocks were off by odd minutes.
+        return Calendar is null ? hasWholeSteps && Size % inner.Size == 0 && IsStart(Offset)
+            : (Function == "tumble" || hasWholeSteps) && Calendar.Starts.Where(start => start >= Origin && start <= (inner.Calendar ?? Calendar).Starts[^1]).All(IsStart);
+
+        bool IsStart(long time) => inner.Calendar is { } calendar ? calendar.StartOf(time) == time : (time - inner.Offset) % inner.Size == 0;
+    }
+
     /// <summary>The function that stands for none: totals over all events.</summary>
     public const string Always = "always";
 

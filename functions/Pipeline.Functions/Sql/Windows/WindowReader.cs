@@ -26,7 +26,7 @@ internal sealed class WindowReader(QueryBinder binder, string sql, TableSchema? 
         foreach (var call in calls.Where(c => !groups.Contains(c)))
         {
             var name = call.Text("function_name").ToLowerInvariant();
-            throw Fault($"{name}(…) may stand only in GROUP BY{(stream is null ? "" : " of the outermost SELECT")}, by itself. Write GROUP BY …, {WindowCall.Example(name, timeColumn)}; "
+            throw Fault($"{name}(…) may stand only in GROUP BY, by itself. Write GROUP BY …, {WindowCall.Example(name, timeColumn)}; "
                 + "elsewhere use window_start and window_end", call);
         }
 

@@ -102,8 +102,7 @@ internal sealed class EventHistory : IDisposable
         {
             const string Kept = SplitNames.Prefix + "kept";
             var (name, time, horizon) = (HistoryPlan.TableName(i), SqlText.Name(table.Events.TimeColumn), $"make_timestamp({SqlText.Number(_horizon)})");
-            var last = table.KeepRows == 0 ? "" : $" OR rowid IN (SELECT rowid FROM {name} AS {SqlText.Name(table.Alias)} WHERE {time} <= {horizon} "
-                + $"QUALIFY row_number() OVER ({(table.Groups is { Count: > 0 } groups ? $"PARTITION BY {string.Join(", ", groups)} " : "")}ORDER BY {time} DESC, {EventBatch.SequenceNumberColumn} DESC) <= {SqlText.Number(table.KeepRows)})";
+            var last = table.Kept is { } kept ? $" OR rowid IN ({HistoryPlan.Fill(kept.Sql, _horizon)})" : "";
             _session.Execute($"CREATE TABLE {Kept} AS SELECT * FROM {name} WHERE {time} >= {horizon} - to_microseconds({SqlText.Number(table.Keep)}){last}");
             _session.Execute($"DROP TABLE {name}; ALTER TABLE {Kept} RENAME TO {name}");
         }

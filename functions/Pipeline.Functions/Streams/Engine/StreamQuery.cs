@@ -89,8 +89,7 @@ public sealed class StreamQuery
     /// <param name="other">The other query.</param>
     public bool RemembersNoMoreThan(StreamQuery other) =>
         Plan.History is { } history && other.Plan.History is { } before && history.Waits == before.Waits && history.Tables.Count == before.Tables.Count
-        && history.Tables.Zip(before.Tables).All(t => t.First.Keep <= t.Second.Keep && t.First.KeepRows <= t.Second.KeepRows && t.First.Keys.SequenceEqual(t.Second.Keys)
-            && (t.First.Groups ?? []).SequenceEqual(t.Second.Groups ?? []));
+        && history.Tables.Zip(before.Tables).All(t => t.First.Keep <= t.Second.Keep && t.First.Kept?.AreAmong(t.Second.Kept) != false && t.First.Keys.SequenceEqual(t.Second.Keys));
 
     /// <summary>An event is late once the watermark, less the allowed lateness, is so many microseconds behind it; null where windows decide, or nothing does.</summary>
     /// <param name="source">Which of the <see cref="Sources"/> it is of.</param>

@@ -90,8 +90,8 @@ public class StreamQueryTests
     [InlineData("select count(*) from trades group by cumulate(time, '1 day', '10 minutes')",
         "cumulate: windows cannot grow by 1 day up to 10 minutes. The step comes first and is at most the length, as in cumulate(time, '10 minutes', '1 day'). (line 1, column 38)")]
     [InlineData("select count(*) from trades group by cumulate(time, '1 second', '1 day')", "cumulate: an event would be in 86,400 windows; at most 2,000 may overlap. Make the step longer. (line 1, column 38)")]
-    [InlineData("select tumble(time, '1s') from trades", "tumble(…) may stand only in GROUP BY of the outermost SELECT, by itself. Write GROUP BY …, tumble(time, '1 minute'); elsewhere use window_start and window_end. (line 1, column 8)")]
-    [InlineData("select count(*) from trades where hop(time, '1s', '2s') is null", "hop(…) may stand only in GROUP BY of the outermost SELECT, by itself. Write GROUP BY …, hop(time, '10 seconds', '1 minute'); elsewhere use window_start and window_end. (line 1, column 35)")]
+    [InlineData("select tumble(time, '1s') from trades", "tumble(…) may stand only in GROUP BY, by itself. Write GROUP BY …, tumble(time, '1 minute'); elsewhere use window_start and window_end. (line 1, column 8)")]
+    [InlineData("select count(*) from trades where hop(time, '1s', '2s') is null", "hop(…) may stand only in GROUP BY, by itself. Write GROUP BY …, hop(time, '10 seconds', '1 minute'); elsewhere use window_start and window_end. (line 1, column 35)")]
     [InlineData("select count(*) from trades group by tumble(time, size)", "tumble: the size must be a constant. Write it as '10 seconds', '1 minute' or INTERVAL 1 HOUR. (line 1, column 51)")]
     [InlineData("select count(*) from trades group by tumble(time, 'soon')", "tumble: 'soon' is not a length of time. Write it as '10 seconds', '1 minute' or INTERVAL 1 HOUR. (line 1, column 51)")]
     [InlineData("select count(*) from trades group by tumble(time, '0s')", "tumble: the size must be longer than 0. Write it as '10 seconds', '1 minute' or INTERVAL 1 HOUR. (line 1, column 51)")]
@@ -120,7 +120,7 @@ public class StreamQueryTests
     [InlineData("select size from trades order by size", "ORDER BY cannot apply to a stream that never ends. Group by a window: ORDER BY then applies to each window by itself. (line 1, column 34)")]
     [InlineData("select size from trades limit 3", "LIMIT cannot apply to a stream that never ends. Group by a window: LIMIT then applies to each window by itself. (line 1, column 31)")]
     [InlineData("select distinct symbol from trades", "DISTINCT cannot apply to a stream that never ends. Use the stream's \"deduplicate\", or group by tumble(time, '1 minute'). (line 1, column 17)")]
-    [InlineData("select row_number() over () from trades", "Events come in the order of their time: write OVER (PARTITION BY … ORDER BY time). (line 1, column 8)")]
+    [InlineData("select row_number() over () from trades", "Events come in the order of their time: write OVER (PARTITION BY … ORDER BY time). For the latest of each key, write arg_max(x, time) with GROUP BY. (line 1, column 8)")]
     [InlineData("select count(*), now() from trades group by tumble(time, '1s')",
         "now differs whenever events are worked through again, so results would not be the same. Use the column enqueued_time: when the hub took the event. (line 1, column 18)")]
     [InlineData("select count(*) + random() from trades group by tumble(time, '1s')", "A stream cannot run this query: random() gives another value at each call.")]

@@ -1,0 +1,65 @@
+using Pipeline.Sql;
+using Pipeline.Streams;
+using Pipeline.Tests.Storage;
+using Pipeline.Tests.Streams.Runtime;
+
+namespace Pipeline.Tests.Streams.Engine;
+
+/// <summary>A query over the events before gives what DuckDB gives over all of them, also once most are forgotten.</summary>
+public sealed class KeptEventsTests : IDisposable
+{
+    private const string Over = "over (partition by symbol order by time)";
+    private const int Many = 20_500;
+
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData($"select size, lag(size, 2) {Over} from trades where size % 7 = 0")]
+    [InlineData("select size, size % 7 as rest, lag(size) over (partition by rest order by time) from trades where rest < 2")]
+    [InlineData("select size, lag(size) over (partition by sector order by time) from trades join symbols using (symbol) where size % 11 = 0")]
+    [InlineData($"select size, first_value(size) {Over}, last_value(size) {Over}, nth_value(size, 3) {Over} from trades")]
+    [InlineData($"select size, first_value(price ignore nulls) {Over}, last_value(price ignore nulls) {Over}, lag(price, 2 ignore nulls) {Over} from trades")]
+    [InlineData($"select size, row_number() {Over} as n from trades qualify n <= 2")]
+    [InlineData($"select symbol, size from (select *, row_number() {Over} as n from trades) t where t.n = 1")]
+    [InlineData($"with steps as (select symbol, size, size - lag(size) {Over} as step from trades) select sector, size from steps join symbols using (symbol) where step > 3")]
+    [InlineData("select a.size, b.price from trades a asof join trades b on a.symbol = b.symbol and a.time > b.time and b.price > 0 and a.size % 2 = 0")]
+    [InlineData("select size from (select a.size, b.size as next from trades a left join trades b on a.symbol = b.symbol and b.time > a.time and b.time < a.time + interval 3 seconds) where next is null")]
+    public async Task Query_AfterOldEventsAreForgotten_IsThatOfDuckDb(string sql)
+    {
+        var symbols = Path.Combine(_folder.Path, "symbols.parquet");
+        using var duck = new DuckDb();
+        duck.Run($"CREATE TABLE symbols AS {WindowPropertyTests.Symbols}; COPY symbols TO '{symbols}'");
+        duck.Run($"CREATE TABLE trades AS SELECT 'S' || (i * i + i // 5) % 4 AS symbol, CASE WHEN i % 53 = 52 THEN i::DOUBLE END AS price, i AS size, make_timestamp(i * 1000000) AS time FROM range({Many + 300}) t(i)");
+        var query = await StreamQuery.CompileAsync(sql, StreamEvent.Source, [WindowPropertyTests.SymbolsTable], default);
+        using var task = await StreamTask.OpenAsync(query, new StreamTaskOptions { Folder = _folder.Path }, default);
+        await task.SetReferenceAsync("symbols", [new ParquetFile(symbols)], default);
+        using var rows = new TaskRows(_folder.Path);
+
+        foreach (var part in Enumerable.Range(0, Many + 300).Chunk(Many))
+        {
+            var batch = new EventBatch(StreamEvent.Source.Columns);
+            foreach (long i in part) new StreamEvent(0, i, $"S{((i * i) + (i / 5)) % 4}", i % 53 == 52 ? i : null, i, i * 1_000_000).AddTo(batch);
+            await task.ApplyAsync(batch, default);
+            task.Advance(part[^1] * 1_000_000L, default);
+            await task.WriteDeltaAsync(Path.Combine(_folder.Path, "kept.parquet"), default);
+        }
+
+        task.Finish(default);
+
+        Assert.InRange(task.Measure(long.MaxValue).Keys, 300, 350);
+        Assert.Equal(StreamBed.Rows(duck, sql), (await rows.TakeAsync(task)).Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData($"select row_number() {Over} from trades", "QUALIFY row_number() OVER (…) = 1")]
+    [InlineData($"select size from trades qualify row_number() {Over} > 1", "QUALIFY row_number() OVER (…) = 1")]
+    [InlineData("select rank() over (order by time rows 3 preceding) from trades", "how far back it looks")]
+    [InlineData("select first_value(size order by price) over (order by time) from trades", "how far back it looks")]
+    [InlineData("select size from trades qualify row_number() over (partition by symbol order by time desc) = 1", "arg_max(x, time) with GROUP BY")]
+    [InlineData("select a.size from trades a asof join trades b on a.time > b.time and a.size <> b.size", "put those about both into WHERE")]
+    [InlineData($"select count(*) from (select time, lag(size) {Over} from trades) group by tumble(time, '1s')", "send the rows to a hub")]
+    public async Task Query_ThatNeedsAllEvents_SaysWhatToWrite(string sql, string advice) =>
+        Assert.Contains(advice, (await Assert.ThrowsAsync<SqlException>(() => StreamQuery.CompileAsync(sql, StreamEvent.Source, [], default))).Message, StringComparison.Ordinal);
+}
