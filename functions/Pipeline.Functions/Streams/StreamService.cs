@@ -58,7 +58,7 @@ public sealed class StreamService
         else
         {
             var active = await ActiveAsync(old, cancellationToken);
-            var remembers = active is { Compiled.GathersEvents: true, Query.IsWindowed: false } && !StreamChanges.KeepsHistory(active, document, compiled);
+            var remembers = active is { Query.IsWindowed: false } && (active.Compiled.GathersEvents || active.Query.HasHistory) && !StreamChanges.KeepsHistory(active, document, compiled);
             if (!isTrial && active is { Definition.Status: StreamStatus.Running } && (remembers || StreamChanges.ReadsOtherHub(old, document)))
                 await _runtime.DrainAsync(active, cancellationToken);
             change = await _changes.DecideAsync(old, active, document, compiled, now, cancellationToken);

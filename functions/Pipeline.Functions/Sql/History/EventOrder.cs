@@ -30,7 +30,7 @@ internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventR
             needs.Add(await LookBack.OfAsync(call, query, binder, checks, cancellationToken));
         }
 
-        var kept = await KeptEvents.OfAsync(binder.Parser, events, query, groups!, needs, cancellationToken);
+        var kept = await KeptEvents.SqlAsync(binder.Parser, events, query, groups!, needs, cancellationToken);
         var columns = calls[0].Objects("partitions").Select(p => events.Find(p, [events])?.Name).ToList();
         var isDue = TreeBuilder.Column(events.Alias, HistoryPlanner.Due);
         query["qualify"] = query.Object("qualify") is { } condition ? TreeBuilder.All([isDue, condition]) : isDue;
@@ -70,7 +70,7 @@ internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventR
     }
 
     /// <summary>What an ASOF join may still take: of each key, the last event that meets the join's conditions on it.</summary>
-    private async Task<KeptEvents?> LastOfEachKeyAsync(List<JsonObject> conditions, JsonObject join, IReadOnlyList<EventRelation> relations, CancellationToken cancellationToken)
+    private async Task<string?> LastOfEachKeyAsync(List<JsonObject> conditions, JsonObject join, IReadOnlyList<EventRelation> relations, CancellationToken cancellationToken)
     {
         var others = conditions.Where(c => !IsAfter(c, relations) && !HistoryPlanner.EqualColumns([c], [], relations).Any()).ToList();
         if (others.Find(c => !relations.Any(r => IsAbout(c, r))) is { } mixed)
@@ -79,7 +79,7 @@ internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventR
         among["from_table"] = relations[1].Node.Copy();
         among["where_clause"] = others.FindAll(c => IsAbout(c, relations[1])) is { Count: > 0 } own ? TreeBuilder.All(own) : null;
         var keys = HistoryPlanner.EqualColumns(conditions, join, relations).Select(e => relations[1].Column(e.Second)).Distinct();
-        return await KeptEvents.OfAsync(binder.Parser, relations[1], among, [.. keys], [new LookBack(Rows: 1)], cancellationToken);
+        return await KeptEvents.SqlAsync(binder.Parser, relations[1], among, [.. keys], [new LookBack(Rows: 1)], cancellationToken);
 
         bool IsAbout(JsonObject condition, EventRelation relation) => condition.Everything().Where(n => n.IsExpression("COLUMN_REF")).All(c => relation.Find(c, relations) is not null);
     }

@@ -53,5 +53,5 @@ internal sealed record HistoryPlan(IReadOnlyList<RememberedEvents> Tables, IRead
 /// <param name="Keys">The columns by which events that belong together can be brought to one place; empty where all must come together.</param>
 /// <param name="Reach">An event is late once the horizon is so many microseconds behind it.</param>
 /// <param name="Keep">For how many microseconds behind the horizon events are remembered.</param>
-/// <param name="Kept">Those before the horizon that are remembered however old; null for none.</param>
-internal sealed record RememberedEvents(EventTable Events, IReadOnlyList<string> Keys, long Reach, long Keep, KeptEvents? Kept = null);
+/// <param name="KeptSql">The query of <see cref="KeptEvents"/>; null for none.</param>
+internal sealed record RememberedEvents(EventTable Events, IReadOnlyList<string> Keys, long Reach, long Keep, string? KeptSql = null);

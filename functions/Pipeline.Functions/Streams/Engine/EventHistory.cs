@@ -102,7 +102,7 @@ internal sealed class EventHistory : IDisposable
         {
             const string Kept = SplitNames.Prefix + "kept";
             var (name, time, horizon) = (HistoryPlan.TableName(i), SqlText.Name(table.Events.TimeColumn), $"make_timestamp({SqlText.Number(_horizon)})");
-            var last = table.Kept is { } kept ? $" OR rowid IN ({HistoryPlan.Fill(kept.Sql, _horizon)})" : "";
+            var last = table.KeptSql is { } kept ? $" OR rowid IN ({HistoryPlan.Fill(kept, _horizon)})" : "";
             _session.Execute($"CREATE TABLE {Kept} AS SELECT * FROM {name} WHERE {time} >= {horizon} - to_microseconds({SqlText.Number(table.Keep)}){last}");
             _session.Execute($"DROP TABLE {name}; ALTER TABLE {Kept} RENAME TO {name}");
         }

@@ -88,8 +88,12 @@ public sealed class StreamQuery
     /// <summary>Whether the events that another query remembers are enough for this one.</summary>
     /// <param name="other">The other query.</param>
     public bool RemembersNoMoreThan(StreamQuery other) =>
-        Plan.History is { } history && other.Plan.History is { } before && history.Waits == before.Waits && history.Tables.Count == before.Tables.Count
-        && history.Tables.Zip(before.Tables).All(t => t.First.Keep <= t.Second.Keep && t.First.Kept?.AreAmong(t.Second.Kept) != false && t.First.Keys.SequenceEqual(t.Second.Keys));
+        GoesOnWithEventsOf(other) && Plan.History!.Tables.Zip(other.Plan.History!.Tables).All(t => t.First.Keep <= t.Second.Keep && (t.First.KeptSql is null || t.First.KeptSql == t.Second.KeptSql));
+
+    /// <summary>Whether this query can go on with the events that another one remembers: they are in the same places, and wait for the same moments.</summary>
+    internal bool GoesOnWithEventsOf(StreamQuery other) =>
+        Plan.History is { } history && other.Plan.History is { } before && (history.Waits, history.OnTime.Count, history.Tables.Count) == (before.Waits, before.OnTime.Count, before.Tables.Count)
+        && history.Tables.Zip(before.Tables).All(t => t.First.Keys.SequenceEqual(t.Second.Keys) && (!HasWaitingRows || t.First.Reach == t.Second.Reach));
 
     /// <summary>An event is late once the watermark, less the allowed lateness, is so many microseconds behind it; null where windows decide, or nothing does.</summary>
     /// <param name="source">Which of the <see cref="Sources"/> it is of.</param>

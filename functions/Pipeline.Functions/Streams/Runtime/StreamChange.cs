@@ -12,6 +12,8 @@ internal sealed record StreamChange(string Says, StreamStart? From = null, bool 
 /// <summary>Decides that so that no window is lost, and none is published with a part of its events.</summary>
 internal sealed class StreamChanges(StateStore states, IPartitionLog log)
 {
+    private const string Lacks = " Its first rows may lack events from before the change; to compute all rows anew, rewind it to the earliest event.";
+
     // What tells which events there are, and what is in them. The columns may become more.
     private static readonly string[] s_events = ["hub", "format", "properties", "eventTime", "partitionKey", "join", "tables", "deduplicate"];
 
@@ -36,9 +38,9 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
         if (hasSameEvents && Array.TrueForAll(s_results, field => Same(field, old.Spec, document)) && old.Model == changed.Model)
             return new StreamChange("It continues where it is.");
         if (KeepsHistory(active, document, changed))
-            return new StreamChange("It keeps the events that it remembers.");
+            return new StreamChange($"It keeps the events that it remembers.{(changed.Query.RemembersNoMoreThan(active!.Query) ? "" : Lacks)}");
         if (active is null || !active.Query.IsWindowed)
-            return new StreamChange("It continues with the events that follow.", await BehindAsync(old, now, cancellationToken));
+            return new StreamChange($"It continues with the events that follow.{(changed.Query.HasHistory ? Lacks : "")}", await BehindAsync(old, now, cancellationToken));
         if (hasSameEvents && KeepsColumns(old.Spec, document) && active.Compiled.Result.SequenceEqual(changed.Result) && changed.Query.SharesStateWith(active.Query, changed.Spec.PartitionKey))
             return new StreamChange("It keeps its open windows.");
         return new StreamChange("It begins again at the first event of its oldest open window.", await OldestOpenAsync(active, now, cancellationToken), IsReplay: true);
@@ -46,7 +48,7 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
 
     /// <summary>Whether a stream that looks at other events goes on with those that it remembers.</summary>
     public static bool KeepsHistory(ActiveStream? active, JsonElement document, CompiledStream changed) =>
-        active?.Query is { HasHistory: true, IsWindowed: false } && changed.Query.RemembersNoMoreThan(active.Query) && active.Compiled.Result.SequenceEqual(changed.Result)
+        active?.Query is { HasHistory: true, IsWindowed: false } && changed.Query.GoesOnWithEventsOf(active.Query) && active.Compiled.Result.SequenceEqual(changed.Result)
         && Same("from", active.Definition.Spec, document) && Array.TrueForAll(s_events, field => Same(field, active.Definition.Spec, document)) && KeepsColumns(active.Definition.Spec, document);
 
     /// <summary>Whether a hub has taken the place of another one, whose events are numbered otherwise.</summary>

@@ -12,6 +12,9 @@ public sealed class EventHistoryTests
     private const string Rises = "select id, lag(id, 2) over (partition by symbol order by time) as earlier from trades qualify price > lag(price) over (partition by symbol order by time)";
     private const string Last = "select a.id, b.id as before, b.price from trades a asof left join trades b on a.symbol = b.symbol and a.time > b.time";
 
+    private const string Lag = "select id, lag(id) over (partition by symbol order by time) as before from trades";
+    private const string Within = " join trades b on a.symbol = b.symbol and b.time > a.time and b.time <= a.time + interval ";
+
     private const string Grouped = "select a.symbol, window_start, count(*) as n, max(b.price - a.price) as most from trades a join trades b on a.symbol = b.symbol and b.time > a.time "
         + "and b.time <= a.time + interval '9 seconds' group by a.symbol, tumble(a.time, interval '1 minute')";
     private const string Totals = "select count(*) as n, max(b.id) as last from trades a join trades b on a.symbol = b.symbol and b.time > a.time and b.time <= a.time + interval '9 seconds'";
@@ -151,6 +154,29 @@ public sealed class EventHistoryTests
         await host.DeliverAsync(0, 2, 1);
         await host.Runtime.FlushAsync("pairs", default);
         Assert.Equal($"{first} {more}".Split(' '), bed.Sink.Rows());
+    }
+
+    [Theory]
+    [InlineData(Lag, Lag + " ", "It keeps the events that it remembers.", "[1,null] [2,1]")]
+    [InlineData(Lag, Lag + " where price > 0", "It keeps the events that it remembers. Its first rows may lack", "[1,null] [2,1]")]
+    [InlineData("select a.id, b.id as other from trades a" + Within + "'10 seconds'", "select a.id, b.id as other from trades a" + Within + "'1 hour'", "It keeps the events that it remembers. Its first", "[1,2]")]
+    [InlineData("select a.id, b.id as other from trades a left" + Within + "'1 hour'", "select a.id, b.id as other from trades a left" + Within + "'1 second'", "It continues with the events that follow. Its first", "[1,null] [2,null]")]
+    public async Task Put_AnotherQuery_LosesNoRowThatWaitsAndSaysWhatItLacks(string query, string changed, string says, string rows)
+    {
+        using var bed = new StreamBed();
+        await using var host = bed.Host();
+        const string More = """ "watermark": { "delay": "1m" }, """ + StreamBed.Local;
+        await host.PutAsync("pairs", StreamBed.Spec(query, More));
+        bed.Trade(0, 1, "S", 5, 0);
+        await host.DeliverAsync(0, 0, 1);
+
+        var change = await host.PutAsync("pairs", StreamBed.Spec(changed, More));
+        bed.Trade(0, 2, "S", 6, 4);
+        await host.Runtime.FlushAsync("pairs", default);
+
+        Assert.StartsWith(says, change, StringComparison.Ordinal);
+        Assert.Equal(says.EndsWith('.'), says == change);
+        Assert.Equal(rows.Split(' '), bed.Sink.Rows().Concat(bed.Sink.Rows(generation: 2)));
     }
 
     [Theory]
