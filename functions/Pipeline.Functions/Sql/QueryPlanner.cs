@@ -103,7 +103,7 @@ public sealed class QueryPlanner
             return new QueryPlan(sql, result, reads, null, reason);
         }
 
-        QueryPlan? gathered = null;
+        (QueryPlan? gathered, QueryPlan? joinedLast) = (null, null);
         var sizes = measure is null || !MayShuffle(whole) ? null : await measure(reads);
         // Where the largest table cannot be spread over tasks, the next one may be, unless each of its tasks would read more than one task does now.
         foreach (var spread in sizes is { FitOneTask: false } ? sizes.Large.Prepend(read.Table).Distinct() : [read.Table])
@@ -114,17 +114,24 @@ public sealed class QueryPlanner
                 context = new SplitContext(binder, tables, tables.First(t => t.Name == spread), CteInliner.Run(steps)) { Sizes = sizes };
                 var split = await new QuerySplitter(context, reads.First(r => r.Table == spread).Columns).SplitAsync(steps, result, cancellationToken);
                 var plan = new QueryPlan(sql, result, reads, split, null);
-                if (spread != read.Table && split.Blocks.Any(b => b.Shuffled.Count == 0 && b.Inputs.Any(i => sizes!.IsShuffled(i, spread))))
+                if (spread != read.Table && split.Blocks.Any(b => (b.Shuffled.Count == 0 && b.Inputs.Any(i => sizes!.IsShuffled(i, spread))) || (joinedLast is not null && b.Inputs.Contains(read.Table))))
                 {
                     continue;
                 }
 
-                if (!split.Blocks.Any(b => b.IsGathered))
+                if (split.Blocks.Any(b => b.IsGathered))
+                {
+                    gathered ??= plan;
+                }
+                else if (sizes is { FitOneTask: false } && split.Blocks[^1].Kind != ScanBlockKind.Aggregate && split.FinalInputs.Any(i => sizes.Of(i).Tasks > 1))
+                {
+                    // One task would join the rows of a subquery with another large table.
+                    joinedLast ??= plan;
+                }
+                else
                 {
                     return plan;
                 }
-
-                gathered ??= plan;
             }
             catch (CannotSplitException e)
             {
@@ -132,12 +139,12 @@ public sealed class QueryPlanner
             }
         }
 
-        return gathered ?? new QueryPlan(sql, result, reads, null, reason);
+        return joinedLast ?? gathered ?? new QueryPlan(sql, result, reads, null, reason);
     }
 
     // Rows of several tasks meet only where tables are read side by side, where windows look at them, where equal ones count once, or in groups.
     private static bool MayShuffle(JsonObject query) => query.Everything().Count(n => n.Type() == "BASE_TABLE") > 1
-        || query.Everything().Any(n => n.IsExpression("WINDOW") || (AggregateCall.Is(n) && n.Flag("distinct")) || n["group_expressions"] is JsonArray { Count: > 0 } || n.Text("aggregate_handling") == "FORCE_AGGREGATES");
+        || query.Everything().Any(n => n.IsExpression("WINDOW") || DistinctRows.IsDistinct(n) || (AggregateCall.Is(n) && n.Flag("distinct")) || n["group_expressions"] is JsonArray { Count: > 0 } || n.Text("aggregate_handling") == "FORCE_AGGREGATES");
 
     private static bool Reads(JsonObject query, TableSchema table) => query.Everything()
         .Any(n => n.Type() == "BASE_TABLE" && string.Equals(n.Text("table_name"), table.Name, StringComparison.OrdinalIgnoreCase));

@@ -4,7 +4,7 @@ namespace Pipeline.Sql;
 
 /// <summary>
 /// Finds the tables of a SELECT that can be dealt out by a key so that tasks work on one partition each: tables joined on the key, those of subqueries
-/// that compare it with the row around them, and those whose windows are partitioned by it.
+/// that compare it with the row around them or in which it is looked up, and those whose windows are partitioned by it.
 /// </summary>
 internal sealed class CoPartitioner(SplitContext context)
 {
@@ -51,6 +51,7 @@ internal sealed class CoPartitioner(SplitContext context)
     private IEnumerable<KeyColumn> Seeds(JsonObject select)
     {
         var named = select.Everything().SelectMany(n => n.Type() == "COMPARE_EQUAL" ? [n.Object("left")!, n.Object("right")!] : n.Objects("partitions").Concat(n.Objects("group_expressions")).Concat(n.Flag("distinct") ? n.Objects("children") : []))
+            .Concat(select.Everything().SelectMany(InSubquery.Of).Select(lookup => lookup.Value))
             .SelectMany(n => n.Texts("column_names").TakeLast(1)).Concat(select.Everything().SelectMany(n => n.Texts("using_columns")))
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
         AddOrigins(select, named);
@@ -107,7 +108,21 @@ internal sealed class CoPartitioner(SplitContext context)
             }
         }
 
+        foreach (var lookup in InSubquery.Of(select))
+            dealt = dealt.With(await LookedUpAsync(lookup, scope, dealt, cancellationToken), []);
         return dealt;
+    }
+
+    /// <summary>The tables of a subquery in which a key is looked up. Groups are left to be computed beforehand, as few of them may be left.</summary>
+    private async Task<IReadOnlyList<KeyColumn>> LookedUpAsync(InSubquery lookup, ColumnScope scope, DealtRows dealt, CancellationToken cancellationToken)
+    {
+        var query = lookup.Query;
+        if (scope.Find(lookup.Value) is not var (column, type) || !dealt.Keys.ContainsKey(column) || !IsBig(query) || RowWise.Aggregates(query)
+            || await context.TryDescribeAsync(query, cancellationToken) is null || await ColumnsAsync(query, cancellationToken) is not [var found] || found.HashedAs != KeyColumn.HashedAs(type)
+            || await QueryAsync(query, null, 0, cancellationToken) is not (var tables, [not null]))
+            return [];
+        // What reads the large table whole is computed beforehand, where there are no partitions yet.
+        return query.Everything().Any(n => n.Type() == "BASE_TABLE" && context.ReadsOrigin(n) && !tables.Any(t => t.Relation == n)) ? [] : tables;
     }
 
     private async Task<DealtRows?> FromAsync(JsonObject from, ColumnScope scope, List<(KeyColumn A, KeyColumn B)> equalities, KeyColumn seed, CancellationToken cancellationToken)

@@ -80,8 +80,25 @@ internal sealed class ColumnScope
         return outputs;
     }
 
-    /// <summary>The columns that a star stands for; null where that is not certain.</summary>
-    public IReadOnlyList<KeyColumn>? Expand(JsonObject star) => !IsPlainStar(star) || (_merged.Count > 0 && star.Text("relation_name").Length > 0) ? null
+    /// <summary>Puts the columns that they stand for in the place of the SELECT's stars; false where that is not certain.</summary>
+    public bool ExpandStars(JsonObject select)
+    {
+        var items = new JsonArray();
+        foreach (var item in select.Objects("select_list"))
+        {
+            if (!item.IsExpression("STAR"))
+                items.Add(item.Copy());
+            else if (Expand(item) is { } columns)
+                columns.ToList().ForEach(c => items.Add(c.Reference().WithAlias(c.Name)));
+            else
+                return false;
+        }
+
+        select["select_list"] = items;
+        return !RowWise.OwnExpressions(select).Any(n => n.IsExpression("STAR"));
+    }
+
+    private List<KeyColumn>? Expand(JsonObject star) => !IsPlainStar(star) || (_merged.Count > 0 && star.Text("relation_name").Length > 0) ? null
         // Of columns that USING compares, there is one.
         : Starred(star)?.SelectMany(r => r.Columns!.Select(c => new KeyColumn(r.Relation, c.Name))).DistinctBy(c => _merged.Contains(c.Name) ? (null, c.Name.ToUpperInvariant()) : (c.Relation, c.Name)).ToList();
 

@@ -48,7 +48,8 @@ internal sealed class JoinStep
         var own = joins.Items.Where(i => i.Everything().Any(n => dealt.Tables.Any(t => t.Relation == n))).ToList();
         if (own.Find(i => IsLeft(context, i, dealt)) is { } mixed)
             return mixed.Type() == "SUBQUERY" && mixed["subquery"]!["node"]!.AsObject() is var query && RowWise.Is(query) ? await FindAsync(context, query, cancellationToken) : null;
-        if (!ExpandStars(select, scope))
+        // A star would give the columns of the first step.
+        if (!scope.ExpandStars(select))
             return null;
         foreach (var join in outer)
         {
@@ -114,24 +115,6 @@ internal sealed class JoinStep
         var columns = _carried.Select((c, i) => (SplitNames.Column(i), c.Relation.Text("table_name"), c.Name)).ToList();
         _context.Sizes = _context.Sizes!.WithJoined(rows.Name, columns);
         _context.SpreadOver(new TableSchema(rows.Name, rows.Columns));
-    }
-
-    // A star would give the columns of the first step.
-    private static bool ExpandStars(JsonObject select, ColumnScope scope)
-    {
-        var items = new JsonArray();
-        foreach (var item in select.Objects("select_list"))
-        {
-            if (!item.IsExpression("STAR"))
-                items.Add(item.Copy());
-            else if (scope.Expand(item) is { } columns)
-                columns.ToList().ForEach(c => items.Add(c.Reference().WithAlias(c.Name)));
-            else
-                return false;
-        }
-
-        select["select_list"] = items;
-        return !RowWise.OwnExpressions(select).Any(n => n.IsExpression("STAR"));
     }
 
     // Whether there is a large table that is not dealt out.

@@ -23,6 +23,13 @@ internal sealed class TableShuffler(SplitContext context)
         if (await new CoPartitioner(context).FindAsync(select, false, cancellationToken) is not var (dealt, scope))
             return null;
         _isKey = expression => dealt.IsKey(select, scope, expression);
+        foreach (var lookup in select.Everything().SelectMany(InSubquery.Of).Where(l => l.IsNegated && l.Query.Everything().Any(n => dealt.Tables.Any(t => t.Relation == n))).ToList())
+        {
+            // One that depends on the row around it has all rows that concern it in that row's partition.
+            if (await context.TryDescribeAsync(lookup.Query, cancellationToken) is not null)
+                await lookup.AskAboutNullsAsync(context, cancellationToken);
+        }
+
         foreach (var (index, (relation, key)) in dealt.Tables.Index())
         {
             var whyWhole = SlicedReads.WhyNot(select, relation);

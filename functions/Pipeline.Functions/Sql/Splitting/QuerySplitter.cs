@@ -151,8 +151,16 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
     }
 
     /// <summary>Makes a SELECT a block; gives the reason if it cannot be one.</summary>
-    private async Task<string?> TryBlockAsync(JsonObject select, CancellationToken cancellationToken) =>
-        TableShuffler.Pays(context, select) && await TryDealAsync(select, cancellationToken) ? null : await TryBlockAsync(select, null, cancellationToken);
+    private async Task<string?> TryBlockAsync(JsonObject select, CancellationToken cancellationToken)
+    {
+        if (await DistinctRows.RewriteAsync(context, select, cancellationToken) is { } keyed && await TryBlockAsync(keyed, cancellationToken) is null)
+        {
+            select.Become(keyed);
+            return null;
+        }
+
+        return TableShuffler.Pays(context, select) && await TryDealAsync(select, cancellationToken) ? null : await TryBlockAsync(select, null, cancellationToken);
+    }
 
     /// <summary>Makes a SELECT one block or several, whose tasks work on partitions.</summary>
     private async Task<bool> TryDealAsync(JsonObject select, CancellationToken cancellationToken) =>
@@ -323,7 +331,7 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
             {
                 var query = node["subquery"]!["node"]!.AsObject();
                 var runsInFinal = isFinal && !IsWithinAggregate(node);
-                if (runsInFinal ? isAggregate || context.ReadsOrigin(query) : context.ReadsOrigin(query))
+                if (runsInFinal ? isAggregate || context.ReadsOrigin(query) : context.TakesTasks(query))
                 {
                     yield return (query, runsInFinal);
                 }
@@ -351,8 +359,35 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
 
     private async Task DeriveAsync(JsonObject query, CancellationToken cancellationToken)
     {
-        var columns = await RewriteAloneAsync(query, cancellationToken);
-        await context.DeriveAsync(query, columns, cancellationToken);
+        if (context.ReadsOrigin(query))
+        {
+            await context.DeriveAsync(query, await RewriteAloneAsync(query, cancellationToken), cancellationToken);
+            return;
+        }
+
+        // It aggregates another table, which each task can also do for itself.
+        if (await context.TryDescribeAsync(query, cancellationToken) is not { } columns || query.Everything().Any(context.IsPartition))
+        {
+            return;
+        }
+
+        var (origin, large) = (context.Origin, context.Large);
+        string? problem;
+        context.SpreadOver(context.OtherAggregated(query)!);
+        try
+        {
+            problem = await TryBlockAsync(query, cancellationToken);
+        }
+        finally
+        {
+            context.SpreadOver(origin.Name);
+            context.SpreadOver(large);
+        }
+
+        if (problem is null)
+        {
+            await context.DeriveAsync(query, columns, cancellationToken);
+        }
     }
 
     private async Task<IReadOnlyList<ColumnSchema>> RewriteAloneAsync(JsonObject query, CancellationToken cancellationToken)

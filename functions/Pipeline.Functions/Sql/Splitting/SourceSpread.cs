@@ -48,9 +48,9 @@ internal sealed record SourceSpread(bool IsLarge, string? Problem, IReadOnlyList
         }
     }
 
-    /// <summary>Subqueries among expressions that read the large table.</summary>
+    /// <summary>Subqueries among expressions that read the large table, or aggregate another one.</summary>
     public static IReadOnlyList<JsonObject> InnerOf(SplitContext context, IEnumerable<JsonObject> expressions) =>
-        [.. expressions.Where(e => e.IsExpression("SUBQUERY")).Select(e => e["subquery"]!["node"]!.AsObject()).Where(context.ReadsOrigin)];
+        [.. expressions.Where(e => e.IsExpression("SUBQUERY")).Select(e => e["subquery"]!["node"]!.AsObject()).Where(context.TakesTasks)];
 
     private static SourceSpread Join(SplitContext context, JsonObject join)
     {

@@ -50,10 +50,20 @@ internal sealed class SplitContext(QueryBinder binder, IReadOnlyList<TableSchema
     /// <summary>Whether a reference is to a table that tasks can deal out: one of the user's, or the large one.</summary>
     public bool IsTable(JsonObject node) => IsLarge(node) || tables.Any(t => Same(t.Name, node.Text("table_name")));
 
+    /// <summary>Whether a reference is to a table of which each task has one partition.</summary>
+    public bool IsPartition(JsonObject node) => node.Type() == "BASE_TABLE" && _partitions.Exists(p => p.Name == node.Text("table_name"));
+
     public bool ReadsLarge(JsonObject node) => node.Everything().Any(IsLarge);
 
     /// <summary>Whether a query of its own reads the user's large table, so that it takes tasks to compute it.</summary>
     public bool ReadsOrigin(JsonObject query) => query.Everything().Any(n => n.Type() == "BASE_TABLE" && Same(n.Text("table_name"), Origin.Name));
+
+    /// <summary>The largest other table that a query aggregates, and that not every task should read whole; null for none.</summary>
+    public string? OtherAggregated(JsonObject query) => Sizes is null || !RowWise.Aggregates(query) ? null
+        : Sizes.Large.FirstOrDefault(table => Sizes.IsShuffled(table, Origin.Name) && query.Everything().Any(n => n.Type() == "BASE_TABLE" && Same(n.Text("table_name"), table)));
+
+    /// <summary>Whether tasks of its own compute a subquery, if it does not depend on the rows around it.</summary>
+    public bool TakesTasks(JsonObject query) => ReadsOrigin(query) || OtherAggregated(query) is not null;
 
     public bool IsLarge(JsonObject node) => node.Type() == "BASE_TABLE" && string.Equals(node.Text("table_name"), Large.Name, StringComparison.OrdinalIgnoreCase);
 

@@ -2,7 +2,7 @@ using Pipeline.Sql;
 
 namespace Pipeline.Tests.Sql.Shuffling;
 
-/// <summary>Of tables that are dealt out, only columns that the query uses travel.</summary>
+/// <summary>What is dealt out: all large tables, and of each only the columns that the query uses.</summary>
 public sealed class DealtColumnsTests
 {
     [Theory]
@@ -12,13 +12,28 @@ public sealed class DealtColumnsTests
     [InlineData("select * from t join u using (k)", "t k v a b; u k v a b")]
     public async Task Plan_QueryHasAStar_DealsOutWhatIsUsed(string sql, string dealt)
     {
-        TableSchema[] tables = [Table("t"), Table("u")];
-
-        var plan = await new QueryPlanner().PlanAsync(sql, tables, "t", default, reads =>
-            Task.FromResult(new TableSizes(reads.ToDictionary(r => r.Table, _ => new TableSize(1_000_000, 100, new Dictionary<string, long>())), FitOneTask: false)));
+        var plan = await PlanAsync(sql);
 
         Assert.Equal(dealt, string.Join("; ", plan.Split!.Blocks.SelectMany(b => b.Shuffled).Select(s => $"{s.Read.Table} {string.Join(' ', s.Read.Columns)}")));
     }
+
+    [Theory]
+    [InlineData("select a from t where k in (select k from u where v > 0)")]
+    [InlineData("select a from t where k not in (select k from u)")]
+    [InlineData("select a from u where k in (select k from t)")]
+    [InlineData("select a from t where v > (select avg(v) from u)")]
+    [InlineData("select distinct a, b from t")]
+    [InlineData("select distinct on (k) * from t order by k, v desc")]
+    public async Task Plan_LargeTables_NoTaskReadsOneWholeOrMakesAllRows(string sql)
+    {
+        var plan = await PlanAsync(sql);
+
+        Assert.Empty(plan.Split!.Blocks.SelectMany(b => b.Inputs).Concat(plan.Split.FinalInputs).Intersect(["t", "u"]));
+        Assert.Equal(ScanBlockKind.Rows, plan.Split.Blocks.Last(b => b.Kind != ScanBlockKind.Aggregate).Kind);
+    }
+
+    private static Task<QueryPlan> PlanAsync(string sql) => new QueryPlanner().PlanAsync(sql, [Table("t"), Table("u")], "t", default, reads =>
+        Task.FromResult(new TableSizes(reads.ToDictionary(r => r.Table, _ => new TableSize(1_000_000, 100, new Dictionary<string, long>())), FitOneTask: false)));
 
     private static TableSchema Table(string name) => new(name, [new("k", "INTEGER"), new("v", "INTEGER"), new("a", "VARCHAR"), new("b", "VARCHAR")]);
 }

@@ -89,6 +89,36 @@ internal static class ShuffleQueryGen
             _ => new GeneratedQuery($"SELECT count(*), sum(c) FROM (SELECT l.k, count(r.n) AS c FROM a l LEFT JOIN b r ON {match} GROUP BY l.k) AS g", true, ["groups of groups"]),
         };
 
+    // Subqueries without nulls, with some, and without rows.
+    private static Gen<GeneratedQuery> Lookups =>
+        from key in Key
+        from not in Gen.OneOf("", "NOT ")
+        from table in Gen.OneOf("a", "b", "b")
+        from rows in Gen.OneOf("", $" WHERE {key} IS NOT NULL AND n % 3 = 0", $" WHERE {key} IS NOT NULL AND n > 20", " WHERE n < 0", " WHERE n > (SELECT avg(n) FROM c)")
+        from shape in Gen.Int[0, 6]
+        let lookup = $"l.{key} {not}IN (SELECT {(shape == 1 ? "DISTINCT " : "")}{key} FROM {table}{rows})"
+        let feature = not.Length > 0 ? "not in" : "in"
+        select shape switch
+        {
+            2 => new GeneratedQuery($"SELECT l.n, r.n FROM a l FULL JOIN c r ON l.{key} = r.{key} WHERE {lookup}", false, [$"{feature} of joined"]),
+            3 => new GeneratedQuery($"SELECT count(*), sum(n) FROM (SELECT n FROM a l WHERE l.n > 1 AND {lookup}) AS f", true, [feature]),
+            4 => new GeneratedQuery($"SELECT n, {lookup} AS found FROM a l WHERE n % 2 = 0 OR {lookup} QUALIFY row_number() OVER (PARTITION BY {key} ORDER BY n) < 3", false, ["in as a value"]),
+            5 => new GeneratedQuery($"SELECT n, s FROM c l WHERE {lookup}", false, [feature]),
+            _ => new GeneratedQuery($"SELECT n, s FROM a l WHERE {lookup}", false, [feature]),
+        };
+
+    private static Gen<GeneratedQuery> Distinct =>
+        from key in Key
+        from @where in Where
+        from shape in Gen.Int[0, 3]
+        select shape switch
+        {
+            0 => new GeneratedQuery($"SELECT DISTINCT {key}, i % 2 AS odd FROM a l{@where}", false, ["distinct rows"]),
+            1 => new GeneratedQuery($"SELECT count(*), count(u) FROM (SELECT DISTINCT * FROM (SELECT {key} AS u, s AS v FROM a l{@where}) AS f) AS g", true, ["distinct rows"]),
+            2 => new GeneratedQuery($"SELECT DISTINCT ON ({key}) * FROM a l{@where} ORDER BY n DESC", true, ["distinct on"]),
+            _ => new GeneratedQuery($"SELECT DISTINCT ON (1) {key} AS u, -n AS n FROM a l{@where} ORDER BY n LIMIT 4", true, ["distinct on"]),
+        };
+
     private static Gen<GeneratedQuery> Windows =>
         from key in Key
         from function in Gen.OneOf("row_number()", "rank()", "sum(i)", "lag(n)", "first_value(s)", "count(*)", "max(x)")
@@ -121,7 +151,7 @@ internal static class ShuffleQueryGen
         };
 
     /// <summary>Whole queries.</summary>
-    public static Gen<GeneratedQuery> Query { get; } = Gen.Frequency((6, Joins), (2, ManyJoins), (4, Steps), (3, Correlated), (3, Windows), (2, SetOperations));
+    public static Gen<GeneratedQuery> Query { get; } = Gen.Frequency((6, Joins), (2, ManyJoins), (4, Steps), (3, Correlated), (3, Lookups), (1, Distinct), (3, Windows), (2, SetOperations));
 
     /// <summary>What must have been shuffled at least once.</summary>
     public static IReadOnlyList<string> Features { get; } =
@@ -130,6 +160,6 @@ internal static class ShuffleQueryGen
         "three tables by where", "three tables by two keys", "using", "three tables by outer joins", "exists", "not exists", "subquery in select", "compared with subquery", "in of rows", "not in of rows",
         "subquery of joined", "groups of groups", "steps", "groups of steps", "star of steps", "steps in a subquery", "window by another key", "steps with using", "outer steps",
         "steps over one table", "steps with exists", "steps with in", "window of some rows", "filtered window", "qualify", "top of windows", "window over join", "two windows", "window",
-        "count of a set operation", "groups of a union", "set operation", "two set operations",
+        "count of a set operation", "groups of a union", "set operation", "two set operations", "in", "not in", "in of joined", "not in of joined", "distinct rows", "distinct on",
     ];
 }
