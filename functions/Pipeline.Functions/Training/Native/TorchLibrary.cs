@@ -23,6 +23,9 @@ internal static class TorchLibrary
     /// <summary>Whether PyTorch has to be brought to this machine first.</summary>
     public static bool IsMissing => Source is not null && Folder(Names().Torch) is null;
 
+    /// <summary>The GPU that workers compute on, once PyTorch is loaded; null where the machine has none, or this build of PyTorch cannot use it.</summary>
+    public static torch.Device? Gpu { get; private set; }
+
     /// <summary>Makes sure that PyTorch is loaded.</summary>
     /// <exception cref="TorchUnavailableException">It cannot be.</exception>
     public static void EnsureLoaded()
@@ -63,7 +66,7 @@ internal static class TorchLibrary
             }
         }
         EnsureLoaded();
-        return $"TorchSharp {version}";
+        return $"TorchSharp {version}{(Gpu is null ? "" : ", on a GPU")}";
     }
 
     private static TorchUnavailableException? Load()
@@ -88,6 +91,8 @@ internal static class TorchLibrary
             // Workers are what runs side by side, each on a thread of its own. One thread also keeps the order of additions, so that
             // a worker computes the same bits wherever it runs.
             torch.set_num_threads(1);
+            var hasCuda = File.Exists(Path.Combine(folder, names.Torch.Replace("cpu", "cuda", StringComparison.Ordinal)));
+            Gpu = hasCuda && torch.cuda.is_available() ? torch.CUDA : null;
             return null;
         }
         catch (Exception e) when (e is DllNotFoundException or BadImageFormatException or TypeInitializationException or NotSupportedException or InvalidDataException or IOException or UnauthorizedAccessException)

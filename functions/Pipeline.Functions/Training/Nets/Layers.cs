@@ -121,7 +121,7 @@ internal sealed class DropoutLayer(string name, double rate) : Layer(name)
             return input;
         using var generator = pass.NextGenerator();
         using var numbers = new Scalars();
-        return input * rand(input.shape, generator: generator).ge(numbers.Of(rate)).to(ScalarType.Float32) * numbers.Of(1 / (1 - rate));
+        return input * rand(input.shape, generator: generator).ge(numbers.Of(rate)).to(ScalarType.Float32, input.device) * numbers.Of(1 / (1 - rate));
     }
 
     public override string Write(OnnxGraph graph, string input) => input;

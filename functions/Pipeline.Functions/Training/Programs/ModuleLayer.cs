@@ -1,9 +1,10 @@
+using TorchSharp;
 using TorchSharp.Modules;
 using static TorchSharp.torch;
 
 namespace Pipeline.Training;
 
-/// <summary>A whole network that is a TorchSharp module. Modules own their tensors, so each thread has one, which gets the weights for every pass.</summary>
+/// <summary>A whole network that is a TorchSharp module. Modules own their tensors, so each thread has one on each device, which gets the weights for every pass.</summary>
 #pragma warning disable CA1001 // Networks are shared by whoever works with them, and go when nobody does; with them go the modules.
 internal sealed class ModuleLayer : Layer
 #pragma warning restore CA1001
@@ -14,21 +15,11 @@ internal sealed class ModuleLayer : Layer
     private static readonly Lock s_random = new();
 
     private readonly TrainingProgram _program;
-    private readonly ThreadLocal<(nn.Module<Tensor, Tensor> Module, IReadOnlyList<Parameter> Parameters, IReadOnlyList<Tensor> Buffers)> _modules;
+    private readonly Func<nn.Module<Tensor, Tensor>> _make;
+    private readonly ThreadLocal<Dictionary<DeviceType, (nn.Module<Tensor, Tensor> Module, IReadOnlyList<Parameter> Parameters, IReadOnlyList<Tensor> Buffers)>> _modules = new(() => []);
 
     private ModuleLayer(TrainingProgram program, Func<nn.Module<Tensor, Tensor>> make)
-        : base(program.Name)
-    {
-        _program = program;
-        _modules = new(() =>
-        {
-            var module = make();
-            // It outlives the pass in which it is made.
-            foreach (var tensor in module.parameters().Concat(module.buffers()))
-                tensor.DetachFromDisposeScope();
-            return (module, [.. module.parameters()], [.. BuffersOf(module).Select(b => b.buffer)]);
-        });
-    }
+        : base(program.Name) => (_program, _make) = (program, make);
 
     /// <summary>The network of a program.</summary>
     /// <param name="program">The program.</param>
@@ -50,7 +41,7 @@ internal sealed class ModuleLayer : Layer
 
     public override Tensor Forward(Tensor input, Pass pass)
     {
-        var (module, parameters, buffers) = _modules.Value;
+        var (module, parameters, buffers) = On(input.device);
         using (no_grad())
         {
             foreach (var (parameter, weight) in parameters.Zip(pass.Weights))
@@ -71,6 +62,17 @@ internal sealed class ModuleLayer : Layer
     }
 
     public override string Write(OnnxGraph graph, string input) => throw new NotSupportedException("TorchSharp writes no ONNX.");
+
+    private (nn.Module<Tensor, Tensor> Module, IReadOnlyList<Parameter> Parameters, IReadOnlyList<Tensor> Buffers) On(Device device)
+    {
+        if (_modules.Value!.TryGetValue(device.type, out var known))
+            return known;
+        var module = device.type == DeviceType.CPU ? _make() : _make().to(device);
+        // It outlives the pass in which it is made.
+        foreach (var tensor in module.parameters().Concat(module.buffers()))
+            tensor.DetachFromDisposeScope();
+        return _modules.Value[device.type] = (module, [.. module.parameters()], [.. BuffersOf(module).Select(b => b.buffer)]);
+    }
 
     private Tensor Learn(nn.Module<Tensor, Tensor> module, Tensor input, ulong seed)
     {

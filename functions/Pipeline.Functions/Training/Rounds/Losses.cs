@@ -7,13 +7,18 @@ namespace Pipeline.Training;
 internal static class Losses
 {
     /// <summary>The loss of outputs, summed.</summary>
-    public static Tensor Sum(TrainingSpec spec, Tensor outputs, float[] targets, TrainingProgram? program = null) => program?.Loss(outputs, tensor(targets)) ?? spec.Loss switch
+    public static Tensor Sum(TrainingSpec spec, Tensor outputs, float[] targets, TrainingProgram? program = null)
     {
-        "cross-entropy" => functional.cross_entropy(outputs, tensor(Array.ConvertAll(targets, t => (long)t)), weight: Weights(spec), reduction: Reduction.Sum),
-        "bce" => functional.binary_cross_entropy_with_logits(outputs.squeeze(1), tensor(targets), weight: Weights(spec)?[tensor(Array.ConvertAll(targets, t => (long)t))], reduction: Reduction.Sum),
-        "huber" => functional.huber_loss(outputs.squeeze(1), tensor(targets), reduction: Reduction.Sum),
-        _ => functional.mse_loss(outputs.squeeze(1), tensor(targets), reduction: Reduction.Sum),
-    };
+        var wanted = tensor(targets, device: outputs.device);
+        var weights = spec.ClassWeights is { } given ? tensor([.. given.Select(w => (float)w)], device: outputs.device) : null;
+        return program?.Loss(outputs, wanted) ?? spec.Loss switch
+        {
+            "cross-entropy" => functional.cross_entropy(outputs, wanted.to(ScalarType.Int64), weight: weights, reduction: Reduction.Sum),
+            "bce" => functional.binary_cross_entropy_with_logits(outputs.squeeze(1), wanted, weight: weights?.gather(0, wanted.to(ScalarType.Int64)), reduction: Reduction.Sum),
+            "huber" => functional.huber_loss(outputs.squeeze(1), wanted, reduction: Reduction.Sum),
+            _ => functional.mse_loss(outputs.squeeze(1), wanted, reduction: Reduction.Sum),
+        };
+    }
 
     /// <summary>The same for outputs that are not learnt from.</summary>
     public static double Sum(TrainingSpec spec, float[] outputs, float[] targets, TrainingProgram? program = null)
@@ -22,6 +27,4 @@ internal static class Losses
         using var scope = NewDisposeScope();
         return Sum(spec, tensor(outputs, [targets.Length, outputs.Length / targets.Length]), targets, program).item<float>();
     }
-
-    private static Tensor? Weights(TrainingSpec spec) => spec.ClassWeights is { } weights ? tensor([.. weights.Select(w => (float)w)]) : null;
 }

@@ -4,7 +4,7 @@ using static TorchSharp.torch;
 namespace Pipeline.Training;
 
 /// <summary>A network with its weights in memory. Weights and buffers are a flat tensor each; the network's own tensors are views of
-/// these.</summary>
+/// these. They stay with the processor: a GPU gets copies for each pass.</summary>
 internal class Predictor : IDisposable
 {
     // Of what is looked at in one go: samples, and numbers of large ones.
@@ -23,6 +23,9 @@ internal class Predictor : IDisposable
 
     /// <summary>The network.</summary>
     public Network Network { get; }
+
+    /// <summary>Where passes are computed; null for the processor.</summary>
+    public Device? Device { get; init; }
 
     protected Tensor Weights { get; }
 
@@ -54,9 +57,17 @@ internal class Predictor : IDisposable
         set_num_threads(1); // OpenMP keeps the number a thread, and this one may be new.
         using var noGradients = no_grad();
         using var scope = NewDisposeScope();
-        var input = Input(inputs, shape);
-        return Values(ConvolutionKernels.Run(Network, shape[0], learns: false, () => Network.Forward(input, new Pass(Leaves, Views, Training: false)))).ToArray();
+        var input = OnDevice(Input(inputs, shape));
+        return Values(ConvolutionKernels.Run(Network, shape[0], learns: false, () => Network.Forward(input, Begin(training: false)))).ToArray();
     }
+
+    /// <summary>A pass with the weights as they are now.</summary>
+    protected Pass Begin(bool training, ulong seed = 0) => Device is null
+        ? new(Leaves, Views, training, seed)
+        : new([.. Leaves.Select(leaf => OnDevice(leaf.detach()).requires_grad_(true))], [.. Views.Select(OnDevice)], training, seed);
+
+    /// <summary>A tensor where passes are computed.</summary>
+    protected Tensor OnDevice(Tensor tensor) => Device is null ? tensor : tensor.to(Device);
 
     /// <summary>Inputs as a tensor. Images lie in memory with their channels last, which all layers behind keep up: PyTorch pools such
     /// images many times as fast, and trains on them nearly twice as fast.</summary>
@@ -76,8 +87,8 @@ internal class Predictor : IDisposable
         return filled;
     }
 
-    /// <summary>A tensor's values, for as long as it lives. As one block: TorchSharp's own accessor goes value by value.</summary>
-    protected static Span<float> Values(Tensor tensor) => MemoryMarshal.Cast<byte, float>(tensor.contiguous().bytes);
+    /// <summary>A tensor's values, for as long as it lives; of one on a GPU, those of a copy. As one block: TorchSharp's own accessor goes value by value.</summary>
+    protected static Span<float> Values(Tensor tensor) => MemoryMarshal.Cast<byte, float>((tensor.is_cuda ? tensor.cpu() : tensor).contiguous().bytes);
 
     /// <inheritdoc/>
     public virtual void Dispose()

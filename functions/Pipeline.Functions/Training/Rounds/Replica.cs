@@ -11,7 +11,7 @@ internal sealed class Replica : Predictor
     public Replica(TrainingSpec spec, Network network, TrainState state)
         : base(network, state.Weights, state.Buffers)
     {
-        (_spec, Round) = (spec, state.Round);
+        (_spec, Round, Device) = (spec, state.Round, TorchLibrary.Gpu);
         _slots = [.. state.Slots.Select(s => tensor(s))];
     }
 
@@ -34,20 +34,14 @@ internal sealed class Replica : Predictor
     {
         set_num_threads(1); // OpenMP keeps the number a thread, and this one may be new.
         using var scope = NewDisposeScope();
-        var pass = new Pass(Leaves, Views, Training: true, seed);
-        var input = Input(inputs, shape);
-        var (loss, gradients) = ConvolutionKernels.Run(Network, shape[0], learns: true, () =>
-        {
-            var sum = Losses.Sum(_spec, Network.Forward(input, pass), targets, Network.Program);
-            return (sum, autograd.grad([sum], pass.Learnt ?? [.. Leaves.Skip(Network.Frozen.Tensors)], allow_unused: true));
-        });
+        var (loss, gradients, statistics) = Learn(inputs, targets, shape, seed);
         var values = new float[PieceLength];
         foreach (var (slot, gradient) in Network.Weights.Skip(Network.Frozen.Tensors).Zip(gradients))
         {
             if (gradient is not null && !gradient.IsInvalid)
                 Values(gradient).CopyTo(values.AsSpan(slot.Offset, slot.Length));
         }
-        foreach (var (index, statistic) in pass.Statistics)
+        foreach (var (index, statistic) in statistics)
         {
             var slot = Network.Buffers[index];
             var target = values.AsSpan(Network.WeightCount + slot.Offset, slot.Length);
@@ -55,6 +49,17 @@ internal sealed class Replica : Predictor
             System.Numerics.Tensors.TensorPrimitives.Multiply(target, (float)targets.Length, target);
         }
         return new Piece(slice, slice + 1, targets.Length, loss.item<float>(), values);
+    }
+
+    /// <summary>The pass of <see cref="Gradient"/>. Its results are where it was computed, and belong to the caller's dispose scope.</summary>
+    public (Tensor Loss, IList<Tensor> Gradients, Dictionary<int, Tensor> Statistics) Learn(ReadOnlySpan<float> inputs, float[] targets, long[] shape, ulong seed)
+    {
+        var (pass, input) = (Begin(training: true, seed), OnDevice(Input(inputs, shape)));
+        return ConvolutionKernels.Run(Network, shape[0], learns: true, () =>
+        {
+            var sum = Losses.Sum(_spec, Network.Forward(input, pass), targets, Network.Program);
+            return (sum, autograd.grad([sum], pass.Learnt ?? [.. pass.Weights.Skip(Network.Frozen.Tensors)], allow_unused: true), pass.Statistics);
+        });
     }
 
     /// <summary>One step of the optimiser.</summary>
