@@ -52,7 +52,7 @@ internal static class PlanExplanation
         if (stage is { Scan: null, Shuffle: { Table: var table, Partitions: var partitions } })
         {
             yield return new PlanStage(stage.Title, [], stage.TaskCount, stage.Tasks.Sum(t => t.Bytes), stage.Tasks.Sum(t => t.Rows), stage.Tasks.Sum(t => t.Files.Sum(f => f.RowGroups.Count)),
-                [$"deals out table {table.Read.Table} by {table.Key} into {partitions} partitions", .. stage.MayStay ? ["unless all that it is joined with turns out small: then every task reads that whole"] : Array.Empty<string>()]);
+                [$"deals out table {table.Read.Table} by {table.Title} into {partitions} partitions", .. stage.MayStay ? ["unless all that it is joined with turns out small: then every task reads that whole"] : Array.Empty<string>()]);
             yield break;
         }
 

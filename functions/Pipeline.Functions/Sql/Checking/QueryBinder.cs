@@ -109,6 +109,21 @@ internal sealed class QueryBinder : IDisposable
         }
     }
 
+    /// <summary>The type of an expression over some columns, if it is null where all of them are; otherwise null.</summary>
+    public async Task<string?> TypeIfNullOfNullsAsync(string expression, IReadOnlyList<ColumnSchema> columns, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var nulls = string.Join(", ", columns.Select(c => $"CAST(NULL AS {c.Type}) AS {SqlText.Name(c.Name)}"));
+            return await _session.RunAsync(
+                $"SELECT typeof(v) FROM (SELECT TRY({expression}) AS v FROM (SELECT {nulls})) WHERE v IS NULL", reader => reader.Read() ? reader.GetString(0) : null, cancellationToken);
+        }
+        catch (Exception e) when (e is SqlException or SqlExecutionException or SqlMemoryException or SqlTimeoutException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>By how many microseconds at least and at most an expression over a time <c>t</c> is later than it; null if it is no such time.</summary>
     public async Task<(long Least, long Most)?> ShiftAsync(string expression, CancellationToken cancellationToken)
     {

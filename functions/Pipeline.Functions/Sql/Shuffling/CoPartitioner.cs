@@ -21,7 +21,7 @@ internal sealed class CoPartitioner(SplitContext context)
     {
         DealtRows? best = null;
         var scope = await ScopeAsync(select, null, cancellationToken);
-        foreach (var seed in Seeds(select).Take(MostKeys))
+        foreach (var seed in Seeds(select).Concat(await ComputedSeedsAsync(select, scope, cancellationToken)).Take(MostKeys))
         {
             if (await SelectAsync(select, scope, seed, cancellationToken) is { } dealt && (joinsOnly || RowWise.Aggregates(select) || AreCovered(select, scope, dealt))
                 && (dealt.Tables.Count > 1 || IsWorthAlone(select, scope, dealt)) && (best is null || Weight(dealt) > Weight(best)))
@@ -39,9 +39,33 @@ internal sealed class CoPartitioner(SplitContext context)
 
     private async Task<ColumnScope> ScopeAsync(JsonObject select, ColumnScope? outer, CancellationToken cancellationToken)
     {
-        if (!_scopes.TryGetValue(select, out var scope))
-            _scopes[select] = scope = await ColumnScope.OfAsync(context, select, outer, cancellationToken);
+        if (_scopes.TryGetValue(select, out var scope))
+            return scope;
+        _scopes[select] = scope = await ColumnScope.OfAsync(context, select, outer, cancellationToken);
+        if (context.Sizes is { FitOneTask: false })
+            await scope.AddComputedAsync(context, select, cancellationToken);
         return scope;
+    }
+
+    // Expressions over the large table, of the SELECT, of those that it reads, and of subqueries that look at their rows.
+    private async Task<List<KeyColumn>> ComputedSeedsAsync(JsonObject select, ColumnScope scope, CancellationToken cancellationToken)
+    {
+        var keys = scope.Computed.ToList();
+        if (context.Sizes is not { FitOneTask: false })
+            return keys;
+        foreach (var query in RowWise.OwnExpressions(select).Where(e => e.IsExpression("SUBQUERY")).Select(e => e["subquery"]!["node"]!.AsObject()).Where(q => q.Type() == "SELECT_NODE"))
+            keys.AddRange((await ScopeAsync(query, scope, cancellationToken)).Computed);
+        foreach (var query in Selects(select.Object("from_table")!))
+            keys.AddRange(await ComputedSeedsAsync(query, await ScopeAsync(query, null, cancellationToken), cancellationToken));
+        var large = Sources(select.Object("from_table")!).Where(context.IsLarge).ToList();
+        return [.. keys.Where(key => large.Contains(key.Relation)).Distinct()];
+
+        static IEnumerable<JsonObject> Selects(JsonObject from) => from.Type() switch
+        {
+            "JOIN" => Selects(from.Object("left")!).Concat(Selects(from.Object("right")!)),
+            "SUBQUERY" when from["subquery"]!["node"]!.AsObject() is var query && query.Type() == "SELECT_NODE" => [query],
+            _ => [],
+        };
     }
 
     private long Weight(DealtRows dealt) => dealt.Tables.Select(t => t.Relation).Distinct().Sum(t => context.Sizes!.Of(t.Text("table_name")).Bytes);

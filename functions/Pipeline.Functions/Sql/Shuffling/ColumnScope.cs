@@ -11,6 +11,7 @@ internal sealed class ColumnScope
     private readonly List<(JsonObject Relation, string Alias, IReadOnlyList<ColumnSchema>? Columns)> _relations = [];
     private readonly HashSet<string> _merged = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, JsonObject> _aliases;
+    private readonly Dictionary<JsonObject, (KeyColumn Column, string Type)> _computed = [];
     private bool _hidesColumns;
     private readonly ColumnScope? _outer;
 
@@ -37,9 +38,24 @@ internal sealed class ColumnScope
         return scope;
     }
 
+    /// <summary>The expressions that count as columns.</summary>
+    public IEnumerable<KeyColumn> Computed => _computed.Values.Select(key => key.Column);
+
+    /// <summary>Lets those expressions of the SELECT count as columns that its tables can be dealt out by.</summary>
+    public async Task AddComputedAsync(SplitContext context, JsonObject select, CancellationToken cancellationToken)
+    {
+        foreach (var expression in ComputedKeys.Candidates(select).ToList())
+        {
+            if (await ComputedKeys.OfAsync(context, expression, this, cancellationToken) is { } key)
+                _computed[expression] = key;
+        }
+    }
+
     /// <summary>The column that a reference means, with its type.</summary>
     public (KeyColumn Column, string Type)? Find(JsonObject? expression)
     {
+        if (expression is not null && _computed.TryGetValue(expression, out var computed))
+            return computed;
         if (expression?.IsExpression("COLUMN_REF") != true || expression.Texts("column_names") is not { Count: 1 or 2 } names)
             return null;
         var relations = _relations.Where(r => names.Count == 1 || Same(r.Alias, names[0])).ToList();

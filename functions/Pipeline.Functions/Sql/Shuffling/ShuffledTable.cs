@@ -20,12 +20,16 @@ public sealed record ShuffledTable(IReadOnlyList<string> Names, TableRead Read, 
     [JsonIgnore]
     public bool IsFiltered { get; init; }
 
+    /// <summary>The hash of a key that is an expression; null where it is the column.</summary>
+    [JsonInclude]
+    internal string? ComputedHash { get; init; }
+
     /// <summary>What people call the key.</summary>
     public string Title { get; init; } = Key;
 
     /// <summary>The condition of a part of a partition, with all rows of each of its keys.</summary>
     internal string PartOf(int partitions, int number, int of) =>
-        $"(hash(CAST({SqlText.Name(Key)} AS {KeyColumn.HashedAs(Columns.First(c => c.Name == Key).Type)})) // {SqlText.Number(partitions)}) % 65536 * {SqlText.Number(of)} // 65536 = {SqlText.Number(number)}";
+        $"({ComputedHash ?? KeyColumn.Hash(SqlText.Name(Key), Columns.First(c => c.Name == Key).Type)} // {SqlText.Number(partitions)}) % 65536 * {SqlText.Number(of)} // 65536 = {SqlText.Number(number)}";
 
     /// <summary>The rows with the number of their partition as the last column.</summary>
     /// <param name="partitions">How many there are.</param>

@@ -5,7 +5,7 @@ namespace Pipeline.Sql;
 /// <summary>Has one block read its tables partition by partition.</summary>
 internal sealed class TableShuffler(SplitContext context)
 {
-    private readonly List<(string Name, string Table, string Key, string? WhyWhole)> _dealt = [];
+    private readonly List<(string Name, string Table, KeyColumn Key, string? WhyWhole)> _dealt = [];
     private Func<JsonObject, bool> _isKey = _ => false;
 
     /// <summary>Whether the rows of one table alone are dealt out: they have an order until then, which those of a join have not.</summary>
@@ -30,8 +30,9 @@ internal sealed class TableShuffler(SplitContext context)
                 await lookup.AskAboutNullsAsync(context, cancellationToken);
         }
 
-        foreach (var (index, (relation, key)) in dealt.Tables.Index())
+        foreach (var (index, key) in dealt.Tables.Index())
         {
+            var relation = key.Relation;
             var whyWhole = SlicedReads.WhyNot(select, relation);
             var table = relation.Text("table_name");
             if (index > 0)
@@ -76,7 +77,7 @@ internal sealed class TableShuffler(SplitContext context)
         }
 
         // A table that is needed whole serves all who read it.
-        var shuffled = uses.GroupBy(u => (u.Table, u.Key, Conditions: uses.Exists(o => o.Table == u.Table && o.Key == u.Key && o.Conditions.Length == 0) ? "" : u.Conditions));
+        var shuffled = uses.GroupBy(u => (u.Table, u.Key.Name, u.Key.Sql, Conditions: uses.Exists(o => (o.Table, o.Key.Name, o.Key.Sql) == (u.Table, u.Key.Name, u.Key.Sql) && o.Conditions.Length == 0) ? "" : u.Conditions));
         context.Replace(block with
         {
             Shuffled = [.. shuffled.Select(g => Shuffle([.. g], g.Key.Conditions))],
@@ -109,15 +110,18 @@ internal sealed class TableShuffler(SplitContext context)
 
     private ShuffledTable Shuffle(List<Use> uses, string conditions)
     {
-        var (table, key) = (uses[0].Table, uses[0].Key);
+        var (table, key) = (uses[0].Table, uses[0].Key.Name);
         var columns = context.ColumnsOf(table)!.Where(c => c.Name == key || uses.Exists(u => u.Columns.Contains(c.Name))).Select(c => new ColumnSchema(c.Name, c.Type)).ToList();
         SplitContext.EnsureCarried(columns);
-        var hashed = KeyColumn.HashedAs(columns.First(c => c.Name == key).Type);
-        var sql = $"SELECT {string.Join(", ", columns.Select(c => SqlText.Name(c.Name)))}, hash(CAST({SqlText.Name(key)} AS {hashed})) AS {SplitNames.PartitionNumber} FROM {(context.Blocks.Any(b => b.Name == table) ? SplitNames.Joined : SqlText.Name(table))}{(conditions.Length == 0 ? "" : $" WHERE {conditions}")}";
+        // A row for which the key cannot be computed fails where the query itself comes to it, if it does.
+        var computed = uses[0].Key is { Sql: { } expression, Type: { } type } ? KeyColumn.Hash($"TRY({expression})", type) : null;
+        var hash = computed ?? KeyColumn.Hash(SqlText.Name(key), columns.First(c => c.Name == key).Type);
+        var sql = $"SELECT {string.Join(", ", columns.Select(c => SqlText.Name(c.Name)))}, {hash} AS {SplitNames.PartitionNumber} FROM {(context.Blocks.Any(b => b.Name == table) ? SplitNames.Joined : SqlText.Name(table))}{(conditions.Length == 0 ? "" : $" WHERE {conditions}")}";
         return new ShuffledTable([.. uses.Select(u => u.Name)], new TableRead(table, [.. columns.Select(c => c.Name)], conditions.Length == 0 ? null : uses[0].Filter), sql, columns, key)
         {
             IsFiltered = conditions.Length > 0,
-            Title = context.TitleOf(table, key),
+            ComputedHash = computed,
+            Title = computed is null ? context.TitleOf(table, key) : columns.OrderByDescending(c => c.Name.Length).Aggregate(uses[0].Key.Sql!, (text, c) => text.Replace(c.Name, context.TitleOf(table, c.Name), StringComparison.Ordinal)),
             Sliceable = [.. _dealt.Where(d => d.WhyWhole is null && uses.Exists(u => u.Name == d.Name)).Select(d => d.Name)],
         };
     }
@@ -143,5 +147,5 @@ internal sealed class TableShuffler(SplitContext context)
         }
     }
 
-    private sealed record Use(string Name, string Table, string Key, IReadOnlyList<string> Columns, string Conditions, ScanFilter? Filter);
+    private sealed record Use(string Name, string Table, KeyColumn Key, IReadOnlyList<string> Columns, string Conditions, ScanFilter? Filter);
 }

@@ -22,6 +22,9 @@ public sealed class DealtColumnsTests
     [InlineData("select a from t where k not in (select k from u)")]
     [InlineData("select a from u where k in (select k from t)")]
     [InlineData("select a from t where v > (select avg(v) from u)")]
+    [InlineData("select t.v from t join u on lower(t.a) = lower(u.b)")]
+    [InlineData("select t.v from t left join u on t.k = u.a::int")]
+    [InlineData("select rank() over (partition by left(a, 3) order by v) from t")]
     [InlineData("select distinct a, b from t")]
     [InlineData("select distinct on (k) * from t order by k, v desc")]
     public async Task Plan_LargeTables_NoTaskReadsOneWholeOrMakesAllRows(string sql)

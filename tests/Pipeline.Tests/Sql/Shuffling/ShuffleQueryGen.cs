@@ -107,6 +107,27 @@ internal static class ShuffleQueryGen
             _ => new GeneratedQuery($"SELECT n, s FROM a l WHERE {lookup}", false, [feature]),
         };
 
+    // Over a table called @. The last ones are not null where an outer join has found no row.
+    private static Gen<GeneratedQuery> Computed =>
+        from key in Gen.OneOf("upper(@.s)", "@.k + @.i % 2", "year(@.t)", "CAST(@.i AS VARCHAR)", "round(@.x)", "@.li[1]", "TRY_CAST(@.s AS INTEGER)", "coalesce(@.k, 1)", "concat(@.s, 'a')")
+        from first in Gen.OneOf("JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN")
+        from second in Gen.OneOf("JOIN", "LEFT JOIN", "ANTI JOIN")
+        from shape in Gen.Int[0, 7]
+        let l = key.Replace('@', 'l')
+        let r = key.Replace('@', 'r')
+        let q = key.Replace('@', 'q')
+        select shape switch
+        {
+            0 => new GeneratedQuery($"SELECT l.n, r.n FROM a l {first} b r ON {l} = {r}", false, ["join by expressions"]),
+            1 => new GeneratedQuery($"SELECT l.n, r.n FROM a l {first} b r ON {l} = {r} {second} c q ON {q} = {r}", false, ["join by expressions"]),
+            2 => new GeneratedQuery($"SELECT l.n, r.n FROM a l {first} b r ON l.t = r.t {second} c q ON {q} = {r}", false, ["join by expressions"]),
+            3 => new GeneratedQuery($"SELECT l.n, r.n, count(*) OVER (PARTITION BY {r}) AS c FROM a l {first} b r ON {l} = {r}", false, ["window by an expression"]),
+            4 => new GeneratedQuery($"SELECT n, {l} AS u, rank() OVER (PARTITION BY u ORDER BY n) AS p FROM a l", false, ["window by an expression"]),
+            5 => new GeneratedQuery($"SELECT l.n, r.m FROM (SELECT n, {l} AS u FROM a l) l {first} (SELECT n AS m, {r} AS u FROM a r) r USING (u)", false, ["join by items"]),
+            6 => new GeneratedQuery($"SELECT n FROM a l WHERE NOT EXISTS (SELECT 1 FROM b r WHERE {r} = {l} AND r.n > 3) OR n IN (1, 2)", false, ["subquery by expressions"]),
+            _ => new GeneratedQuery($"SELECT count(DISTINCT {l}) FROM a l WHERE {l} IN (SELECT {r} FROM b r)", true, ["subquery by expressions"]),
+        };
+
     private static Gen<GeneratedQuery> Distinct =>
         from key in Key
         from @where in Where
@@ -151,7 +172,7 @@ internal static class ShuffleQueryGen
         };
 
     /// <summary>Whole queries.</summary>
-    public static Gen<GeneratedQuery> Query { get; } = Gen.Frequency((6, Joins), (2, ManyJoins), (4, Steps), (3, Correlated), (3, Lookups), (1, Distinct), (3, Windows), (2, SetOperations));
+    public static Gen<GeneratedQuery> Query { get; } = Gen.Frequency((6, Joins), (2, ManyJoins), (4, Steps), (3, Correlated), (3, Lookups), (1, Distinct), (3, Computed), (3, Windows), (2, SetOperations));
 
     /// <summary>What must have been shuffled at least once.</summary>
     public static IReadOnlyList<string> Features { get; } =
@@ -161,5 +182,6 @@ internal static class ShuffleQueryGen
         "subquery of joined", "groups of groups", "steps", "groups of steps", "star of steps", "steps in a subquery", "window by another key", "steps with using", "outer steps",
         "steps over one table", "steps with exists", "steps with in", "window of some rows", "filtered window", "qualify", "top of windows", "window over join", "two windows", "window",
         "count of a set operation", "groups of a union", "set operation", "two set operations", "in", "not in", "in of joined", "not in of joined", "distinct rows", "distinct on",
+        "join by expressions", "window by an expression", "join by items", "subquery by expressions",
     ];
 }
