@@ -81,6 +81,9 @@ public sealed class StreamTask : IDisposable
     /// <summary>The watermark by which windows were closed last, in microseconds since 1970-01-01 UTC; <see cref="long.MinValue"/> for none.</summary>
     public long ClosedTo => _state?.Closed.Watermark ?? long.MinValue;
 
+    /// <summary>How many events it remembers to look at them from others.</summary>
+    internal long Remembered => _history?.Count ?? 0;
+
     /// <summary>How much it remembers.</summary>
     /// <param name="maxKeys">How many keys there may be: counting is exact where there are more.</param>
     public StreamStateSize Measure(long maxKeys) => new(
@@ -307,6 +310,9 @@ public sealed class StreamTask : IDisposable
     /// <summary>The watermark that completes the oldest windows, so many that a share of the state can go; null where there is no state.</summary>
     /// <param name="share">The share, 0 to 1.</param>
     public long? CompletionOf(double share) => _state?.CompletionOf(Math.Clamp(share, 0, 1)) is { } watermark ? Query.Window!.ClosingFrom(watermark) + Delay : null;
+
+    /// <summary>The watermark that gives out all windows, also corrections of those that were closed ahead of the events; null where there is no state.</summary>
+    internal long? CompletionOfAll() => CompletionOf(1) is { } last ? Math.Max(last, ClosedTo + Delay) : null;
 
     /// <summary>The start of the earliest window that may still be given out or corrected, in microseconds since 1970-01-01 UTC; null where none is known.</summary>
     public long? OldestOpen() => _state?.OldestOpen();

@@ -96,7 +96,7 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
             await AddShuffleAsync(idle: true, cancellationToken);
         else if (_stream.Query is { HasHistory: true, IsWindowed: false } && !_stream.Compiled.IsShuffled)
             await session.AddLastRowsAsync(OfEvents, cancellationToken);
-        else if (_stream.Compiled.IsShuffled || _intake.Watermark is not { } watermark || session.Task.CompletionOf(1) is not { } last
+        else if (_stream.Compiled.IsShuffled || _intake.Watermark is not { } watermark || session.Task.CompletionOfAll() is not { } last
             || !await session.CloseWindowsAsync(last, _intake.MaxEventTime ?? watermark, watermark, cancellationToken))
             return;
         await CommitIntakeAsync(idle: true, cancellationToken);

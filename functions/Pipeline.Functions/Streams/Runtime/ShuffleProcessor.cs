@@ -61,7 +61,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
             await session.AddLastRowsAsync(e => e with { EventTime = Latest() ?? 0, Enqueued = Micros.Of(session.State.LastArrival) }, cancellationToken);
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
         }
-        else if (Latest() is { } latest && session.Task.CompletionOf(1) is { } last && await session.CloseWindowsAsync(last, latest, Settled(latest), cancellationToken))
+        else if (Latest() is { } latest && session.Task.CompletionOfAll() is { } last && await session.CloseWindowsAsync(last, latest, Settled(latest), cancellationToken))
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
     }
 
@@ -185,14 +185,19 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
 
     // A sender that is idle goes on where it stood: until then, windows that closed without it are kept to be corrected. So are all while it is expected.
     private long Settled(long watermark) =>
-        ExpectsIdle ? Never : Math.Min(watermark, _sources.Values.Where(s => s.Watermark > watermark - Micros.Of(Kept)).Min(s => s.Watermark) ?? watermark);
+        !HasRoomForEvents ? watermark
+        : ExpectsIdle ? Never
+        : Math.Min(Math.Min(watermark, OfSlowestHub()), _sources.Values.Where(s => s.Watermark > watermark - Micros.Of(Kept)).Min(s => s.Watermark) ?? watermark);
 
     // Rows without windows are never corrected: those that wait do so for senders that are expected, too. Pairs come at once, so their events can
-    // be kept like windows. Remembered events are removed only when they have doubled, and must not fill the state meanwhile.
-    private long Horizon(long watermark) =>
-        session.State.Keys > session.Stream.Spec.State.MaxKeys / 4 ? watermark
-        : !session.Stream.Query.HasWaitingRows ? Settled(watermark)
-        : ExpectsIdle ? Never : watermark;
+    // be kept like windows.
+    private long Horizon(long watermark) => !session.Stream.Query.HasWaitingRows ? Settled(watermark) : ExpectsIdle && HasRoomForEvents ? Never : watermark;
+
+    // A joined hub may get its events much later, as where one file is sent after the other.
+    private long OfSlowestHub() => _sources.GroupBy(s => HubPartition.Of(s.Key).Source).Min(hub => hub.Max(s => s.Value.Watermark) ?? Never);
+
+    // Remembered events are removed only when they have doubled, and must not fill the state meanwhile.
+    private bool HasRoomForEvents => session.Task.Remembered <= session.Stream.Spec.State.MaxKeys / 4;
 
     // Events that are sent at once reach their partitions one after the other, and the first may be days ahead by then. So silence counts
     // against a sender only while others have events.

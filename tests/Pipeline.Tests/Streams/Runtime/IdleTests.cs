@@ -119,6 +119,27 @@ public sealed class IdleTests : IDisposable
         Assert.Equal(_bed.Batch(Pairs), _bed.Sink.Rows());
     }
 
+    [Theory]
+    [InlineData("select t.id, q.bid", "", 1_000, "[0,7] [1,7]")]
+    [InlineData("select count(*) as n", " group by tumble(t.time, '1 minute')", 1_000, "[2]")]
+    [InlineData("select t.id, q.bid", "", 12, "")]
+    public async Task Pairs_OfAHubThatGetsItsEventsMinutesLater_AreFoundWhileThereIsRoom(string select, string groups, int maxKeys, string rows)
+    {
+        const string Join = """ "join": { "quotes": { "hub": "events", "columns": { "bid": "BIGINT", "at": "TIMESTAMP" }, "eventTime": "at" } } """;
+        await using var host = _bed.Host();
+        await host.PutAsync("pairs", StreamBed.Spec(
+            $"{select} from trades t join quotes q on q.at between t.time and t.time + interval '1 minute'{groups}", $$"""{{Join}}, "state": { "maxKeys": {{maxKeys}} } """));
+        _bed.Trade(0, 0, "S", 1, 1);
+        _bed.Trade(1, 1, "S", 1, 2);
+        _bed.Flush();
+        await WaitAsync(host, seconds: 120);
+
+        _bed.Hubs.Append("events", 0, """{"bid":7,"at":"2026-01-31T12:00:30Z"}""");
+        await host.Runtime.FlushAsync("pairs", default);
+
+        Assert.Equal(rows.Split(' ', StringSplitOptions.RemoveEmptyEntries), _bed.Sink.Rows());
+    }
+
     [Fact]
     public async Task Rows_ThatWaitForAPartitionWithoutEvents_ComeOnceItIsIdle()
     {
@@ -156,6 +177,22 @@ public sealed class IdleTests : IDisposable
 
         Assert.Equal(_bed.Batch(StreamBed.BatchBars), _bed.Sink.Rows());
         Assert.False(await host.Runtime.FlushAsync("none", default));
+    }
+
+    [Theory]
+    [InlineData(StreamBed.Local)]
+    [InlineData(""" "partitionKey": [] """)]
+    public async Task Flush_AfterALongSilence_CorrectsWindowsThatCameEarly(string more)
+    {
+        await using var host = _bed.Host();
+        await host.PutAsync("bars", StreamBed.Spec(Bars, more));
+        _bed.Trade(0, 0, "S", 1, 5);
+        await WaitAsync(host, seconds: 240);
+        _bed.Trade(0, 1, "S", 1, 6);
+
+        await host.Runtime.FlushAsync("bars", default);
+
+        Assert.Equal(_bed.Batch(StreamBed.BatchBars), _bed.Sink.Rows());
     }
 
     private async Task WaitAsync(StreamHost host, int seconds)
