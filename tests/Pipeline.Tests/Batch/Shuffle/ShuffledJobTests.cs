@@ -72,8 +72,8 @@ public sealed class ShuffledJobTests : IDisposable
 
     [Theory]
     [InlineData("select s.k, count(*) as c, max(s.text) as t, max(o.text) as u from s join o on s.k = o.k group by s.k", true)]
-    [InlineData("select id, text from s where not exists (select 1 from o where o.k = s.k and o.id + 0 = s.id and o.text > '5')", true)]
-    [InlineData("select count(*) as c, count(s.text) as n, count(o.text) as m from s full join o on s.k = o.k and o.id + 0 = s.id", false)]
+    [InlineData("select id, text from s where not exists (select 1 from o where o.k = s.k and o.id - s.id = 0 and o.text > '5')", true)]
+    [InlineData("select count(*) as c, count(s.text) as n, count(o.text) as m from s full join o on s.k = o.k and o.id - s.id = 0", false)]
     public async Task Run_OneKeyHasMostRows_ItsPartitionIsSplitWhereTheQueryAllowsIt(string query, bool isSplit)
     {
         for (var i = 0; i < 8; i++)
