@@ -359,7 +359,7 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
 
     private async Task DeriveAsync(JsonObject query, CancellationToken cancellationToken)
     {
-        if (context.ReadsOrigin(query))
+        if (context.ReadsOrigin(query) || context.OtherAggregated(query) is not { } other)
         {
             await context.DeriveAsync(query, await RewriteAloneAsync(query, cancellationToken), cancellationToken);
             return;
@@ -373,7 +373,7 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
 
         var (origin, large) = (context.Origin, context.Large);
         string? problem;
-        context.SpreadOver(context.OtherAggregated(query)!);
+        context.SpreadOver(other);
         try
         {
             problem = await TryBlockAsync(query, cancellationToken);
