@@ -23,7 +23,7 @@ public static class PipelineApp
     /// <summary>The largest body that a request may have, in bytes: what the Functions host lets through.</summary>
     public const long MaxBodyBytes = 104_857_600;
 
-    /// <summary>Registers every room.</summary>
+    /// <summary>Registers every module.</summary>
     /// <param name="builder">The worker's builder, official or embedded.</param>
     /// <param name="configuration">Application settings.</param>
     public static void Configure(IFunctionsWorkerApplicationBuilder builder, IConfiguration configuration)
@@ -51,7 +51,7 @@ public static class PipelineApp
         services.AddTraining();
         services.AddGrid(configuration);
         services.AddGovernance(configuration);
-        services.AddApiDocs();
+        services.AddApiDocs(PipelineModules.Assemblies);
         services.AddUsers();
     }
 }

@@ -1,6 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
-using System.Security.Authentication;
 using Pipeline.Client;
 
 namespace Pipeline.Embedded.Cli;
@@ -35,20 +33,9 @@ internal static class AppFaults
     }
 
     /// <summary>The app did not answer at all.</summary>
-    public static CliFault Unreachable(Uri app, Exception e)
-    {
-        var reason = e.InnerException switch
-        {
-            SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "nothing listens there",
-            SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData } => "there is no host of that name",
-            AuthenticationException inner => $"there is no secure connection ({inner.Message.TrimEnd('.')}); is it http, not https",
-            { } inner => inner.Message.TrimEnd('.'),
-            null => e.Message.TrimEnd('.'),
-        };
-        return CliFault.Unreachable(
-            $"The app at {app} cannot be reached: {reason}.",
-            "Check the address and that the app runs, or leave --url (and PIPELINE_URL) away to run in this process.");
-    }
+    public static CliFault Unreachable(Uri app, Exception e) => CliFault.Unreachable(
+        ConnectionErrors.Describe(app, e),
+        "Check the address and that the app runs, or leave --url (and PIPELINE_URL) away to run in this process.");
 
     /// <summary>Something answered, but not as this app does.</summary>
     public static CliFault NotPipeline(Uri app, HttpResponseMessage response, string? why)

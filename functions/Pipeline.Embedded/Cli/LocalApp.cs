@@ -108,6 +108,6 @@ internal sealed class LocalApp : IAsyncDisposable
     }
 
     // Who reads a setting says what is wrong with it, each in the exception of its own part of the app.
-    private static bool IsOfTheSettings(Exception e) => e is EmbeddedHostException or StorageException or EventHubException
+    private static bool IsOfTheSettings(Exception e) => e is EmbeddedHostException or BrokerException or StorageException or EventHubException
         || (e is InvalidOperationException && e.Message.StartsWith("The setting ", StringComparison.Ordinal));
 }

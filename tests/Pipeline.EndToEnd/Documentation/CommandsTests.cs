@@ -42,7 +42,7 @@ public sealed class CommandsTests(ITestOutputHelper output)
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
 
     // These need nothing of the other documents, and take as long as those: another newcomer reads them at the same time.
-    private static readonly string[] s_apart = ["samples/gene-search/", "samples/retail/", "samples/signal-search/", "samples/trading/", "functions/Pipeline.Functions/Grid/", "functions/Pipeline.Functions/Streams/"];
+    private static readonly string[] s_apart = ["samples/gene-search/", "samples/retail/", "samples/signal-search/", "samples/trading/", "functions/Pipeline.Grid/", "functions/Pipeline.Streams/"];
 
     private readonly ConcurrentDictionary<string, bool> _done = new();
     private readonly ConcurrentQueue<string> _failures = new();

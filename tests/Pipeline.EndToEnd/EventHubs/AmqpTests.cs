@@ -7,7 +7,6 @@ using Microsoft.Extensions.Time.Testing;
 using Pipeline.Embedded.EventHubs;
 using Pipeline.Embedded.EventHubs.Amqp;
 using Pipeline.Embedded.EventHubs.Log;
-using Pipeline.Embedded.Hosting;
 
 namespace Pipeline.EndToEnd.EventHubs;
 
@@ -318,8 +317,8 @@ public class AmqpTests
         var other = Directory.CreateTempSubdirectory("pipeline-eventhubs-").FullName;
         try
         {
-            var port = await Assert.ThrowsAsync<EmbeddedHostException>(() => EventHubsEndpoint.StartAsync(new EventHubsOptions { Root = other, Port = running.Endpoint.Port }));
-            var root = await Assert.ThrowsAsync<EmbeddedHostException>(() => EventHubsEndpoint.StartAsync(new EventHubsOptions { Root = running.Folder, Port = 0 }));
+            var port = await Assert.ThrowsAsync<BrokerException>(() => EventHubsEndpoint.StartAsync(new EventHubsOptions { Root = other, Port = running.Endpoint.Port }));
+            var root = await Assert.ThrowsAsync<BrokerException>(() => EventHubsEndpoint.StartAsync(new EventHubsOptions { Root = running.Folder, Port = 0 }));
 
             Assert.Contains($"cannot listen on port {running.Endpoint.Port}", port.Message);
             Assert.Contains("in use by another process", root.Message);
@@ -357,7 +356,7 @@ public class AmqpTests
         Assert.Contains("not a valid name for an event hub", (await FailAsync(new HubDeclaration("../ticks"))).Message);
         Assert.Contains("declared 2 times", (await FailAsync(new HubDeclaration("a"), new HubDeclaration("A"))).Message);
 
-        Task<EmbeddedHostException> FailAsync(params HubDeclaration[] hubs) => Assert.ThrowsAsync<EmbeddedHostException>(
+        Task<BrokerException> FailAsync(params HubDeclaration[] hubs) => Assert.ThrowsAsync<BrokerException>(
             () => EventHubsEndpoint.StartAsync(new EventHubsOptions { Root = running.Folder, Port = 0, Hubs = hubs }));
     }
 }

@@ -14,7 +14,7 @@ public sealed class EscapeTests : IDisposable
 {
     private const string Refused = "refused";
     private const string Bound = "bound to the same regions";
-    private const string Page = "functions/Pipeline.Functions/Governance/Residency/README.md";
+    private const string Page = "functions/Pipeline.Governance/Residency/README.md";
 
     private static readonly (string How, string Query, string More)[] s_queries =
     [

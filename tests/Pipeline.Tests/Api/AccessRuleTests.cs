@@ -39,7 +39,7 @@ public class AccessRuleTests
     public void Rule_FunctionWithBothAttributes_HasTheRole() => Assert.False(AccessRule.Of(typeof(AccessSamples).GetMethod(nameof(AccessSamples.SaysBoth))).IsOpen);
 
     private static IEnumerable<MethodInfo> HttpFunctions() =>
-        from type in typeof(PipelineApp).Assembly.GetTypes()
+        from type in PipelineModules.Types
         from method in type.GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly)
         where method.IsDefined(typeof(FunctionAttribute)) && method.GetParameters().Any(parameter => parameter.IsDefined(typeof(HttpTriggerAttribute)))
         select method;

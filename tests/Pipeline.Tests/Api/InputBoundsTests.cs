@@ -61,7 +61,7 @@ public sealed partial class InputBoundsTests(WholeApp app) : IClassFixture<Whole
     private static bool IgnoresItsBody(string route) => route.EndsWith("/compact", StringComparison.Ordinal) || route.EndsWith("/pause", StringComparison.Ordinal) || route.EndsWith("/resume", StringComparison.Ordinal);
 
     private static IEnumerable<(HttpMethod Method, string Route)> Routes() =>
-        from type in typeof(PipelineApp).Assembly.GetTypes()
+        from type in PipelineModules.Types
         from function in type.GetMethods()
         where function.IsDefined(typeof(FunctionAttribute))
         let trigger = function.GetParameters().Select(p => p.GetCustomAttribute<HttpTriggerAttribute>()).FirstOrDefault(t => t is not null)

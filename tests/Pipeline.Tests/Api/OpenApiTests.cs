@@ -11,12 +11,12 @@ public sealed class OpenApiTests(AppSchemas app) : IClassFixture<AppSchemas>
     {
         var document = Document;
 
-        var expected = ApiFunction.Of(typeof(PipelineApp).Assembly)
+        var expected = ApiFunction.Of(PipelineModules.Assemblies)
             .SelectMany(f => f.Trigger.Methods!.Select(verb => $"{verb} /{RouteParameter.Template(f.Trigger.Route!)}")).Order(StringComparer.Ordinal);
         Assert.Equal(expected, Operations(document).Select(o => $"{o.Verb} {o.Path}").Order(StringComparer.Ordinal));
         Assert.Equal(
             Infra.AppFunction.All.Where(f => f.Kind == "HTTP").Select(f => f.Name).Order(StringComparer.Ordinal),
-            ApiFunction.Of(typeof(PipelineApp).Assembly).Select(f => f.Name).Order(StringComparer.Ordinal));
+            ApiFunction.Of(PipelineModules.Assemblies).Select(f => f.Name).Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class OpenApiTests(AppSchemas app) : IClassFixture<AppSchemas>
     public void Operations_All_NameTheRoleThatTheirFunctionWants()
     {
         var document = Document;
-        foreach (var function in ApiFunction.Of(typeof(PipelineApp).Assembly))
+        foreach (var function in ApiFunction.Of(PipelineModules.Assemblies))
         {
             var operation = Operations(document).First(o => (string?)o.Operation["operationId"] == function.OperationId).Operation;
             var open = function.Method.GetCustomAttribute<OpenToAllAttribute>() is not null;
@@ -92,7 +92,7 @@ public sealed class OpenApiTests(AppSchemas app) : IClassFixture<AppSchemas>
     public void Problem_OfATypeThatIsNotTold_CannotBeAnswered() =>
         Assert.Throws<ArgumentException>(() => Responses.Problem("/api/problems/whatever", 400, "Something."));
 
-    private JsonObject Document => OpenApiDocument.Make(typeof(PipelineApp).Assembly, [.. app.All.Values]);
+    private JsonObject Document => OpenApiDocument.Make(PipelineModules.Assemblies, [.. app.All.Values]);
 
     // What is named by its address needs no more said.
     private static bool IsWithoutBody(string path) =>

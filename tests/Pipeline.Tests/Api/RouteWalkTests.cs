@@ -124,7 +124,7 @@ public sealed partial class RouteWalkTests(WholeApp app) : IClassFixture<WholeAp
     };
 
     private static IEnumerable<(HttpMethod Method, MethodInfo Function, string Route)> Routes() =>
-        from type in typeof(PipelineApp).Assembly.GetTypes()
+        from type in PipelineModules.Types
         from function in type.GetMethods()
         where function.IsDefined(typeof(FunctionAttribute))
         let trigger = function.GetParameters().Select(p => p.GetCustomAttribute<HttpTriggerAttribute>()).FirstOrDefault(t => t is not null)

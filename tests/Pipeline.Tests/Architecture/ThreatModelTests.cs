@@ -29,7 +29,7 @@ public partial class ThreatModelTests
     public void Threats_OfEveryKind_AreThere(char kind) => Assert.Contains(Lines(), line => line.Split('|')[1].Contains(kind));
 
     private static List<string> Lines() =>
-        [.. Repository.Read("functions/Pipeline.Functions/Api/Access/README.md").ReplaceLineEndings("\n").Split('\n').SkipWhile(line => line != Heading).Where(line => line.StartsWith('|') && !line.StartsWith("| | threat", StringComparison.Ordinal) && !line.StartsWith("|---", StringComparison.Ordinal))];
+        [.. Repository.Read("functions/Pipeline.Api/Access/README.md").ReplaceLineEndings("\n").Split('\n').SkipWhile(line => line != Heading).Where(line => line.StartsWith('|') && !line.StartsWith("| | threat", StringComparison.Ordinal) && !line.StartsWith("|---", StringComparison.Ordinal))];
 
     [GeneratedRegex(@"`(?<class>\w+)\.(?<method>\w+)` \|$")]
     private static partial Regex TestName();

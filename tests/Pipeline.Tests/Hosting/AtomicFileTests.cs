@@ -1,5 +1,4 @@
 using System.Text;
-using Pipeline.Embedded;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Hosting;

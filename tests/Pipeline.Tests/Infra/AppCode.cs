@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.RegularExpressions;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
@@ -8,7 +9,8 @@ namespace Pipeline.Tests.Infra;
 internal static partial class AppCode
 {
     private static readonly Lazy<IReadOnlyList<MethodDefinition>> s_methods = new(() =>
-        [.. ModuleDefinition.ReadModule(typeof(PipelineApp).Assembly.Location).GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody)]);
+        [.. Modules(typeof(PipelineApp).Assembly).Distinct().SelectMany(module => ModuleDefinition.ReadModule(module.Location).GetTypes())
+            .SelectMany(type => type.Methods).Where(method => method.HasBody)]);
 
     /// <summary>The names of settings among the texts in the code. One that is put together, such as <c>PipelineHub</c> with a number, is
     /// here with its fixed part.</summary>
@@ -49,6 +51,11 @@ internal static partial class AppCode
             parameter.Name.Equals("container", StringComparison.OrdinalIgnoreCase) && parameter.ParameterType.MetadataType == MetadataType.String) ?? -1;
         return index < 0 ? null : Argument(call, called.Parameters.Count - 1 - index);
     }
+
+    // The app's assembly and all of ours that it depends on.
+    private static IEnumerable<Assembly> Modules(Assembly assembly) => assembly.GetReferencedAssemblies()
+        .Where(name => name.Name!.StartsWith("Pipeline.", StringComparison.Ordinal) && name.Name != "Pipeline.Client")
+        .Select(Assembly.Load).SelectMany(Modules).Append(assembly);
 
     // Goes back over what makes the later arguments, to what makes the one that is looked for; null where that is no text.
     private static string? Argument(Instruction call, int laterArguments)

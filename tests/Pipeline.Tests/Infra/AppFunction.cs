@@ -14,7 +14,7 @@ internal sealed record AppFunction(string Name, string Room, TriggerBindingAttri
     /// <summary>Every function of the app.</summary>
     public static IReadOnlyList<AppFunction> All { get; } =
     [
-        .. from type in typeof(PipelineApp).Assembly.GetTypes()
+        .. from type in PipelineModules.Types
            from method in type.GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly)
            let function = method.GetCustomAttribute<FunctionAttribute>()
            where function is not null

@@ -22,7 +22,7 @@ public sealed class TrainingProgramTests : IDisposable
     {
         var source = Repository.Read("tests/Pipeline.Tests/Training/Towers.cs");
 
-        Assert.Contains(source[source.IndexOf("public sealed class Towers", StringComparison.Ordinal)..], Repository.Read("functions/Pipeline.Functions/Training/README.md"), StringComparison.Ordinal);
+        Assert.Contains(source[source.IndexOf("public sealed class Towers", StringComparison.Ordinal)..], Repository.Read("functions/Pipeline.Training/README.md"), StringComparison.Ordinal);
     }
 
     [Fact]

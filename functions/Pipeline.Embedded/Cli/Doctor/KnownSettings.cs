@@ -41,7 +41,7 @@ internal static class KnownSettings
     /// <summary>The functions of the app.</summary>
     public static IReadOnlyList<string> Functions { get; } =
     [
-        .. typeof(PipelineApp).Assembly.GetTypes().SelectMany(type => type.GetMethods())
+        .. PipelineModules.Types.SelectMany(type => type.GetMethods())
             .Select(method => method.GetCustomAttribute<FunctionAttribute>()?.Name).OfType<string>().Order(StringComparer.Ordinal),
     ];
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Pipeline.Embedded.EventHubs;
-using Pipeline.Embedded.Hosting;
 using Pipeline.Tests.Hosting;
 using Pipeline.Tests.Storage;
 
@@ -43,7 +42,7 @@ public sealed class KafkaPortTests : IDisposable
         using var folder = new TemporaryFolder();
         var options = new EventHubsOptions { Root = folder.Path, Port = 0, KafkaPort = _port, Hubs = [new HubDeclaration("ticks", 1)] };
 
-        var refused = await Assert.ThrowsAsync<EmbeddedHostException>(() => EventHubsEndpoint.StartAsync(options));
+        var refused = await Assert.ThrowsAsync<BrokerException>(() => EventHubsEndpoint.StartAsync(options));
 
         Assert.Contains($"The Kafka endpoint cannot listen on port {_port}", refused.Message);
         await using var again = await EventHubsEndpoint.StartAsync(options with { KafkaPort = 0 });

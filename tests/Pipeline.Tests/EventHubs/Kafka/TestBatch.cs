@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Text;
 using Pipeline.Embedded.EventHubs.Kafka.Protocol;
 using Pipeline.Embedded.EventHubs.Kafka.Records;
-using Pipeline.Embedded.EventHubs.Log;
 
 namespace Pipeline.Tests.EventHubs.Kafka;
 

@@ -150,7 +150,7 @@ public sealed class OrderSinkTests : IDisposable
         await PublishAsync(Sink(), 9, rows);
         Directory.Delete(_bed.Folder["datasets"], recursive: true);
 
-        await new SinkStates(_bed.Store).RemoveAsync("orders", default);
+        await new SinkStates(_bed.Store, [new(BookStore.Container)]).RemoveAsync("orders", default);
         await PublishAsync(Sink(), 1, rows);
 
         Assert.Equal(Expected(rows, null), Executions());

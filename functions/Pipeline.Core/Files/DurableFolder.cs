@@ -1,0 +1,139 @@
+using System.Runtime.InteropServices;
+
+namespace Pipeline;
+
+/// <summary>Changes to folders that outlive a loss of power. .NET can flush files, but not the folders that name them.</summary>
+internal static class DurableFolder
+{
+    private const int NoEntry = 2;
+    private const int Exists = 17;
+    private const int CrossDevice = 18;
+    private const int MostAttempts = 100;
+
+    /// <summary>Makes a folder and those above it.</summary>
+    public static void Create(string folder)
+    {
+        for (var attempt = 1; !Directory.Exists(folder); attempt++)
+        {
+            var parent = Path.GetDirectoryName(folder);
+            if (parent is not null) Create(parent);
+            try
+            {
+                Directory.CreateDirectory(folder);
+                if (parent is not null) Flush(parent);
+                return;
+            }
+            catch (DirectoryNotFoundException) when (attempt < MostAttempts)
+            {
+                // The folder above went with the last file of another writer.
+            }
+        }
+    }
+
+    /// <summary>Puts a file in the place of another at once.</summary>
+    /// <exception cref="DirectoryNotFoundException">The target's folder is gone.</exception>
+    /// <exception cref="CrossDeviceException">The two are on different file systems.</exception>
+    public static void Rename(string from, string to)
+    {
+        // Not File.Move on Unix: between file systems that copies, and readers would see half a file.
+        if (OperatingSystem.IsWindows())
+            File.Move(from, to, overwrite: true);
+        else if (rename(from, to) != 0)
+            throw Failure(from, to, Marshal.GetLastPInvokeError());
+    }
+
+    /// <summary>Gives a file another name, on the same file system, that no file has.</summary>
+    /// <returns>False where a file has it: of several that move there at once, one succeeds.</returns>
+    /// <exception cref="DirectoryNotFoundException">The target's folder is gone.</exception>
+    /// <exception cref="CrossDeviceException">The two are on different file systems.</exception>
+    public static bool TryMoveNew(string from, string to)
+    {
+        // On Unix, File.Move looks for the target before it renames: two processes can both succeed. A link cannot replace a file.
+        if (!OperatingSystem.IsWindows())
+        {
+            if (link(from, to) == 0)
+            {
+                File.Delete(from);
+                return true;
+            }
+
+            var error = Marshal.GetLastPInvokeError();
+            if (error == Exists) return false;
+            if (error is NoEntry or CrossDevice) throw Failure(from, to, error);
+        }
+
+        // Windows, or a file system without links.
+        try
+        {
+            File.Move(from, to, overwrite: false);
+            return true;
+        }
+        catch (IOException) when (File.Exists(to))
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Removes a folder and those above it, as far as they are empty.</summary>
+    public static void RemoveEmpty(string folder, string upTo)
+    {
+        try
+        {
+            for (; folder.Length > upTo.Length; folder = Path.GetDirectoryName(folder)!)
+            {
+                if (File.GetAttributes(folder).HasFlag(FileAttributes.ReparsePoint)) return;
+                Directory.Delete(folder);
+            }
+        }
+        catch (IOException)
+        {
+            // Not empty, or another has removed it: either way there is no more to do.
+        }
+    }
+
+    /// <summary>Flushes a folder's own entries to the disk. Windows does so by itself.</summary>
+    public static void Flush(string folder)
+    {
+        if (OperatingSystem.IsWindows()) return;
+        var descriptor = open(folder, 0);
+        if (descriptor < 0) return; // gone again
+        _ = fsync(descriptor);
+        _ = close(descriptor);
+    }
+
+    /// <summary>Whether a file system takes no changes.</summary>
+    public static bool IsReadOnly(IOException exception) => OperatingSystem.IsWindows() ? (uint)exception.HResult is 0x80070013 : exception.HResult == 30;
+
+    /// <summary>Whether a disk has failed or does not answer: EIO, ENXIO, ENODEV, ESTALE and what networks say, as Linux and macOS number them.</summary>
+    public static bool IsAway(IOException exception) => OperatingSystem.IsWindows()
+        ? (uint)exception.HResult is 0x80070015 or 0x80070035 or 0x80070037 or 0x80070040 or 0x8007045D
+        : exception.HResult is 5 or 6 or 19 || exception.HResult is var code && (OperatingSystem.IsMacOS() ? code is 60 or 64 or 65 or 70 : code is 107 or 110 or 112 or 113 or 116);
+
+    private static IOException Failure(string from, string to, int error) => error switch
+    {
+        NoEntry when File.Exists(from) => new DirectoryNotFoundException($"The folder of '{to}' is gone."),
+        CrossDevice => new CrossDeviceException(
+            $"'{to}' is on another file system than '{from}', so it cannot be replaced at once. " +
+            "Keep the whole store on one file system: no links or mounts to others in folders that are written to."),
+        _ => new IOException($"'{from}' cannot be renamed to '{to}': {Marshal.GetPInvokeErrorMessage(error)}", error),
+    };
+
+#pragma warning disable IDE1006, SYSLIB1054, CA5392 // The names are those of the C library; source generation would need unsafe code.
+    [DllImport("libc", SetLastError = true)]
+    private static extern int rename(
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string from, [MarshalAs(UnmanagedType.LPUTF8Str)] string to);
+
+    [DllImport("libc", SetLastError = true)]
+    private static extern int link(
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string from, [MarshalAs(UnmanagedType.LPUTF8Str)] string to);
+
+    [DllImport("libc", SetLastError = true)]
+    private static extern int open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);
+
+    [DllImport("libc", SetLastError = true)]
+    private static extern int fsync(int descriptor);
+
+    [DllImport("libc", SetLastError = true)]
+    private static extern int close(int descriptor);
+#pragma warning restore IDE1006, SYSLIB1054, CA5392
+}

@@ -1,0 +1,145 @@
+using System.Collections.Concurrent;
+using Pipeline.Embedded.EventHubs.Amqp;
+using Pipeline.Embedded.EventHubs.Kafka;
+using Pipeline.Embedded.EventHubs.Log;
+
+namespace Pipeline.Embedded.EventHubs;
+
+/// <summary>
+/// Event Hubs on this machine: durable partitioned logs below a directory, served over AMQP 1.0 to the official clients, over the Kafka
+/// protocol to Kafka's, and to the same process through <see cref="Hubs"/>.
+/// </summary>
+internal sealed class EventHubsEndpoint : IAsyncDisposable
+{
+    private readonly Dictionary<string, EventHub> _hubs;
+    private readonly FileStream _claim;
+    private readonly AmqpServer _server;
+    private readonly KafkaServer _kafka;
+    private readonly string _key;
+    private int _disposed;
+
+    private EventHubsEndpoint(string id, Dictionary<string, EventHub> hubs, FileStream claim, AmqpServer server, KafkaServer kafka, string key)
+    {
+        Id = id;
+        _hubs = hubs;
+        _claim = claim;
+        _server = server;
+        _kafka = kafka;
+        _key = key;
+    }
+
+    /// <summary>The endpoint's name, the same from start to start. No two processes can run the endpoint of a directory.</summary>
+    public string Id { get; }
+
+    /// <summary>The hubs by name; without regard to case.</summary>
+    public IReadOnlyDictionary<string, EventHub> Hubs => _hubs;
+
+    /// <summary>The port that it listens on for AMQP.</summary>
+    public int Port => _server.Port;
+
+    /// <summary>The port that it listens on for Kafka clients.</summary>
+    public int KafkaPort => _kafka.Port;
+
+    /// <summary>The bytes of events that wait to leave to clients: bounded for each of their links.</summary>
+    public long UnsentBytes => _server.UnsentBytes;
+
+    /// <summary>What official clients connect with.</summary>
+    public string ConnectionString => EventHubsKey.ConnectionString(Port, _key);
+
+    /// <summary>Opens the hubs and listens.</summary>
+    /// <exception cref="BrokerException">A declaration is wrong, the port or the directory is in use.</exception>
+    /// <exception cref="LogDamagedException">Acknowledged events are missing or not intact.</exception>
+    public static async Task<EventHubsEndpoint> StartAsync(EventHubsOptions options, CancellationToken cancellationToken = default)
+    {
+        foreach (var hub in options.Hubs) hub.Validate();
+        if (options.Hubs.GroupBy(hub => hub.Name, StringComparer.OrdinalIgnoreCase).FirstOrDefault(same => same.Count() > 1) is { } twice)
+            throw new BrokerException($"The event hub '{twice.Key}' is declared {twice.Count()} times; declare it once.");
+
+        var root = Path.GetFullPath(options.Root);
+        var folder = Path.Combine(root, "eventhubs");
+        Directory.CreateDirectory(folder);
+        var claim = Claim(folder);
+        var opened = new ConcurrentDictionary<string, EventHub>(StringComparer.OrdinalIgnoreCase);
+        AmqpServer? server = null;
+        try
+        {
+            var key = options.Key ?? EventHubsKey.LoadOrCreate(root);
+            await Parallel.ForEachAsync(options.Hubs, cancellationToken, (declaration, _) =>
+            {
+                var name = declaration.Name;
+                opened[name] = EventHub.Open(Path.Combine(folder, name.ToLowerInvariant()), declaration, options.TimeProvider, options.Logger);
+                return ValueTask.CompletedTask;
+            });
+            var hubs = new Dictionary<string, EventHub>(opened, StringComparer.OrdinalIgnoreCase);
+            var id = LoadOrCreateId(folder);
+            var tokens = new SharedAccessTokens(EventHubsKey.Name, key, options.TimeProvider);
+            server = Listen(options.Port, options.PreferredPort, port => AmqpServer.Start(port, hubs, tokens, options.TimeProvider, options.Logger));
+            var kafka = Listen(options.KafkaPort, options.PreferredKafkaPort, port => KafkaServer.Start(port, hubs, key, options.TimeProvider, options.Logger));
+            return new EventHubsEndpoint(id, hubs, claim, server, kafka, key);
+        }
+        catch
+        {
+            if (server is not null) await server.DisposeAsync();
+            foreach (var hub in opened.Values) hub.Dispose();
+            await claim.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Lets the clients go, makes what they sent safe, and closes the hubs.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _disposed, 1) == 1) return;
+        await Task.WhenAll(_server.DisposeAsync().AsTask(), _kafka.DisposeAsync().AsTask());
+        Parallel.ForEach(_hubs.Values, hub => hub.Dispose());
+        await _claim.DisposeAsync();
+    }
+
+    /// <summary>Whether a connection string leads to this endpoint.</summary>
+    public bool IsMeantBy(string connectionString)
+    {
+        var endpoint = connectionString.Split(';').Select(part => part.Trim()).FirstOrDefault(part => part.StartsWith("Endpoint=", StringComparison.OrdinalIgnoreCase));
+        return endpoint is not null
+            && Uri.TryCreate(endpoint["Endpoint=".Length..], UriKind.Absolute, out var uri)
+            && uri.IsLoopback
+            && (uri.IsDefaultPort || uri.Port < 0 ? EventHubsOptions.UsualPort : uri.Port) == Port;
+    }
+
+    private static T Listen<T>(int? port, int preferred, Func<int, T> start)
+    {
+        if (port is { } given) return start(given);
+        try
+        {
+            return start(preferred);
+        }
+        catch (BrokerException) when (preferred != 0)
+        {
+            return start(0);
+        }
+    }
+
+    private static string LoadOrCreateId(string folder)
+    {
+        var path = Path.Combine(folder, "id");
+        if (!File.Exists(path) || File.ReadAllText(path) is not { Length: > 0 })
+        {
+            // Nobody else writes here: the folder is claimed.
+            File.WriteAllText(path + ".tmp", $"{Environment.MachineName}-{Guid.NewGuid():n}");
+            File.Move(path + ".tmp", path, overwrite: true);
+        }
+
+        return File.ReadAllText(path);
+    }
+
+    private static FileStream Claim(string folder)
+    {
+        try
+        {
+            return new FileStream(Path.Combine(folder, "in-use"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, 1, FileOptions.DeleteOnClose);
+        }
+        catch (IOException e)
+        {
+            throw new BrokerException($"The event hubs of {folder} are in use by another process; stop it, or choose another root directory.", e);
+        }
+    }
+}

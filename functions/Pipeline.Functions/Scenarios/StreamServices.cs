@@ -1,0 +1,12 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Pipeline.Streams;
+
+/// <summary>Registers the streaming scenario.</summary>
+public static class StreamServices
+{
+    /// <summary>Adds the engine and the built-in sinks.</summary>
+    public static IServiceCollection AddStreams(this IServiceCollection services, IConfiguration configuration) =>
+        services.AddStreamEngine(configuration).AddOrderBookSink();
+}

@@ -1,0 +1,48 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Streams;
+
+/// <summary>Registers the stream engine.</summary>
+internal static class StreamEngineServices
+{
+    /// <summary>Adds the engine's services, without the built-in applications.</summary>
+    public static IServiceCollection AddStreamEngine(this IServiceCollection services, IConfiguration configuration)
+    {
+        services.TryAddSingleton<IRowScorers, NoRowScorers>();
+        return services
+            .AddEventHubSender(configuration)
+            .AddStreamSinks(configuration)
+            .AddSingleton<HubSlots>()
+            .AddSingleton<Quarantine>()
+            .AddSingleton<IPartitionLog, EventHubLog>()
+            .AddSingleton<IShuffleChannel, ShuffleChannel>()
+            .AddSingleton<DefinitionStore>()
+            .AddSingleton<IModelUsers, ScoringStreams>()
+            .AddSingleton<IDataUses, StreamUses>()
+            .AddSingleton<StateSubjects>()
+            .AddSingleton<ISubjectKeeper, StreamSubjects>()
+            .AddSingleton<StateStore>()
+            .AddSingleton<ReferenceTables>()
+            .AddSingleton<StreamCompiler>()
+            .AddSingleton<ISpecKinds, StreamSpecKind>()
+            .AddSingleton<StreamCatalog>()
+            .AddSingleton<WorkerServices>()
+            .AddSingleton<GenerationEnd>()
+            .AddSingleton<StreamChanges>()
+            .AddSingleton(provider => new StreamRuntime(provider.GetRequiredService<StreamCatalog>(), provider.GetRequiredService<WorkerServices>()))
+            .AddSingleton(provider => new StreamService(
+                provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<StreamCompiler>(), provider.GetRequiredService<StreamCatalog>(),
+                provider.GetRequiredService<StateStore>(), provider.GetRequiredService<SinkStates>(), provider.GetRequiredService<IPartitionLog>(),
+                provider.GetRequiredService<IShuffleChannel>(), provider.GetRequiredService<GenerationEnd>(), provider.GetRequiredService<StreamChanges>(), provider.GetRequiredService<StreamRuntime>(),
+                provider.GetRequiredService<Quarantine>(), provider.GetRequiredService<TimeProvider>()))
+            .AddSingleton(provider => new LiveQueries(
+                provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<IPartitionLog>(),
+                provider.GetRequiredService<PseudonymKeys>(), provider.GetRequiredService<TimeProvider>()))
+            .AddSingleton(provider => new StreamWindows(
+                provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<StreamCatalog>(), provider.GetRequiredService<StateStore>()));
+    }
+}
