@@ -52,7 +52,7 @@ public sealed class QueryPlanner
     {
         var large = largeTable is null ? null
             : tables.FirstOrDefault(t => string.Equals(t.Name, largeTable, StringComparison.OrdinalIgnoreCase))
-                ?? throw new ArgumentException($"The large table {largeTable} is not among the tables.", nameof(largeTable));
+                ?? throw new ArgumentException($"The driving table {largeTable} is not among the tables.", nameof(largeTable));
         using var binder = new QueryBinder([]);
         var query = await binder.Parser.ParseAsync(sql, cancellationToken);
         new SqlChecker(sql, tables).Check(query);
@@ -186,7 +186,7 @@ public sealed class QueryPlanner
 
             if (!text.Contains(';', StringComparison.Ordinal))
             {
-                throw new SqlException(SqlErrorKind.Syntax, "The query cannot be put into parentheses. Leave out semicolons and comments at its end.");
+                throw new SqlException(SqlErrorKind.Syntax, "The query cannot be used as a subquery. Remove trailing semicolons and comments.");
             }
         }
     }

@@ -33,8 +33,9 @@ internal static partial class SqlParameters
 
     /// <summary>Says how to give a parameter its value.</summary>
     public static SqlException WithoutValue(string name) => new(SqlErrorKind.Binding, char.IsAsciiDigit(name[0])
-        ? "Parameters have names here: write $day instead of ? or $1."
-        : $"The parameter ${name} has no value. Give it one: \"parameters\": {{ \"{name}\": … }} in a spec, --set {name}=… on the command line.");
+        ? "Parameters must be named: use $day instead of ? or $1."
+        : $"The parameter ${name} has no value. "
+            + $"Set it with \"parameters\": {{ \"{name}\": … }} in a spec or --set {name}=… on the command line.");
 
     private static string Constant(string text)
     {

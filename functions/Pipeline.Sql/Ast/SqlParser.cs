@@ -52,12 +52,12 @@ internal sealed class SqlParser(DuckDbSession session)
     {
         if (Encoding.UTF8.GetByteCount(sql) is var bytes && bytes > MaxBytes)
         {
-            throw new SqlException(SqlErrorKind.TooLarge, $"The query is {bytes:N0} bytes long; at most {MaxBytes:N0} are allowed. Put long lists of values into a table.");
+            throw new SqlException(SqlErrorKind.TooLarge, $"The query is {bytes:N0} bytes long; the maximum is {MaxBytes:N0}. Move long value lists into a table.");
         }
 
         if (sql.Contains('\0', StringComparison.Ordinal))
         {
-            throw new SqlException(SqlErrorKind.Syntax, "The query holds a NUL character.");
+            throw new SqlException(SqlErrorKind.Syntax, "The query contains a NUL character.");
         }
 
         string json;
@@ -134,7 +134,7 @@ internal sealed class SqlParser(DuckDbSession session)
     }
 
     /// <summary>Spark, BigQuery and MySQL write names so.</summary>
-    public static SqlException Backticks(SqlPosition? position) => new(SqlErrorKind.Syntax, "Names stand in double quotes here, not in backticks: \"region\", not `region`.", position);
+    public static SqlException Backticks(SqlPosition? position) => new(SqlErrorKind.Syntax, "Quote identifiers with double quotes, not backticks: \"region\", not `region`.", position);
 
     private static JsonObject Detach(JsonObject node)
     {
@@ -150,12 +150,12 @@ internal sealed class SqlParser(DuckDbSession session)
         return error.Type switch
         {
             "not implemented" => new SqlException(SqlErrorKind.Forbidden,
-                "Only a SELECT is allowed: no statement that writes, attaches, copies, loads, sets or explains. (PIVOT needs its values listed: PIVOT … ON column IN (…).)"),
+                "Only SELECT is allowed, not statements that write, attach, copy, load, set or explain. (PIVOT needs an explicit value list: PIVOT … ON column IN (…).)"),
             "serialization" => new SqlException(SqlErrorKind.Forbidden, $"The query uses a type that cannot be checked: {error.Message}"),
             _ when error.Message.Contains("depth", StringComparison.OrdinalIgnoreCase) || error.Message.Contains("stack", StringComparison.OrdinalIgnoreCase) =>
                 new SqlException(SqlErrorKind.TooLarge, $"The query is nested too deeply: {error.Message}", position),
             _ when error.Message.Contains('`', StringComparison.Ordinal) => Backticks(position),
-            _ => new SqlException(SqlErrorKind.Syntax, $"Not valid SQL: {error.Message}", position),
+            _ => new SqlException(SqlErrorKind.Syntax, $"Invalid SQL: {error.Message}", position),
         };
     }
 }

@@ -21,12 +21,15 @@ internal static class CostlyPatterns
         if (s_likes.Contains(name) && arguments.ElementAtOrDefault(1).ConstantText() is { } like)
         {
             return like.Contains('_', StringComparison.Ordinal) && Runs(like, '%') > MostWildcards
-                ? $"A LIKE pattern with '_' may have {MostWildcards} '%' at most, as more would take too long. Use a regular expression: regexp_matches(...)" : null;
+                ? $"A LIKE pattern with '_' is limited to {MostWildcards} '%' wildcards, as more would be too slow. "
+                    + "Use a regular expression: regexp_matches(...)" : null;
         }
 
         if (name == "~~~" && arguments.ElementAtOrDefault(1).ConstantText() is { } glob)
         {
-            return Runs(glob, '*') > MostWildcards ? $"A GLOB pattern may have {MostWildcards} '*' at most, as more would take too long. Use a regular expression: regexp_matches(...)" : null;
+            return Runs(glob, '*') > MostWildcards
+                ? $"A GLOB pattern is limited to {MostWildcards} '*' wildcards, as more would be too slow. "
+                    + "Use a regular expression: regexp_matches(...)" : null;
         }
 
         return s_formats.Contains(name) && arguments.Count > 0 ? WhyNotFormat(name, arguments[0].ConstantText()) : null;
@@ -36,17 +39,17 @@ internal static class CostlyPatterns
     {
         if (format is null)
         {
-            return $"The first argument of {name} must be a text that stands in the query: what a column holds could ask for a text of gigabytes";
+            return $"The first argument of {name} must be a string literal: a format read from a column could produce gigabytes of output";
         }
 
         if (Numbers(format).Any(number => number > WidestFormat))
         {
-            return $"A width or precision in {name}'s text may be {WidestFormat} at most";
+            return $"A width or precision in a {name} format must be at most {WidestFormat}";
         }
 
         // A width that is itself an argument.
         return (name.Equals("printf", StringComparison.OrdinalIgnoreCase) ? AfterPercent(format).Any(spec => spec.Contains('*', StringComparison.Ordinal)) : HasNestedBraces(format))
-            ? $"A width in {name}'s text must be a number that stands there" : null;
+            ? $"Widths in a {name} format must be literals" : null;
     }
 
     // Wildcards that follow each other are one.

@@ -5,14 +5,14 @@ namespace Pipeline.Sql;
 /// <summary>Which functions a query may not call, and why.</summary>
 internal static class ForbiddenFunctions
 {
-    private const string Settings = "it shows settings of the machine";
-    private const string State = "it shows or changes the state of the database that happens to run the task";
+    private const string Settings = "it exposes the machine's settings";
+    private const string State = "it exposes or changes the state of the database that runs the task";
     private const string RunsSql = "it runs or plans SQL from a string, which cannot be checked";
 
     private static readonly FrozenDictionary<string, string> Scalars = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase)
     {
         ["current_setting"] = Settings,
-        ["getenv"] = "it shows environment variables",
+        ["getenv"] = "it exposes environment variables",
         ["getvariable"] = State,
         ["current_query"] = State,
         ["current_query_id"] = State,
@@ -28,7 +28,7 @@ internal static class ForbiddenFunctions
         ["get_block_size"] = State,
         ["write_log"] = "it writes to the log",
         ["parse_duckdb_log_message"] = State,
-        ["sleep_ms"] = "it only waits",
+        ["sleep_ms"] = "it only sleeps",
         ["json_serialize_plan"] = RunsSql,
         ["query"] = RunsSql,
         ["query_table"] = RunsSql,
@@ -49,6 +49,6 @@ internal static class ForbiddenFunctions
         : Scalars.TryGetValue(name, out var reason) ? reason
         : name.StartsWith("read_", StringComparison.OrdinalIgnoreCase) || name.EndsWith("_scan", StringComparison.OrdinalIgnoreCase) || name.StartsWith("parquet_", StringComparison.OrdinalIgnoreCase)
             || name.StartsWith("sniff_", StringComparison.OrdinalIgnoreCase) || string.Equals(name, "glob", StringComparison.OrdinalIgnoreCase)
-            ? "a job reads only its own tables, not files. Name the data under \"tables\""
-        : $"only {string.Join(", ", Tables.Order(StringComparer.Ordinal))} may stand in FROM";
+            ? "a job can read only its own tables, not files. Declare the data under \"tables\""
+        : $"only {string.Join(", ", Tables.Order(StringComparer.Ordinal))} are allowed in FROM";
 }

@@ -55,7 +55,8 @@ internal sealed class QueryBinder : IDisposable
         }
         catch (Exception e) when (e is SqlMemoryException or SqlTimeoutException)
         {
-            throw new SqlException(SqlErrorKind.TooLarge, "DuckDB needs too much memory or time to plan the query. Does it have constants that take long to compute?", inner: e);
+            throw new SqlException(SqlErrorKind.TooLarge, "DuckDB needs too much memory or time to plan the query. "
+                + "Check for constant expressions that are expensive to evaluate.", inner: e);
         }
     }
 

@@ -120,7 +120,7 @@ internal sealed class SqlChecker(string sql, IReadOnlyList<TableSchema> tables)
         var copies = kind is "FUNCTION" ? outer * FunctionCatalogue.Instance.Copies(item.Text("function_name")) : outer;
         if (kind == "PARAMETER")
         {
-            throw Forbidden("Parameters have no values here; write the value itself", item);
+            throw Forbidden("Parameters are not supported here; use a literal", item);
         }
 
         if (!ExpressionClasses.Contains(kind))
@@ -144,17 +144,18 @@ internal sealed class SqlChecker(string sql, IReadOnlyList<TableSchema> tables)
 
             if (_lambdas > 0 && isGuarded)
             {
-                throw Forbidden($"The function {name} is not allowed in a lambda: it would make a large value for every element. Use FROM range(...) or a join", item);
+                throw Forbidden($"The function {name} is not allowed in a lambda: it would create a large value for every element. "
+                    + "Use FROM range(...) or a join", item);
             }
 
             if (_guards >= SizeGuards.MaxDepth && isGuarded)
             {
-                throw Forbidden($"The function {name} stands within {_guards} others of its kind ({string.Join(", ", SizeGuards.Names)}), and at most {SizeGuards.MaxDepth} may stand within each other. Take a subquery for the inner ones", item);
+                throw Forbidden($"The function {name} is nested in {_guards} similar functions ({string.Join(", ", SizeGuards.Names)}); the maximum depth is {SizeGuards.MaxDepth}. Move the inner calls to a subquery", item);
             }
 
             if (copies > MostCopies)
             {
-                throw Forbidden($"The function {name} stands too deep within others like it, each of which DuckDB writes out several times. Take a subquery for the inner ones", item);
+                throw Forbidden($"The function {name} is nested too deeply in functions that DuckDB expands several times. Move the inner calls to a subquery", item);
             }
 
             if (CostlyPatterns.WhyNot(item) is { } costly)
@@ -223,7 +224,7 @@ internal sealed class SqlChecker(string sql, IReadOnlyList<TableSchema> tables)
                 CheckQuery(shown, scope); // DESCRIBE or SUMMARIZE
                 return;
             case "SHOW_REF":
-                throw Forbidden("SHOW is not allowed here. 'SHOW TABLES' alone lists the datasets", item);
+                throw Forbidden("SHOW is not allowed here. Run 'SHOW TABLES' on its own to list the datasets", item);
             default:
                 throw Forbidden($"A table of kind {item.Type()} is not allowed", item);
         }
@@ -251,12 +252,12 @@ internal sealed class SqlChecker(string sql, IReadOnlyList<TableSchema> tables)
 
         var known = tables.Select(t => t.Name).Concat(scope.Names).Distinct(StringComparer.OrdinalIgnoreCase).ToList();
         var advice = NearestName.Find(name, known) is { } nearest ? $" Did you mean {nearest}?"
-            : known.Count == 0 ? " The job names no tables."
+            : known.Count == 0 ? " The job declares no tables."
             : $" Known: {string.Join(", ", known.Order(StringComparer.Ordinal).Take(20))}.";
         var looksLikeFile = name.AsSpan().IndexOfAny('/', '\\', '.') >= 0 || name.Contains('*', StringComparison.Ordinal);
         throw new SqlException(
             looksLikeFile ? SqlErrorKind.Forbidden : SqlErrorKind.Binding,
-            looksLikeFile ? $"'{name}' is not a table, and a job reads only its own tables, not files. Name the data under \"tables\"." : $"There is no table {name}.{advice}",
+            looksLikeFile ? $"'{name}' is not a table, and a job can read only its own tables, not files. Declare it under \"tables\"." : $"There is no table {name}.{advice}",
             Position(item));
     }
 
@@ -265,7 +266,7 @@ internal sealed class SqlChecker(string sql, IReadOnlyList<TableSchema> tables)
         if (item.Text(catalog).Length > 0 || item.Text(schema) is not ("" or "main"))
         {
             var prefix = string.Join('.', new[] { item.Text(catalog), item.Text(schema) }.Where(p => p.Length > 0));
-            throw Forbidden($"{prefix}.{name}: a query reaches no other schema or database. Write {name} alone", item);
+            throw Forbidden($"{prefix}.{name}: a query cannot access other schemas or databases. Use just {name}", item);
         }
     }
 
@@ -273,7 +274,7 @@ internal sealed class SqlChecker(string sql, IReadOnlyList<TableSchema> tables)
     {
         if (name.StartsWith(SplitNames.Prefix, StringComparison.OrdinalIgnoreCase))
         {
-            throw Forbidden($"{what} may not begin with {SplitNames.Prefix}, as '{name}' does", item);
+            throw Forbidden($"{what} cannot start with the reserved prefix {SplitNames.Prefix}: '{name}'", item);
         }
     }
 

@@ -25,7 +25,8 @@ internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventR
         {
             var own = await binder.Parser.PrintExpressionsAsync([.. call.Objects("partitions")], cancellationToken);
             if (!(groups ??= own).SequenceEqual(own, StringComparer.OrdinalIgnoreCase))
-                throw checks.Fault($"All OVER (…) of a stream's query have the same PARTITION BY; here it is {Text(groups)} and {Text(own)}", call);
+                throw checks.Fault("All OVER (…) clauses in a streaming query must have the same PARTITION BY; "
+                    + $"found {Text(groups)} and {Text(own)}", call);
             CheckOrder(call);
             needs.Add(await LookBack.OfAsync(call, query, binder, checks, cancellationToken));
         }
@@ -55,7 +56,9 @@ internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventR
         if (join.Text("join_type") is not ("INNER" or "LEFT") || join.Object("left") != relations[0].Node || join.Object("right") != relations[1].Node || !conditions.Exists(c => IsAfter(c, relations)))
         {
             var other = relations[1];
-            throw checks.Fault($"An ASOF join of events takes the last event before each: FROM {events.Alias} ASOF LEFT JOIN {other.Alias} ON {events.Alias}.id = {other.Alias}.id AND {events.Alias}.{_time} >= {other.Alias}.{other.Events.TimeColumn}", join);
+            throw checks.Fault("A stream ASOF join must match the latest preceding event: "
+                + $"FROM {events.Alias} ASOF LEFT JOIN {other.Alias} ON {events.Alias}.id = {other.Alias}.id AND {events.Alias}.{_time} >= "
+                + $"{other.Alias}.{other.Events.TimeColumn}", join);
         }
 
         var equal = HistoryPlanner.EqualColumns(conditions, join, relations).Distinct().ToList();
@@ -74,7 +77,7 @@ internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventR
     {
         var others = conditions.Where(c => !IsAfter(c, relations) && !HistoryPlanner.EqualColumns([c], [], relations).Any()).ToList();
         if (others.Find(c => !relations.Any(r => IsAbout(c, r))) is { } mixed)
-            throw checks.Fault("An ASOF join of events compares their times, and columns of the same type as they are. Other conditions are about one of the events; put those about both into WHERE", mixed);
+            throw checks.Fault("A stream ASOF join can compare only the event times and plain columns of the same type. Other conditions must refer to one side; move those on both sides to WHERE", mixed);
         var among = await binder.Parser.ParseAsync("SELECT 1", cancellationToken);
         among["from_table"] = relations[1].Node.Copy();
         among["where_clause"] = others.FindAll(c => IsAbout(c, relations[1])) is { Count: > 0 } own ? TreeBuilder.All(own) : null;
@@ -88,7 +91,7 @@ internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventR
     private void CheckOrder(JsonObject call)
     {
         if (call.Objects("orders").ToList() is not [var order] || order.Type() == "DESCENDING" || events.Find(order.Object("expression")!, [events])?.Name != _time)
-            throw checks.Fault($"Events come in the order of their time: write OVER (PARTITION BY … ORDER BY {_time}). For the latest of each key, write arg_max(x, {_time}) with GROUP BY", call);
+            throw checks.Fault($"OVER must be ordered by event time: use OVER (PARTITION BY … ORDER BY {_time}). For the latest value per key, use arg_max(x, {_time}) with GROUP BY", call);
         if (call.Text("start").Contains("_RANGE", StringComparison.Ordinal)) return;
         var second = order.Copy();
         second["expression"] = TreeBuilder.Column(events.Alias, "sequence_number");

@@ -40,7 +40,8 @@ internal sealed record GroupedJoin(JsonObject Join, JsonObject Groups, IReadOnly
         var window = groups.Objects("group_expressions").FirstOrDefault(WindowReader.IsCall)?.Objects("children").FirstOrDefault();
         var time = window is null ? NameOf(TreeBuilder.Column(own.Alias, own.Events.TimeColumn), columns) : window.Texts("column_names") is [var given] ? given : "";
         if (!columns.TryGetValue(time, out var column) || !relations.Any(r => string.Equals(r.Find(column, relations)?.Name, r.Events.TimeColumn, StringComparison.OrdinalIgnoreCase)))
-            throw checks.Fault($"Joined events are grouped by the time of one of them, such as {own.Alias}.{own.Events.TimeColumn}", window ?? query);
+            throw checks.Fault(
+                $"A window over a join must use the event time of one side, such as {own.Alias}.{own.Events.TimeColumn}", window ?? query);
 
         var join = await parser.ParseAsync("SELECT 1", cancellationToken);
         join["select_list"] = new JsonArray([.. columns.Select(c => c.Value.Copy().WithAlias(c.Key))]);

@@ -39,12 +39,13 @@ internal sealed class HistoryPlanner(QueryBinder binder, StreamChecks checks, IR
         }
 
         if (relations.Count > 2)
-            throw checks.Fault("A stream's query joins two tables of events. Send the join of the first two to a hub, and join that with the third in another stream", relations[2].Node);
+            throw checks.Fault("A streaming query can join only two event tables. Send the first join to a hub, and join that with the third in another stream", relations[2].Node);
         if (RowWise.OwnExpressions(query).FirstOrDefault(e => e.IsExpression("WINDOW")) is { } over)
-            throw checks.Fault("A join of events has no OVER. Send its rows to a hub, and look at the events before in a stream of that hub", over);
+            throw checks.Fault("A stream-stream join cannot use OVER. Send its rows to a hub, and use OVER in a stream that reads that hub", over);
         var join = from.Everything().Last(n => n.Type() == "JOIN" && relations.All(r => n.Everything().Contains(r.Node)));
         CheckReferences(from, join);
-        if (join.Text("ref_type") == "NATURAL") throw checks.Fault("A natural join depends on columns that may be added. Write JOIN … ON a.id = b.id", join);
+        if (join.Text("ref_type") == "NATURAL")
+            throw checks.Fault("NATURAL JOIN is not supported, as columns may be added later. Use JOIN … ON a.id = b.id", join);
         return join.Text("ref_type") == "ASOF"
             ? await new EventOrder(binder, checks, relations[0]).PlanAsync(query, join, relations, cancellationToken)
             : await JoinAsync(query, join, relations, cancellationToken);
@@ -118,7 +119,7 @@ internal sealed class HistoryPlanner(QueryBinder binder, StreamChecks checks, IR
         foreach (var other in from.Everything().Where(n => n.Type() == "JOIN" && n != join && n.Text("join_type") is not "INNER"))
         {
             if (other.Text("join_type") is not ("LEFT" or "SEMI" or "ANTI") || Relations(other.Object("right")!).Any())
-                throw checks.Fault("Here a stream joins reference tables by JOIN or LEFT JOIN, with the events on the left", other);
+                throw checks.Fault("Reference tables must be joined here with JOIN or LEFT JOIN, with the events on the left", other);
         }
     }
 
@@ -127,9 +128,11 @@ internal sealed class HistoryPlanner(QueryBinder binder, StreamChecks checks, IR
         var kind = join.Text("join_type");
         bool[] isOuter = [kind is "LEFT" or "OUTER" or "FULL", kind is "RIGHT" or "OUTER" or "FULL"];
         if (kind != "INNER" && !isOuter.Contains(true))
-            throw checks.Fault("Events are joined by JOIN, LEFT, RIGHT, FULL or ASOF JOIN. For events without another one, write LEFT JOIN … WHERE b.id IS NULL", join);
+            throw checks.Fault("A stream-stream join must be a JOIN, LEFT, RIGHT, FULL or ASOF JOIN. "
+                + "For events without a match, use LEFT JOIN … WHERE b.id IS NULL", join);
         if (isOuter.Contains(true) && (join.Texts("using_columns").Count > 0 || join.Object("left") != relations[0].Node || join.Object("right") != relations[1].Node))
-            throw checks.Fault("An outer join of events names both tables and its condition: FROM a LEFT JOIN b ON a.id = b.id AND …. Join reference tables after it", join);
+            throw checks.Fault("A stream-stream outer join must name both tables and its condition: "
+                + "FROM a LEFT JOIN b ON a.id = b.id AND …. Join reference tables after it", join);
 
         var conditions = All(join.Object("condition")).Concat(kind == "INNER" ? All(query.Object("where_clause")) : []).ToList();
         var distance = new TimeDistance(binder, relations);
@@ -137,7 +140,7 @@ internal sealed class HistoryPlanner(QueryBinder binder, StreamChecks checks, IR
         if (distance.Range is not var (least, most))
         {
             var (a, b) = ($"{relations[0].Alias}.{relations[0].Events.TimeColumn}", $"{relations[1].Alias}.{relations[1].Events.TimeColumn}");
-            throw checks.Fault($"Events cannot be remembered for ever, so a join of events says how far apart they are in time, to both sides: … AND {b} BETWEEN {a} AND {a} + INTERVAL '5 minutes'", join);
+            throw checks.Fault($"A stream-stream join needs a lower and an upper time bound to limit its state: … AND {b} BETWEEN {a} AND {a} + INTERVAL '5 minutes'", join);
         }
 
         // How long after an event others may come that belong to it.

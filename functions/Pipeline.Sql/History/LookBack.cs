@@ -21,7 +21,8 @@ internal sealed record LookBack(long Length = 0, long Rows = 0, bool AreFirst = 
     public static async Task<LookBack> OfAsync(JsonObject call, JsonObject query, QueryBinder binder, StreamChecks checks, CancellationToken cancellationToken)
     {
         if (call.Type() == "WINDOW_LEAD" || call.Text("end").Contains("FOLLOWING", StringComparison.Ordinal))
-            throw checks.Fault("Events that follow have not come yet. Turn the question around: lag gives the event before", call);
+            throw checks.Fault(
+                "A stream cannot look ahead to later events. Rewrite the query with lag, which returns the previous event", call);
         var arguments = call.Objects("children").ToList();
         var value = call.Flag("ignore_nulls") ? arguments[0] : null;
         var isByTime = !call.Objects("arg_orders").Any();
@@ -29,16 +30,17 @@ internal sealed record LookBack(long Length = 0, long Rows = 0, bool AreFirst = 
         return call.Type() switch
         {
             "WINDOW_LAG" when isByTime => Events(call.Object("offset_expr") is { } offset ? offset.WholeNumber() : 1, areFirst: false, value)
-                ?? throw checks.Fault($"lag looks back a fixed number of events, up to {MostRows}", call),
+                ?? throw checks.Fault($"The offset of lag must be a constant of at most {MostRows}", call),
             "WINDOW_ROW_NUMBER" when isByTime => Events(MostNumbered(query), areFirst: true, null)
-                ?? throw checks.Fault($"row_number() finds the first events of a key, up to {MostRows}: QUALIFY row_number() OVER (…) = 1. To count all, write count(*) with GROUP BY", call),
+                ?? throw checks.Fault($"row_number() can only select the first events per key, up to {MostRows}: "
+                    + "QUALIFY row_number() OVER (…) = 1. To count all, use count(*) with GROUP BY", call),
             "WINDOW_FIRST_VALUE" when isAllBefore => Events(1, areFirst: true, value),
             "WINDOW_NTH_VALUE" when isAllBefore => Events(arguments[1].WholeNumber(), areFirst: true, value),
             "WINDOW_LAST_VALUE" when isAllBefore => Events(value is null ? 0 : 1, areFirst: false, value),
             "WINDOW_AGGREGATE" or "WINDOW_FIRST_VALUE" or "WINDOW_NTH_VALUE" or "WINDOW_LAST_VALUE" => await FrameAsync(call, binder, cancellationToken),
             _ => null,
-        } ?? throw checks.Fault("Events cannot be remembered for ever, so a function over those before says how far back it looks: lag(x, 3), or OVER (… ROWS 10 PRECEDING), "
-            + "or OVER (… RANGE INTERVAL '1 hour' PRECEDING). For totals over all events, write GROUP BY in place of OVER", call);
+        } ?? throw checks.Fault("A window function over a stream needs a bounded look-back to limit its state: lag(x, 3), or OVER (… ROWS 10 PRECEDING), "
+            + "or OVER (… RANGE INTERVAL '1 hour' PRECEDING). For totals over all events, use GROUP BY instead of OVER", call);
     }
 
     /// <summary>The greatest row number of a query that a condition lets pass; null where it is about something else.</summary>

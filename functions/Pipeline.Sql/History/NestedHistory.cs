@@ -15,8 +15,9 @@ internal sealed class NestedHistory(QueryBinder binder, string sql, StreamChecks
     {
         if (query.Outer.FirstOrDefault(select => !RowWise.Is(select)) is { } across)
         {
-            throw checks.Fault("Around a join of events or OVER, a SELECT may filter and project. Group the pairs of a JOIN in the SELECT that joins them; "
-                + "for anything else, send the rows to a hub, and go on in a stream of that hub", across.Objects("select_list").First());
+            throw checks.Fault("A SELECT around a stream-stream join or OVER can only filter and project. Group joined rows in the SELECT with the JOIN; "
+                + "for anything else, send the rows to a hub and continue in a stream that reads that hub",
+                across.Objects("select_list").First());
         }
 
         PushRowNumbers(query.Outer[0], query.Inner);

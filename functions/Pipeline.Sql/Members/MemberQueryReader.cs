@@ -37,7 +37,7 @@ internal sealed class MemberQueryReader
         var items = query.Objects("select_list").ToList();
         var kinds = items.ConvertAll(KindOf);
         if (kinds.TrueForAll(k => k == MemberColumnKind.Group))
-            throw Refused("The query has no totals. Add count(*), count(DISTINCT member), sum(x) or avg(x)", query);
+            throw Refused("The query has no aggregates. Add count(*), count(DISTINCT member), sum(x) or avg(x)", query);
         CheckGroups(query, items, kinds);
         var arguments = items.Zip(kinds, (item, kind) => kind switch
         {
@@ -54,9 +54,9 @@ internal sealed class MemberQueryReader
         {
             var column = bound[index];
             if (columns.Exists(c => string.Equals(c.Name, column.Name, StringComparison.OrdinalIgnoreCase)))
-                throw Refused($"Two columns of the result are called {column.Name}. Give one another name with AS", items[index]);
+                throw Refused($"Two result columns are named {column.Name}. Rename one with AS", items[index]);
             if (kind == MemberColumnKind.Group && !s_groupTypes.Contains(column.Type.Split('(', ' ')[0]))
-                throw Refused($"{column.Name} has the type {column.Type}, which is not grouped by here: nearly every row would be a group of its own. Round it, or cast it to INTEGER, DATE or VARCHAR", items[index]);
+                throw Refused($"Cannot group by {column.Name} of type {column.Type}: nearly every row would be its own group. Round it, or cast it to INTEGER, DATE or VARCHAR", items[index]);
             columns.Add(new MemberColumn(column.Name, column.Type, kind, arguments[index] is null ? null : texts.Dequeue()));
         }
         return new MemberQuery(table.Name, _member, condition is null ? null : texts.Dequeue(), columns);
@@ -65,11 +65,11 @@ internal sealed class MemberQueryReader
     private void CheckShape(JsonObject query)
     {
         if (query.Type() != "SELECT_NODE" || query.Object("cte_map")?.Objects("map").Any() == true || query.Object("from_table")?.Type() != "BASE_TABLE")
-            throw Refused("Totals are made of one dataset: SELECT … FROM dataset WHERE … GROUP BY …, without joins, subqueries, WITH and UNION. Write what is needed of others into the dataset first, with a batch job", query);
-        var clause = query.Objects("modifiers").Any() ? "ORDER BY, LIMIT and DISTINCT" : query.Object("having") is not null ? "HAVING" : query.Object("qualify") is not null ? "QUALIFY"
-            : query.Object("sample") is not null || query.Object("from_table")!.Object("sample") is not null ? "a sample" : query["group_sets"] is JsonArray { Count: > 1 } ? "ROLLUP, CUBE and GROUPING SETS" : null;
+            throw Refused("A release must aggregate a single dataset: SELECT … FROM dataset WHERE … GROUP BY …, without joins, subqueries, WITH or UNION. Use a batch job to add data from other datasets first", query);
+        var clause = query.Objects("modifiers").Any() ? "ORDER BY, LIMIT or DISTINCT" : query.Object("having") is not null ? "HAVING" : query.Object("qualify") is not null ? "QUALIFY"
+            : query.Object("sample") is not null || query.Object("from_table")!.Object("sample") is not null ? "a sample" : query["group_sets"] is JsonArray { Count: > 1 } ? "ROLLUP, CUBE or GROUPING SETS" : null;
         if (clause is not null)
-            throw Refused($"A release has no {clause}: who asks gets all groups that are large enough, and can choose among them", query);
+            throw Refused($"A release cannot use {clause}: the requester gets all groups that are large enough and can filter them", query);
     }
 
     private void CheckGroups(JsonObject query, List<JsonObject> items, List<MemberColumnKind> kinds)
@@ -80,9 +80,9 @@ internal sealed class MemberQueryReader
         var named = query.Objects("group_expressions").Select(group =>
             group.WholeNumber() is { } position && position >= 1 && position <= items.Count ? items[(int)position - 1]
             : items.Find(item => TreeComparer.SameExpression(item, group) || (group.IsExpression("COLUMN_REF") && group.Texts("column_names") is [var alias] && string.Equals(item.Text("alias"), alias, StringComparison.OrdinalIgnoreCase)))
-                ?? throw Refused("Everything that is grouped by must be a column of the result, too", group)).ToList();
+                ?? throw Refused("Every GROUP BY expression must also be a result column", group)).ToList();
         if (groups.Find(g => !named.Contains(g)) is { } other)
-            throw Refused("Every column of the result is either grouped by, as it stands there, or one of count, sum and avg by itself. Calculate with totals after they are released", other);
+            throw Refused("Every result column must be a GROUP BY expression or a plain count, sum or avg. Compute derived values after the release", other);
     }
 
     private MemberColumnKind KindOf(JsonObject item)
@@ -91,11 +91,11 @@ internal sealed class MemberQueryReader
             return MemberColumnKind.Group;
         var (name, children) = (item.Text("function_name").ToLowerInvariant(), item.Objects("children").ToList());
         if (item.Object("filter") is not null || item.Object("order_bys")?.Objects("orders").Any() == true)
-            throw Refused("FILTER and ORDER BY are not allowed in a total. Write sum(CASE WHEN … THEN x END)", item);
+            throw Refused("FILTER and ORDER BY are not allowed in an aggregate. Use sum(CASE WHEN … THEN x END)", item);
         if (item.Flag("distinct"))
         {
             return name == "count" && children is [var only] && IsMember(only) ? MemberColumnKind.Members
-                : throw Refused($"DISTINCT is allowed in count(DISTINCT {_member}) only: how many different values there are may depend on one person", item);
+                : throw Refused($"DISTINCT is only allowed in count(DISTINCT {_member}): the number of distinct values may depend on one person", item);
         }
         return (name, children.Count) switch
         {
@@ -103,7 +103,7 @@ internal sealed class MemberQueryReader
             ("count", 1) => MemberColumnKind.Values,
             ("sum", 1) => MemberColumnKind.Sum,
             ("avg" or "mean", 1) => MemberColumnKind.Average,
-            _ => throw Refused($"{name} is not released: its result can be one person's value, or show who is in the data. Allowed are count, sum and avg", item),
+            _ => throw Refused($"{name} cannot be released: it can reveal one person's value, or who is in the data. Use count, sum or avg", item),
         };
     }
 
@@ -112,14 +112,15 @@ internal sealed class MemberQueryReader
         foreach (var item in part.Everything())
         {
             if (item.IsQuery() || item.IsExpression("SUBQUERY") || item.IsExpression("WINDOW") || item.IsExpression("STAR"))
-                throw Refused("Subqueries, window functions and * look at other rows than one. Write columns and functions of them", item);
+                throw Refused(
+                    "Subqueries, window functions and * are not allowed, as they read other rows. Use columns and scalar functions", item);
             if (AggregateCall.Is(item))
-                throw Refused("A total stands alone: calculate with it after it is released", item);
+                throw Refused("An aggregate cannot be part of an expression. Compute derived values after the release", item);
             if (IsMember(item))
-                throw Refused($"{_member} says who a person is. It is allowed in count(DISTINCT {_member}) only", item);
+                throw Refused($"{_member} identifies a person and is only allowed in count(DISTINCT {_member})", item);
             // The name of the table stands for a whole row.
             if (item.IsExpression("COLUMN_REF") && item.Texts("column_names") is [var name] && !table.Columns.Any(c => string.Equals(c.Name, name, StringComparison.OrdinalIgnoreCase)))
-                throw Refused($"{name} is no column of {table.Name}", item);
+                throw Refused($"{name} is not a column of {table.Name}", item);
         }
     }
 

@@ -58,7 +58,7 @@ public sealed partial class DuckDbSession
     /// <returns>The number of rows.</returns>
     public async Task<long> WriteExactAsync(string sql, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken cancellationToken) =>
         (await CopyAsync(sql, columns, columns.Select(c => ParquetCarrier.Exact(c.Type)
-            ?? throw new ArgumentException($"Column {c.Name} has type {c.Type}, which Parquet cannot carry.", nameof(columns))), path,
+            ?? throw new ArgumentException($"Column {c.Name} has type {c.Type}, which Parquet cannot store.", nameof(columns))), path,
             "COMPRESSION zstd, USE_TMP_FILE false", cancellationToken)).Sum(f => f.Rows);
 
     /// <summary>Runs a query into a file for each value of its last column, which the files do not have; the others come back exactly.</summary>

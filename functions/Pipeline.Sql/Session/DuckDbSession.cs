@@ -110,7 +110,7 @@ public sealed partial class DuckDbSession : IDisposable
     {
         if (IsConfined)
         {
-            throw new InvalidOperationException("The session is confined already.");
+            throw new InvalidOperationException("The session is already confined.");
         }
 
         // DuckDB lets in what lies in an allowed folder, but not the folder itself.
@@ -303,7 +303,7 @@ public sealed partial class DuckDbSession : IDisposable
     {
         if (IsConfined)
         {
-            throw new InvalidOperationException("The session is confined: add every table before that.");
+            throw new InvalidOperationException("Cannot add a table after the session is confined.");
         }
 
         Execute($"CREATE OR REPLACE VIEW {SqlText.Name(name)} AS {sql}");
@@ -319,18 +319,18 @@ public sealed partial class DuckDbSession : IDisposable
         {
             "Out of Memory" when error.IsRefusalOfTheSystem => new SqlMemoryException(
                 _options.MemoryLimitBytes, mayHeal: true,
-                "The process was given no more memory while the query ran: either the query makes very large values, or other work took the memory. "
-                + $"Try again when there is less to do, give the machine more memory, or filter earlier. DuckDB says: {FirstLine(error.Message)}",
+                "The process ran out of memory during the query: either the query creates very large values, or other work used the memory. "
+                + $"Retry when the load is lower, add memory to the machine, or filter earlier. DuckDB error: {FirstLine(error.Message)}",
                 exception),
             "Out of Memory" => new SqlMemoryException(
                 _options.MemoryLimitBytes, mayHeal: false,
-                string.Create(CultureInfo.InvariantCulture, $"The query needed more than the {_options.MemoryLimitBytes / 1048576.0:0.#} MiB of memory that a task may use")
-                + (_options.TempDirectory is null ? "" : " and could not move enough of it to disk")
-                + $". Allow a task more memory, make tasks smaller, or filter earlier. DuckDB says: {FirstLine(error.Message)}",
+                string.Create(CultureInfo.InvariantCulture, $"The query exceeded the task memory limit of {_options.MemoryLimitBytes / 1048576.0:0.#} MiB")
+                + (_options.TempDirectory is null ? "" : " and could not spill enough to disk")
+                + $". Raise the limit, make tasks smaller, or filter earlier. DuckDB error: {FirstLine(error.Message)}",
                 exception),
             "Parser" or "Binder" or "Catalog" => new SqlException(SqlErrorKind.Binding, error.UserMessage, inner: exception),
             // A file that is allowed, but gone, is taken for a pattern, which is not.
-            "Permission" when _readable.Find(p => error.Message.Contains(p, StringComparison.Ordinal)) is { } gone => new SqlExecutionException($"The file {gone} cannot be read any more.", "IO", exception),
+            "Permission" when _readable.Find(p => error.Message.Contains(p, StringComparison.Ordinal)) is { } gone => new SqlExecutionException($"The file {gone} can no longer be read.", "IO", exception),
             _ => new SqlExecutionException(error.UserMessage + WhileReading(error), error.Type, exception),
         };
     }

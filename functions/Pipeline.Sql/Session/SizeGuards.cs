@@ -54,10 +54,10 @@ internal static class SizeGuards
 
     private static string Comparison(string name) =>
         $"CREATE OR REPLACE MACRO {name}(x, y) AS CASE WHEN CAST(strlen(x) AS DOUBLE) * strlen(y) > {MaxComparisons} "
-        + $"THEN error('{name} compares texts here whose lengths make at most {MaxComparisons} when they are multiplied') ELSE {Unguarded($"{name}(x, y)")} END;";
+        + $"THEN error('{name}: the product of the string lengths must be at most {MaxComparisons}') ELSE {Unguarded($"{name}(x, y)")} END;";
 
     private static string Guard(string name, string size, int limit, string unit, string call) =>
-        $"CASE WHEN {size} > {limit} THEN error('{name} may make at most {limit} {unit} a row here; FROM range(...) makes as many rows as you like') ELSE {Unguarded(call)} END";
+        $"CASE WHEN {size} > {limit} THEN error('{name} is limited to {limit} {unit} per row; use FROM range(...) for any number of rows') ELSE {Unguarded(call)} END";
 
     /// <summary>A number, a time in seconds, or an interval in seconds, whichever it is.</summary>
     private static string Number(string x) =>

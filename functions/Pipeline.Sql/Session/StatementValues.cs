@@ -37,7 +37,7 @@ internal sealed unsafe class StatementValues
                 NativeMethods.ScalarFunction.DuckDBScalarFunctionSetFunction(function, &Fill);
                 if (NativeMethods.ScalarFunction.DuckDBRegisterScalarFunction(connection, function) != DuckDBState.Success)
                 {
-                    throw new InvalidOperationException("DuckDB does not take the values of statements.");
+                    throw new InvalidOperationException("DuckDB rejected the function that supplies statement values.");
                 }
             }
             finally

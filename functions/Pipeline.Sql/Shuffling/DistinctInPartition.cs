@@ -15,8 +15,8 @@ internal static class DistinctInPartition
     /// <summary>How it is computed.</summary>
     public static AggregateState For(AggregateCall call, IReadOnlyList<string> types)
     {
-        var state = SimpleAggregates.For(call, types) ?? throw new CannotSplitException($"{call.Name} of distinct values of type {types[0]} has no partial form");
+        var state = SimpleAggregates.For(call, types) ?? throw new CannotSplitException($"{call.Name} of distinct {types[0]} values has no partial aggregate");
         var argument = AggregateState.Argument(0);
-        return state with { Kind = $"{state.Kind} of the distinct values in each partition", Partials = [.. state.Partials.Select(p => p.Replace($"({argument}", $"(DISTINCT {argument}", StringComparison.Ordinal))] };
+        return state with { Kind = $"{state.Kind} of distinct values per partition", Partials = [.. state.Partials.Select(p => p.Replace($"({argument}", $"(DISTINCT {argument}", StringComparison.Ordinal))] };
     }
 }

@@ -26,7 +26,7 @@ internal sealed record InnerJoins(IReadOnlyList<JsonObject> Items, IReadOnlyList
         foreach (var name in join.Texts("using_columns"))
         {
             if (scope.Find(name, join.Object("left")!) is not var (left, _) || scope.Find(name, join.Object("right")!) is not var (right, _))
-                throw new CannotSplitException($"it is not certain which columns USING ({name}) compares");
+                throw new CannotSplitException($"USING ({name}) is ambiguous");
             var equality = (await context.ParseExpressionsAsync(["a = b"], cancellationToken))[0];
             (equality["left"], equality["right"]) = (left.Reference(), right.Reference());
             conditions.Add(equality);

@@ -9,7 +9,8 @@ internal static class SlicedReads
     /// <param name="select">The SELECT, whose tables are dealt out.</param>
     /// <param name="table">The reference of one of them.</param>
     public static string? WhyNot(JsonObject select, JsonObject table) =>
-        !RowWise.Aggregates(select) && RowWise.Windows(select) ? "a window function looks at all of its rows" : InFrom(select.Object("from_table")!, table);
+        !RowWise.Aggregates(select) && RowWise.Windows(select) ? "a window function needs the whole partition"
+            : InFrom(select.Object("from_table")!, table);
 
     private static string? InFrom(JsonObject from, JsonObject table)
     {
@@ -19,19 +20,22 @@ internal static class SlicedReads
                 return null;
             case "SUBQUERY":
                 var query = from["subquery"]!["node"]!.AsObject();
-                return !query.Everything().Contains(table) ? LookedUp : RowWise.WhyNot(query) is { } reason ? $"{reason} looks at all of its rows" : InFrom(query.Object("from_table")!, table);
+                return !query.Everything().Contains(table) ? LookedUp
+                    : RowWise.WhyNot(query) is { } reason ? $"{reason} needs the whole partition"
+                    : InFrom(query.Object("from_table")!, table);
             case "JOIN":
                 var isLeft = from.Object("left")!.Everything().Contains(table);
                 if (!isLeft && !from.Object("right")!.Everything().Contains(table))
                     return LookedUp;
                 var type = from.Text("join_type");
                 // The rows of the other side would come once for each part.
-                return type is not "INNER" && type != (isLeft ? "LEFT" : "RIGHT") && !(isLeft && type is "SEMI" or "ANTI") ? $"a {type} JOIN looks at all of its rows"
+                return type is not "INNER" && type != (isLeft ? "LEFT" : "RIGHT") && !(isLeft && type is "SEMI" or "ANTI")
+                    ? $"a {type} JOIN needs the whole partition"
                     : InFrom(from.Object(isLeft ? "left" : "right")!, table);
             default:
                 return LookedUp;
         }
     }
 
-    private const string LookedUp = "a subquery looks at all of its rows";
+    private const string LookedUp = "a subquery needs the whole partition";
 }

@@ -56,7 +56,7 @@ internal sealed class TableShuffler(SplitContext context)
         if (!DistinctInPartition.Is(call, groups, _isKey))
             return false;
         for (var i = 0; i < _dealt.Count; i++)
-            _dealt[i] = _dealt[i] with { WhyWhole = "distinct values are counted in it" };
+            _dealt[i] = _dealt[i] with { WhyWhole = "a distinct aggregate needs the whole partition" };
         return true;
     }
 
@@ -89,8 +89,8 @@ internal sealed class TableShuffler(SplitContext context)
     private string DescribeSkew()
     {
         var sliced = _dealt.Where(d => d.WhyWhole is null).Select(d => d.Table).Distinct().ToList();
-        return sliced.Count > 0 ? $"splits a partition that is much larger than others by its rows of {string.Join(" or ", sliced)}"
-            : $"never splits a partition: {_dealt[0].WhyWhole}";
+        return sliced.Count > 0 ? $"splits skewed partitions by the rows of {string.Join(" or ", sliced)}"
+            : $"cannot split skewed partitions: {_dealt[0].WhyWhole}";
     }
 
     // Where a table is joined with itself, each side needs what is named as its own.
@@ -132,7 +132,8 @@ internal sealed class TableShuffler(SplitContext context)
         switch (from.Type())
         {
             case "BASE_TABLE":
-                return context.IsLarge(from) && !dealt.Contains(from) ? throw new CannotSplitException("the large table is joined with itself, and not by a key") : [];
+                return context.IsLarge(from) && !dealt.Contains(from)
+                    ? throw new CannotSplitException("the driving table is self-joined without an equi-join key") : [];
             case "JOIN":
                 return [.. Inner(from.Object("left")!, dealt), .. Inner(from.Object("right")!, dealt), .. SourceSpread.InnerOf(context, Tree.ObjectsIn(from["condition"]).SelectMany(RowWise.WithoutSubqueries))];
             case "SUBQUERY":

@@ -43,7 +43,7 @@ internal sealed class AggregateBlockBuilder
     {
         if (_items.Count != result.Count || _items.Exists(HasStar))
         {
-            throw new CannotSplitException("its select list has a star beside aggregates");
+            throw new CannotSplitException("its select list combines * with aggregates");
         }
 
         FindGroups();
@@ -53,7 +53,7 @@ internal sealed class AggregateBlockBuilder
         var partial = await PartialAsync(plan, cancellationToken);
         var partialSql = await _context.PrintAsync(partial, cancellationToken);
         var columns = await _context.Binder.TryDescribeAsync(partialSql, cancellationToken)
-            ?? throw new CannotSplitException("its partial aggregates do not fit together");
+            ?? throw new CannotSplitException("its partial aggregates do not bind");
         var keys = columns.Take(_groups.Count + plan.Keys.Count).Select(c => c.Name).ToList();
         var merges = plan.Merges(columns.Skip(keys.Count).ToList());
         var grouping = keys.Count == 0 ? "" : $" GROUP BY {string.Join(", ", keys)}";
@@ -78,7 +78,7 @@ internal sealed class AggregateBlockBuilder
         if (_groups.Count > 0)
         {
             lines.Add($"groups by {string.Join(", ", await _context.PrintExpressionsAsync(_groups, cancellationToken))}"
-                + (_sets.Count > 1 ? $" in {_sets.Count} grouping sets, made in the final step" : ""));
+                + (_sets.Count > 1 ? $" in {_sets.Count} grouping sets, computed in the final stage" : ""));
         }
 
         var calls = await _context.PrintExpressionsAsync(_calls, cancellationToken);
@@ -212,7 +212,7 @@ internal sealed class AggregateBlockBuilder
             // HAVING may name a column of the select list that hides one of FROM.
             return node.Texts("column_names") is [.., var last] && _names.Item(last) is { } item && !Mentions(item, node)
                 ? Rewrite(_names.Resolve(item)).WithAlias(node.Text("alias"))
-                : throw new CannotSplitException($"column {string.Join('.', node.Texts("column_names"))} stands outside of groups and aggregates");
+                : throw new CannotSplitException($"column {string.Join('.', node.Texts("column_names"))} is neither grouped nor aggregated");
         }
 
         return null;
@@ -255,7 +255,7 @@ internal sealed class AggregateBlockBuilder
         var states = plan.Partials.Select((s, i) => s.WithAlias(SplitNames.State(i))).ToList();
         if (keys.Count + states.Count == 0)
         {
-            throw new CannotSplitException("it groups by nothing and aggregates nothing");
+            throw new CannotSplitException("it has no grouping keys and no aggregates");
         }
 
         partial["select_list"] = new JsonArray([.. keys, .. states]);
@@ -276,7 +276,7 @@ internal sealed class AggregateBlockBuilder
             var arguments = grouping.Objects("children").Select(c => _groups.FindIndex(g => TreeComparer.SameExpression(g, c))).ToList();
             if (arguments.Contains(-1))
             {
-                throw new CannotSplitException("GROUPING() names something that is not grouped by");
+                throw new CannotSplitException("an argument of GROUPING() is not a grouping key");
             }
 
             groupings.Add($"GROUPING({string.Join(", ", arguments.Select(SplitNames.Group))}) AS {SplitNames.Grouping(groupings.Count)}");

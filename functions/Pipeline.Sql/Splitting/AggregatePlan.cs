@@ -68,7 +68,7 @@ internal sealed class AggregatePlan
     }
 
     /// <summary>For people: how each aggregate travels.</summary>
-    public IEnumerable<string> Kinds => _states.Select(s => s?.Kind ?? (_finer.NeedsCounts ? "values with their counts, by which partials are grouped" : "distinct values, by which partials are grouped"));
+    public IEnumerable<string> Kinds => _states.Select(s => s?.Kind ?? (_finer.NeedsCounts ? "values and their counts, as extra grouping keys" : "distinct values, as extra grouping keys"));
 
     /// <summary>The merged states as select items, given the columns of the states.</summary>
     public IReadOnlyList<string> Merges(IReadOnlyList<ColumnSchema> columns)
@@ -160,7 +160,7 @@ internal sealed class AggregatePlan
         var probe = await context.ParseAsync("SELECT 1", cancellationToken);
         probe["select_list"] = new JsonArray([.. expressions.Select(e => e.DeepClone())]);
         probe["from_table"] = select["from_table"]!.DeepClone();
-        var columns = await context.TryDescribeAsync(probe, cancellationToken) ?? throw new CannotSplitException("an aggregate depends on the query around it");
+        var columns = await context.TryDescribeAsync(probe, cancellationToken) ?? throw new CannotSplitException("an aggregate references the outer query");
         return [.. columns.Select(c => c.Type)];
     }
 

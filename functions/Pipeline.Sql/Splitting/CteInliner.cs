@@ -114,7 +114,7 @@ internal sealed class CteInliner
 
             if (query.Everything().Take(MaxObjects + 1).Count() > MaxObjects)
             {
-                throw new CannotSplitException("its CTEs read each other too often");
+                throw new CannotSplitException("its CTEs reference each other too often to be inlined");
             }
         }
 

@@ -41,22 +41,22 @@ internal sealed class FunctionRewriter(QueryBinder binder, IReadOnlyList<TableSc
                 : "";
             if (IsVolatile(name))
             {
-                reason ??= $"{name}() gives another value at each call";
+                reason ??= $"{name}() is non-deterministic";
             }
 
             if (name.Equals("age", StringComparison.OrdinalIgnoreCase) && node.Objects("children").Count() == 1)
             {
-                reason ??= "age() of one argument counts from the current date";
+                reason ??= "age() with one argument depends on the current date";
             }
 
             if (name.Equals("alias", StringComparison.OrdinalIgnoreCase))
             {
-                reason ??= "alias() tells how an expression is written, which splitting changes";
+                reason ??= "alias() depends on the text of an expression, which splitting changes";
             }
 
             if (node["sample"] is not null)
             {
-                reason ??= "it takes a sample of rows";
+                reason ??= "it samples rows";
             }
 
             if (TimeNames.Contains(name))
@@ -107,7 +107,7 @@ internal sealed class FunctionRewriter(QueryBinder binder, IReadOnlyList<TableSc
                 var arguments = call.Objects("children").ToList();
                 if (arguments.Count != parameters.Count)
                 {
-                    return $"the macro {call.Text("function_name")} is called in an unknown way";
+                    return $"the macro {call.Text("function_name")} is called with an unknown signature";
                 }
 
                 var alias = call.Text("alias");

@@ -30,7 +30,7 @@ internal sealed class GatherBuilder(SplitContext context, IReadOnlyList<string> 
         context.Add(new ScanBlock(
             name, ScanBlockKind.Rows, sql, $"SELECT {string.Join(", ", schema.Select(c => c.Name))} FROM {name}", schema,
             await context.ReadOfLargeAsync(partial, sql, schema, cancellationToken), [],
-            [$"filters rows and gathers them for the final step, because {reason}"])
+            [$"filters rows and collects them in the final stage, because {reason}"])
         {
             IsGathered = true,
         });

@@ -33,7 +33,7 @@ internal sealed record GroupedStep(IReadOnlyList<(ScanBlock Groups, ScanBlock Pa
             try
             {
                 context.SpreadOver(groups.Name);
-                await new RowsBlockBuilder(context, select, await context.TryDescribeAsync(select, cancellationToken) ?? throw new CannotSplitException("it depends on the rows around it")).BuildAsync(cancellationToken);
+                await new RowsBlockBuilder(context, select, await context.TryDescribeAsync(select, cancellationToken) ?? throw new CannotSplitException("it references the outer query")).BuildAsync(cancellationToken);
                 parts.Add((groups, context.Blocks[^1]));
             }
             catch (CannotSplitException)

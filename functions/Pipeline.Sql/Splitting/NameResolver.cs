@@ -32,7 +32,8 @@ internal sealed class NameResolver
                 probe ??= await context.ParseAsync("SELECT * FROM t", cancellationToken);
                 probe["from_table"] = from.DeepClone();
                 probe["select_list"]![0]!["relation_name"] = alias;
-                columns = await context.TryDescribeAsync(probe, cancellationToken) ?? throw new CannotSplitException("a subquery depends on the query around it");
+                columns = await context.TryDescribeAsync(probe, cancellationToken)
+                    ?? throw new CannotSplitException("a subquery is correlated with the outer query");
             }
 
             var names = columns.DistinctBy(c => c.Name, StringComparer.OrdinalIgnoreCase).ToDictionary(c => c.Name, c => c.Name, StringComparer.OrdinalIgnoreCase);
@@ -68,7 +69,7 @@ internal sealed class NameResolver
     {
         if (depth > 100)
         {
-            throw new CannotSplitException("its aliases stand for each other");
+            throw new CannotSplitException("its aliases are circular");
         }
 
         return expression.Replace(node =>

@@ -22,7 +22,7 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
     {
         if (context.Ctes.Select(c => c.Body).Append(query).SelectMany(q => q.Everything()).Any(Ordering.IsNeededLater))
         {
-            throw new CannotSplitException("a value with a collation would lose it between two steps");
+            throw new CannotSplitException("a value would lose its collation between stages");
         }
 
         var sides = UnionAll.SidesOf(query);
@@ -32,10 +32,10 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
         {
             if (cte.IsRecursive)
             {
-                throw new CannotSplitException("a recursive CTE reads the large table");
+                throw new CannotSplitException("a recursive CTE reads the driving table");
             }
 
-            var columns = await context.TryDescribeAsync(cte.Body, cancellationToken) ?? throw new CannotSplitException($"CTE {cte.OriginalName} depends on the query around it");
+            var columns = await context.TryDescribeAsync(cte.Body, cancellationToken) ?? throw new CannotSplitException($"CTE {cte.OriginalName} references the outer query");
             await RewriteAsync(cte.Body, cancellationToken);
             await context.DeriveAsync(cte.Body, columns, cancellationToken);
         }
@@ -55,13 +55,14 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
         }
         catch (SqlException e)
         {
-            throw new CannotSplitException($"its final step does not bind: {e.Message}");
+            throw new CannotSplitException($"its final stage does not bind: {e.Message}");
         }
 
         if (!columnsOfFinal.SequenceEqual(result))
         {
             var (is_, should) = columnsOfFinal.Zip(result).FirstOrDefault(p => p.First != p.Second);
-            throw new CannotSplitException(is_ is null ? "its final step has other columns" : $"its final step gives {is_.Name} {is_.Type} instead of {should.Name} {should.Type}");
+            throw new CannotSplitException(is_ is null ? "its final stage has different columns"
+                : $"its final stage returns {is_.Name} {is_.Type} instead of {should.Name} {should.Type}");
         }
 
         var last = context.Blocks.Where(b => !context.Blocks.Any(o => o.Shuffled.Any(s => s.Read.Table == b.Name))).ToList();
@@ -109,7 +110,7 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
             case "SET_OPERATION_NODE":
                 if (!await TryShuffleAsync(query, cancellationToken))
                 {
-                    await DescendAsync(query, "a set operation", cancellationToken);
+                    await DescendAsync(query, "it has a set operation", cancellationToken);
                 }
 
                 break;
@@ -122,7 +123,7 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
 
                 break;
             default:
-                throw new CannotSplitException("a recursive query reads the large table");
+                throw new CannotSplitException("a recursive query reads the driving table");
         }
     }
 
@@ -200,7 +201,7 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
     {
         if (++_attempts > MaxAttempts)
         {
-            throw new CannotSplitException("it has too many parts");
+            throw new CannotSplitException("it is too complex");
         }
 
         var mark = context.Mark();
@@ -210,24 +211,24 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
             var spread = shuffler is null ? SourceSpread.Of(context, copy.Object("from_table")!) : await shuffler.DealAsync(copy, cancellationToken);
             if (spread is not { IsLarge: true })
             {
-                return spread?.Problem ?? "it only reads results of subqueries";
+                return spread?.Problem ?? "it only reads subquery results";
             }
 
             var isAggregate = RowWise.Aggregates(copy);
             if (shuffler is null && !isAggregate && RowWise.Windows(copy))
             {
-                return ArePartitionedDifferently(copy) ? "its windows are partitioned by different columns" : "a window function looks at all rows";
+                return ArePartitionedDifferently(copy) ? "its windows are partitioned by different columns" : "a window function needs all rows";
             }
 
             if (copy["sample"] is not null)
             {
-                return "a sample of the rows is taken";
+                return "it samples rows";
             }
 
             var result = await context.TryDescribeAsync(copy, cancellationToken);
             if (result is null)
             {
-                return "a subquery depends on the query around it";
+                return "a subquery is correlated with the outer query";
             }
 
             foreach (var inner in spread.Inner)
@@ -247,7 +248,7 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
             {
                 if (isAggregate && shuffler.DealsOneTable && DependsOnOrder(copy))
                 {
-                    throw new CannotSplitException("an aggregate depends on the order of its rows");
+                    throw new CannotSplitException("an aggregate depends on row order");
                 }
 
                 await shuffler.FinishAsync(cancellationToken);
@@ -392,7 +393,7 @@ internal sealed class QuerySplitter(SplitContext context, IReadOnlyList<string> 
 
     private async Task<IReadOnlyList<ColumnSchema>> RewriteAloneAsync(JsonObject query, CancellationToken cancellationToken)
     {
-        var columns = await context.TryDescribeAsync(query, cancellationToken) ?? throw new CannotSplitException("a subquery depends on the rows of the query around it");
+        var columns = await context.TryDescribeAsync(query, cancellationToken) ?? throw new CannotSplitException("a subquery is correlated with the outer query");
         var large = context.Large;
         context.SpreadOver(context.Origin);
         try

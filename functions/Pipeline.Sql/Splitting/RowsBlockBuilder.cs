@@ -25,7 +25,7 @@ internal sealed class RowsBlockBuilder(SplitContext context, JsonObject select, 
         var targets = (distinct?.Objects("distinct_on_targets") ?? []).Select(Key).ToList();
         if (distinct is not null && targets.Count == 0 && _hidden.Count > 0)
         {
-            throw new CannotSplitException("it orders distinct rows by what is not selected");
+            throw new CannotSplitException("it orders DISTINCT rows by an expression that is not selected");
         }
 
         // DISTINCT ON picks rows before LIMIT counts them, so its LIMIT waits for the final step.
@@ -40,7 +40,8 @@ internal sealed class RowsBlockBuilder(SplitContext context, JsonObject select, 
         var partial = await context.ParseAsync($"SELECT {reduce}{string.Join(", ", names)} FROM (SELECT 1) AS {Rows}({string.Join(", ", names)}){(isOrdered ? OrderBy(orders) : "")}{cut}", cancellationToken);
         partial["from_table"]!["subquery"]!["node"] = Source();
         var partialSql = await context.PrintAsync(partial, cancellationToken);
-        var columns = await context.Binder.TryDescribeAsync(partialSql, cancellationToken) ?? throw new CannotSplitException("its ORDER BY does not bind by itself");
+        var columns = await context.Binder.TryDescribeAsync(partialSql, cancellationToken)
+            ?? throw new CannotSplitException("its ORDER BY does not bind on its own");
 
         // Equal rows come in the order of their tasks. Plain DISTINCT cannot order by what it does not select.
         string[] inTaskOrder = [SplitNames.Order];
@@ -101,7 +102,7 @@ internal sealed class RowsBlockBuilder(SplitContext context, JsonObject select, 
                 case 1:
                     return SplitNames.Column(selected[0].Index);
                 case > 1:
-                    throw new CannotSplitException($"ORDER BY {name} may mean more than one column of the result");
+                    throw new CannotSplitException($"ORDER BY {name} matches more than one result column");
             }
         }
 
@@ -121,8 +122,8 @@ internal sealed class RowsBlockBuilder(SplitContext context, JsonObject select, 
 
     private static string[] Describe(ScanBlockKind kind, long? top) => kind switch
     {
-        ScanBlockKind.Top => [string.Create(CultureInfo.InvariantCulture, $"keeps the first {top} rows of each task")],
-        ScanBlockKind.Distinct => ["keeps the distinct rows of each task"],
+        ScanBlockKind.Top => [string.Create(CultureInfo.InvariantCulture, $"takes the top {top} rows per task")],
+        ScanBlockKind.Distinct => ["removes duplicate rows per task"],
         _ => ["filters and projects rows"],
     };
 }

@@ -22,7 +22,7 @@ internal sealed record SourceSpread(bool IsLarge, string? Problem, IReadOnlyList
 
         if (from["sample"] is not null)
         {
-            return Problematic("a sample of the table is taken");
+            return Problematic("the table is sampled");
         }
 
         switch (from.Type())
@@ -68,7 +68,7 @@ internal sealed record SourceSpread(bool IsLarge, string? Problem, IReadOnlyList
 
         if (left.IsLarge && right.IsLarge)
         {
-            return Problematic("the large table is joined with itself");
+            return Problematic("the driving table is self-joined");
         }
 
         if (!left.IsLarge && !right.IsLarge)
@@ -84,9 +84,9 @@ internal sealed record SourceSpread(bool IsLarge, string? Problem, IReadOnlyList
             _ => false,
         };
         return distributes ? new SourceSpread(true, null, inner) : Problematic(
-            kind is "POSITIONAL" ? "a positional join pairs rows by their numbers in the whole table"
-            : kind is "ASOF" ? "DuckDB joins AS OF in two ways, by the number of rows, which differ on nulls"
-            : $"the large table is on the side of the {type} JOIN whose rows must all be seen at once");
+            kind is "POSITIONAL" ? "a positional join matches rows by position in the whole table"
+            : kind is "ASOF" ? "DuckDB picks one of two ASOF join algorithms by row count, and they treat nulls differently"
+            : $"the driving table is on a side of the {type} JOIN that cannot be split");
     }
 
     private static SourceSpread Problematic(string problem) => new(false, problem, []);

@@ -76,7 +76,7 @@ internal sealed class SplitContext(QueryBinder binder, IReadOnlyList<TableSchema
         }
         catch (SqlException e)
         {
-            throw new CannotSplitException($"a part of it cannot be written: {e.Message}");
+            throw new CannotSplitException($"part of it cannot be converted back to SQL: {e.Message}");
         }
     }
 
@@ -116,11 +116,11 @@ internal sealed class SplitContext(QueryBinder binder, IReadOnlyList<TableSchema
         }
         catch (SqlException)
         {
-            throw new CannotSplitException("DuckDB cannot read back what it prints of this query");
+            throw new CannotSplitException("DuckDB cannot parse the SQL that it generates for this query");
         }
 
         return TreeComparer.Difference(complete, again) is { } difference
-            ? throw new CannotSplitException($"DuckDB prints this query otherwise than it reads it: {difference}")
+            ? throw new CannotSplitException($"the SQL that DuckDB generates differs from this query: {difference}")
             : sql;
     }
 
@@ -223,7 +223,7 @@ internal sealed class SplitContext(QueryBinder binder, IReadOnlyList<TableSchema
     {
         if (columns.FirstOrDefault(c => ParquetCarrier.Exact(c.Type) is null) is { } unfit)
         {
-            throw new CannotSplitException($"an intermediate result has type {unfit.Type}, which Parquet cannot carry");
+            throw new CannotSplitException($"an intermediate result has type {unfit.Type}, which Parquet cannot store");
         }
     }
 

@@ -34,11 +34,11 @@ internal static class ConditionSql
 
         if (where.Everything().FirstOrDefault(n => FunctionRewriter.IsVolatile(n) || (n.IsExpression("FUNCTION") && FunctionRewriter.IsTimeFunction(n.Text("function_name")))) is { } call)
         {
-            throw new SqlException(SqlErrorKind.Forbidden, $"{call.Text("function_name")} gives another value at each call, so the same window could alert once and not again.");
+            throw new SqlException(SqlErrorKind.Forbidden, $"{call.Text("function_name")} is non-deterministic, so the same window might alert in one run but not in another.");
         }
 
         var type = await binder.BindAsync($"SELECT ({condition}\n) FROM result", cancellationToken);
         if (type[0].Type != "BOOLEAN")
-            throw new SqlException(SqlErrorKind.Forbidden, $"'{condition}' is {type[0].Type} and not a condition. Compare it with something, as in: {condition} > 100.");
+            throw new SqlException(SqlErrorKind.Forbidden, $"'{condition}' is {type[0].Type}, not a condition. Add a comparison, as in: {condition} > 100.");
     }
 }

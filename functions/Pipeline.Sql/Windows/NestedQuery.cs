@@ -24,13 +24,13 @@ internal sealed record NestedQuery(JsonObject Whole, JsonObject Inner, IReadOnly
         var whole = query.Copy();
         checks.CheckShape(whole, tables: int.MaxValue);
         if (CteInliner.Run(whole) is [var twice, ..])
-            throw checks.Fault($"'{twice.OriginalName}' is read more than once. To compare rows with the others of their window, write max(n) OVER (PARTITION BY window_start)", twice.Body);
+            throw checks.Fault($"'{twice.OriginalName}' is read more than once. To compare rows within a window, use max(n) OVER (PARTITION BY window_start)", twice.Body);
         if (whole.Everything().LastOrDefault(IsInner) is not { } inner || inner == whole) return null;
 
         var own = inner.Everything().ToHashSet();
         var tables = whole.Everything().Where(n => n.Type() == "BASE_TABLE" && !own.Contains(n)).ToList();
         if (tables.Find(t => !references.Any(r => Same(r.Name, t.Text("table_name")))) is { } events)
-            throw checks.Fault("Events are read in one SELECT, and those around it work on its rows. To join its rows with events, send them to a hub, and join that in another stream", events);
+            throw checks.Fault("Only one SELECT can read events; outer ones work on its rows. To join those rows with events, send them to a hub and join in another stream", events);
         return new NestedQuery(whole, inner, [.. Around(inner, checks)], [.. references.Select(r => r.Name).Where(r => tables.Exists(t => Same(r, t.Text("table_name"))))]);
 
         bool IsInner(JsonObject node) => node.Type() == "SELECT_NODE" && hasState(node);
@@ -44,7 +44,7 @@ internal sealed record NestedQuery(JsonObject Whole, JsonObject Inner, IReadOnly
             if (node.Type() == "SELECT_NODE" && node["from_table"] == below)
                 yield return node;
             else if (node.IsExpression() || !(node.Type() is "" or "SUBQUERY" || IsRowWiseJoin(node, below)))
-                throw checks.Fault("The rows of a stream never end, so a query reads them in FROM, by themselves or on the left of a JOIN or LEFT JOIN with reference tables", inner);
+                throw checks.Fault("A stream is unbounded, so it must be read in FROM, either alone or on the left of a JOIN or LEFT JOIN with reference tables", inner);
         }
     }
 

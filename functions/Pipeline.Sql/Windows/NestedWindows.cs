@@ -15,7 +15,7 @@ internal sealed class NestedWindows(QueryBinder binder, string sql, StreamChecks
 {
     private const string Start = SplitNames.Prefix + "outer_start";
     private const string End = SplitNames.Prefix + "outer_end";
-    private const string OtherStream = "Otherwise send the first windows to a hub, and group them in a stream of that hub";
+    private const string OtherStream = "Otherwise send the inner windows to a hub and group them in a stream that reads that hub";
 
     private readonly WindowReader _reader = new(binder, sql, stream: null, "window_start");
 
@@ -55,7 +55,7 @@ internal sealed class NestedWindows(QueryBinder binder, string sql, StreamChecks
     private async Task CheckAsync(NestedQuery query, WindowCall window, CancellationToken cancellationToken)
     {
         if (query.Whole.Everything().FirstOrDefault(n => n.Type() == "SELECT_NODE" && HasWindow(n) && n != query.Inner && !query.Outer.Contains(n)) is { } aside)
-            throw checks.Fault("Windows group events, not reference tables", Calls(aside).First());
+            throw checks.Fault("Windows apply to events, not reference tables", Calls(aside).First());
         var columns = WindowColumns.Own.Through(query.Inner);
         foreach (var select in query.Outer)
         {
@@ -79,9 +79,11 @@ internal sealed class NestedWindows(QueryBinder binder, string sql, StreamChecks
     private void CheckWithin(WindowCall inner, WindowCall outer, JsonObject call, WindowColumns columns)
     {
         if (!outer.IsMadeOf(inner))
-            throw checks.Fault($"Windows of windows hold whole tumbling windows: a tumble, hop or cumulate whose lengths are multiples of theirs, such as hours of minutes. {OtherStream}", call);
+            throw checks.Fault("Nested windows must contain whole tumbling windows: "
+                + $"use tumble, hop or cumulate with multiples of the inner size, such as hours over minutes. {OtherStream}", call);
         if (!columns.IsStart(call.Objects("children").First()))
-            throw checks.Fault($"Windows are grouped by their start. Select window_start in the subquery, and write {WindowCall.Example(call.Text("function_name").ToLowerInvariant(), "window_start")}", call);
+            throw checks.Fault("Windows are grouped by their start time. Select window_start in the subquery, "
+                + $"and use {WindowCall.Example(call.Text("function_name").ToLowerInvariant(), "window_start")}", call);
     }
 
     // Over stored events, a SELECT sees all windows. It must give the same where it sees one at a time.
@@ -91,11 +93,13 @@ internal sealed class NestedWindows(QueryBinder binder, string sql, StreamChecks
         var groups = select.Objects("group_expressions").Select(Target).ToList();
         var sets = select["group_sets"]!.AsArray().Select(set => set!.AsArray().Select(i => groups[i!.GetValue<int>()]).ToList()).ToList();
         if (RowWise.Aggregates(select) && !sets.DefaultIfEmpty(select.Text("aggregate_handling") == "FORCE_AGGREGATES" ? items : []).All(set => columns.Tell(window, set)))
-            throw checks.Fault($"Windows never end, so their rows are grouped by {names}, or by longer windows such as tumble(window_start, '1 hour'). {OtherStream}", groups.FirstOrDefault() ?? items[0]);
+            throw checks.Fault($"Window results are unbounded, so they must be grouped by {names} or by longer windows such as "
+                + $"tumble(window_start, '1 hour'). {OtherStream}", groups.FirstOrDefault() ?? items[0]);
         if (RowWise.OwnExpressions(select).FirstOrDefault(e => e.IsExpression("WINDOW") && !columns.Tell(window, [.. e.Objects("partitions")])) is { } over)
-            throw checks.Fault($"Over the rows of windows, a function looks at those of one: OVER (PARTITION BY {names} …). For the window before, send the windows to a hub, and use lag in a stream of that hub", over);
+            throw checks.Fault($"A window function over window results must be partitioned by window: OVER (PARTITION BY {names} …). "
+                + "For the previous window, send the results to a hub and use lag in a stream that reads it", over);
         if (select.Objects("modifiers").Any())
-            throw checks.Fault($"DISTINCT, ORDER BY and LIMIT apply to each window in the SELECT that groups by it. Here, write QUALIFY row_number() OVER (PARTITION BY {names} ORDER BY …) <= 3", items[0]);
+            throw checks.Fault($"DISTINCT, ORDER BY and LIMIT apply per window only in the SELECT that groups by it. Here, use QUALIFY row_number() OVER (PARTITION BY {names} ORDER BY …) <= 3", items[0]);
 
         JsonObject Target(JsonObject group) =>
             group.WholeNumber() is { } position and >= 1 ? items.ElementAtOrDefault((int)position - 1) ?? group

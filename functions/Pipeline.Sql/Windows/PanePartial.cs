@@ -23,8 +23,10 @@ internal sealed record PanePartial(
     {
         var tree = await context.ParseAsync(block.PartialSql, cancellationToken);
         var items = tree.Objects("select_list").Select(i => i.Copy()).ToList();
-        var start = items.Find(i => WindowMarkers.TimeOf(i, WindowMarkers.Start) is not null) ?? throw new CannotSplitException("its window is not grouped by");
-        var end = items.Find(i => WindowMarkers.TimeOf(i, WindowMarkers.End) is not null) ?? throw new CannotSplitException("its window is not grouped by");
+        var start = items.Find(i => WindowMarkers.TimeOf(i, WindowMarkers.Start) is not null)
+            ?? throw new CannotSplitException("its window is not a grouping key");
+        var end = items.Find(i => WindowMarkers.TimeOf(i, WindowMarkers.End) is not null)
+            ?? throw new CannotSplitException("its window is not a grouping key");
         var (startColumn, endColumn) = (start.Text("alias"), end.Text("alias"));
         var time = (await context.PrintExpressionsAsync([WindowMarkers.TimeOf(start, WindowMarkers.Start)!], cancellationToken))[0];
 
@@ -38,7 +40,7 @@ internal sealed record PanePartial(
         tree["group_sets"] = new JsonArray(new JsonArray([.. Enumerable.Range(0, keys.Count).Select(i => (JsonNode)i)]));
         if (WindowMarkers.In(tree))
         {
-            throw new CannotSplitException("window_start and window_end stand where events are not yet in a window");
+            throw new CannotSplitException("window_start and window_end cannot be used before grouping");
         }
 
         var sql = await context.PrintAsync(tree, cancellationToken);

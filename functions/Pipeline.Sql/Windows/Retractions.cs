@@ -25,7 +25,7 @@ internal static class Retractions
     public static async Task FollowAsync(JsonObject query, string table, SqlParser parser, StreamChecks checks, CancellationToken cancellationToken)
     {
         if (!Reads(query.Object("from_table")))
-            throw checks.Fault($"Totals over rows that change read them in the outermost FROM. Write FROM {table}, without a subquery", query);
+            throw checks.Fault($"Aggregates over a changelog must read it in the outermost FROM. Use FROM {table}, without a subquery", query);
         foreach (var call in RowWise.OwnExpressions(query).Where(AggregateCall.Is).Select(n => new AggregateCall(n)).ToList())
         {
             var template = (call.Name, call.IsDistinct) switch
@@ -35,8 +35,8 @@ internal static class Retractions
                 ("count", false) => Values,
                 ("count_if" or "countif", false) => Hits,
                 ("avg" or "mean", false) => $"{Sum} / nullif({Values}, 0)",
-                _ => throw checks.Fault($"{call.Name}({(call.IsDistinct ? "DISTINCT …" : "…")}) cannot follow rows that change: sum, count and avg can. For aggregates over the changes "
-                    + "themselves, add a column of the row before, with a path such as $.before.id", call.Node),
+                _ => throw checks.Fault($"{call.Name}({(call.IsDistinct ? "DISTINCT …" : "…")}) does not support retractions; sum, count and avg do. To aggregate the changes "
+                    + "themselves, add a column from the previous row image, with a path such as $.before.id", call.Node),
             };
             var followed = (await parser.ParseAsync($"SELECT {template}", cancellationToken)).Objects("select_list").Single()
                 .Replace(n => n.IsExpression("COLUMN_REF") && n.Texts("column_names") is [Value] ? call.Arguments[0].Copy().WithAlias("") : null);

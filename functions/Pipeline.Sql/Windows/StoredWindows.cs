@@ -34,7 +34,7 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
         }
         catch (SqlException e) when (e.Reason.Contains("column \"window_", StringComparison.Ordinal))
         {
-            throw new SqlException(e.Kind, "In WHERE, GROUP BY and aggregates, window_start and window_end would be columns of the events, which have none of that name. Put conditions on them into HAVING, and leave them out of GROUP BY.", e.Position, e);
+            throw new SqlException(e.Kind, "window_start and window_end cannot be used in WHERE, GROUP BY or aggregates: the events have no such columns. Filter on them in HAVING, and omit them from GROUP BY.", e.Position, e);
         }
     }
 
@@ -105,7 +105,7 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
         var source = new[] { select["from_table"], select["where_clause"] }.OfType<JsonObject>().SelectMany(Tree.Everything);
         if (select["sample"] is JsonObject || source.Any(n => FunctionRewriter.IsVolatile(n) || n["sample"] is JsonObject))
         {
-            throw new SqlException(SqlErrorKind.Forbidden, $"{place.Text("function_name")} looks at the events twice, and a sample would hold others each time. Filter by a hash of a column: WHERE hash(id) % 100 = 0.", SqlPosition.Of(place, sql));
+            throw new SqlException(SqlErrorKind.Forbidden, $"{place.Text("function_name")} scans the events twice, and a sample would differ between scans. Filter on a hash of a column: WHERE hash(id) % 100 = 0.", SqlPosition.Of(place, sql));
         }
 
         var times = (await ParseAsync($"SELECT 1 FROM (SELECT 1) AS {StoredWindow.Times}", place, cancellationToken)).Object("from_table")!.Copy();

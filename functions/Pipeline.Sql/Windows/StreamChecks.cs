@@ -12,18 +12,20 @@ internal sealed class StreamChecks(string sql, TableSchema stream, string timeCo
     {
         if (query.Type() != "SELECT_NODE")
         {
-            throw Fault(query.Type() == "SET_OPERATION_NODE" ? "UNION, INTERSECT and EXCEPT cannot run over a stream. Make a stream for each SELECT" : "A stream's query is one SELECT", query);
+            throw Fault(query.Type() == "SET_OPERATION_NODE"
+                ? "UNION, INTERSECT and EXCEPT cannot run on a stream. Create one stream per SELECT"
+                : "A streaming query must be one SELECT", query);
         }
 
         var everything = query.Everything().ToList();
         if (everything.Find(n => n.Type() is "RECURSIVE_CTE_NODE") is { } recursive)
         {
-            throw Fault("A recursive CTE cannot be used by a stream's query", recursive);
+            throw Fault("A recursive CTE cannot be used in a streaming query", recursive);
         }
 
         if (everything.Find(n => n.IsExpression("CONSTANT") && n.Object("value")?.Text("value").Contains(SplitNames.Prefix, StringComparison.Ordinal) == true) is { } reserved)
         {
-            throw Fault($"A text may not hold {SplitNames.Prefix}, which the app uses itself", reserved);
+            throw Fault($"A string cannot contain {SplitNames.Prefix}, which is reserved", reserved);
         }
 
         var reads = everything.Where(Reads).ToList();
@@ -34,17 +36,17 @@ internal sealed class StreamChecks(string sql, TableSchema stream, string timeCo
 
         if (reads.Count > Math.Max(1, tables))
         {
-            throw Fault("The stream is read more than once. It can be joined with itself, as in FROM events a JOIN events b ON …; it cannot be looked up in a subquery", reads[1]);
+            throw Fault("The stream is read more than once. It can be self-joined, as in FROM events a JOIN events b ON …, but not read again in a subquery", reads[1]);
         }
 
         if (everything.Where(n => n.IsExpression("SUBQUERY")).FirstOrDefault(n => n.Everything().Any(Reads)) is { } subquery)
         {
-            throw Fault("A subquery in an expression cannot read the stream, which is never whole", subquery);
+            throw Fault("A subquery in an expression cannot read the stream, which is unbounded", subquery);
         }
 
         if (everything.Find(n => n["sample"] is JsonObject) is { } sample)
         {
-            throw Fault("A stream cannot be sampled. Filter by a hash of a column: WHERE hash(id) % 100 = 0", sample);
+            throw Fault("A stream cannot be sampled. Filter on a hash of a column: WHERE hash(id) % 100 = 0", sample);
         }
 
         foreach (var node in everything)
@@ -60,14 +62,14 @@ internal sealed class StreamChecks(string sql, TableSchema stream, string timeCo
     {
         if (!hasHistory && RowWise.OwnExpressions(query).FirstOrDefault(e => e.IsExpression("WINDOW")) is { } over)
         {
-            throw Fault($"{over.Text("function_name")}(…) OVER (…) looks at all rows of a stream that never ends. Group by a window: then it looks at the rows of one window", over);
+            throw Fault($"{over.Text("function_name")}(…) OVER (…) needs all rows of an unbounded stream. Group by a window to apply it per window", over);
         }
 
         foreach (var modifier in query.Objects("modifiers"))
         {
             var what = modifier.Type() switch { "ORDER_MODIFIER" => "ORDER BY", "DISTINCT_MODIFIER" => "DISTINCT", _ => "LIMIT" };
-            var advice = what == "DISTINCT" ? $"Use the stream's \"deduplicate\", or group by {WindowCall.Example("tumble", timeColumn)}" : $"Group by a window: {what} then applies to each window by itself";
-            throw Fault($"{what} cannot apply to a stream that never ends. {advice}", modifier.Everything().FirstOrDefault(n => n.Location() is not null) ?? query);
+            var advice = what == "DISTINCT" ? $"Use the stream's \"deduplicate\", or group by {WindowCall.Example("tumble", timeColumn)}" : $"Group by a window: {what} then applies per window";
+            throw Fault($"{what} cannot be applied to an unbounded stream. {advice}", modifier.Everything().FirstOrDefault(n => n.Location() is not null) ?? query);
         }
     }
 
@@ -78,12 +80,12 @@ internal sealed class StreamChecks(string sql, TableSchema stream, string timeCo
         {
             if (modifier.Type() == "LIMIT_PERCENT_MODIFIER" || (modifier.Type() == "LIMIT_MODIFIER" && (PerWindowRows.Number(modifier.Object("limit"), -1) is null || PerWindowRows.Number(modifier.Object("offset"), 0) is null)))
             {
-                throw Fault("LIMIT and OFFSET count the rows of each window, and must be whole numbers", modifier.Everything().FirstOrDefault(n => n.Location() is not null) ?? query);
+                throw Fault("LIMIT and OFFSET apply per window and must be integers", modifier.Everything().FirstOrDefault(n => n.Location() is not null) ?? query);
             }
 
             if (modifier.Type() == "DISTINCT_MODIFIER" && modifier.Objects("distinct_on_targets").Any())
             {
-                throw Fault("DISTINCT ON cannot apply to each window. Write QUALIFY row_number() OVER (PARTITION BY … ORDER BY …) = 1", modifier.Objects("distinct_on_targets").First());
+                throw Fault("DISTINCT ON cannot be applied per window. Use QUALIFY row_number() OVER (PARTITION BY … ORDER BY …) = 1", modifier.Objects("distinct_on_targets").First());
             }
         }
     }
@@ -94,18 +96,19 @@ internal sealed class StreamChecks(string sql, TableSchema stream, string timeCo
         CheckModifiers(query);
         if (RowWise.OwnExpressions(query).Where(AggregateCall.Is).FirstOrDefault(a => a.Objects("children").Any(WindowMarkers.In)) is { } aggregate)
         {
-            throw Fault("window_start and window_end are the same for all rows of a group, so no aggregate takes them. Use them beside it", aggregate);
+            throw Fault("window_start and window_end are constant within a group and cannot be aggregated. Use them outside the aggregate", aggregate);
         }
 
         if (query.Object("where_clause")?.Everything().FirstOrDefault(n => n.IsExpression("COLUMN_REF") && IsWindowName(n)) is { } where && !stream.Columns.Any(c => IsWindowName(where, c.Name)))
         {
-            throw Fault("WHERE looks at events before they are in a window. Put a condition on window_start or window_end into HAVING", where);
+            throw Fault("WHERE runs before events are assigned to windows. Filter on window_start or window_end in HAVING", where);
         }
     }
 
     /// <summary>The fault of a query that the splitter cannot take apart.</summary>
     public static SqlException CannotRun(string reason) =>
-        new(SqlErrorKind.Forbidden, $"A stream cannot run this query: {reason.Replace("the large table", "the stream", StringComparison.Ordinal)}.");
+        new(SqlErrorKind.Forbidden,
+            $"A stream cannot run this query: {reason.Replace("the driving table", "the stream", StringComparison.Ordinal)}.");
 
     public SqlException Fault(string message, JsonObject node) => new(SqlErrorKind.Forbidden, message + ".", SqlPosition.Of(node, sql));
 
@@ -130,7 +133,7 @@ internal sealed class StreamChecks(string sql, TableSchema stream, string timeCo
             : "";
         if (FunctionRewriter.IsTimeFunction(name))
         {
-            throw Fault($"{name} differs whenever events are worked through again, so results would not be the same. Use the column enqueued_time: when the hub took the event", node);
+            throw Fault($"{name} is non-deterministic, so a replay would give different results. Use the column enqueued_time, the time the hub received the event", node);
         }
     }
 }

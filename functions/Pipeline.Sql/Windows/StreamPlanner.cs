@@ -126,7 +126,7 @@ internal sealed class StreamPlanner
         var split = await new QuerySplitter(context, [.. _stream.Columns.Select(c => c.Name)]).SplitAsync(normal, result, cancellationToken);
         if (split is not { Blocks: [var block], Derived: [] })
         {
-            throw new CannotSplitException("parts of it would have to be computed before others");
+            throw new CannotSplitException("it would need more than one stage");
         }
 
         return window is null
@@ -139,7 +139,7 @@ internal sealed class StreamPlanner
     {
         if (query.Text("aggregate_handling") == "FORCE_AGGREGATES")
         {
-            throw _checks.Fault("Totals name what they group by. Write the columns in place of GROUP BY ALL", query);
+            throw _checks.Fault("Running totals need explicit grouping keys. List the columns instead of GROUP BY ALL", query);
         }
 
         if (RowWise.OwnExpressions(query).FirstOrDefault(n => n.IsExpression("COLUMN_REF") && StreamChecks.IsWindowName(n)) is { } name)
@@ -165,7 +165,8 @@ internal sealed class StreamPlanner
         var plan = await history.PlanAsync(parts.Join.Copy(), cancellationToken);
         if (plan.Waits || plan.OnTime.Count > 0)
         {
-            throw _checks.Fault("Only the pairs of a JOIN can be grouped at once. Send the rows of other joins to a hub, and group them in a stream of that hub", query);
+            throw _checks.Fault("Only an inner JOIN can be grouped in the same query. "
+                + "Send the rows of other joins to a hub and group them in a stream that reads it", query);
         }
 
         var rows = new EventTable(new TableSchema(_stream.Name, pairs), _hub, parts.TimeColumn);
@@ -195,14 +196,14 @@ internal sealed class StreamPlanner
 
     private static StreamPlan RowWisePlan(SplitQuery split, ScanBlock block, IReadOnlyList<ColumnSchema> result) => split.PartialsAreResult
         ? new StreamPlan(result, block.PartialSql, block.Inputs, null, block.Description)
-        : throw StreamChecks.CannotRun("it looks at more than one event at a time, and has no window");
+        : throw StreamChecks.CannotRun("it combines several events but has no window");
 
     private async Task<StreamPlan> WindowedAsync(
         SplitContext context, WindowCall call, JsonObject query, JsonObject final, ScanBlock block, IReadOnlyList<ColumnSchema> result, bool looksAcross, CancellationToken cancellationToken)
     {
         if (block.Kind != ScanBlockKind.Aggregate)
         {
-            throw new CannotSplitException("only its outermost SELECT may group");
+            throw new CannotSplitException("only its outermost SELECT can have GROUP BY");
         }
 
         var partial = await PanePartial.MakeAsync(context, call, block, cancellationToken);

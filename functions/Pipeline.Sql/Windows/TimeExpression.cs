@@ -17,12 +17,12 @@ internal static class TimeExpression
             new SqlChecker(sql, [events]).Check(query);
             var calls = query.Everything().Where(n => FunctionRewriter.IsVolatile(n) || (n.IsExpression("FUNCTION") && FunctionRewriter.IsTimeFunction(n.Text("function_name")))).ToList();
             if (calls.Count > 0)
-                throw new SqlException(SqlErrorKind.Forbidden, $"{calls[0].Text("function_name")} gives another value at each call, and the time of an event stays the same.");
+                throw new SqlException(SqlErrorKind.Forbidden, $"{calls[0].Text("function_name")} is non-deterministic and cannot be used for the event time.");
             if (RowWise.WhyNot(query) is not null || query.Objects("select_list").Count() != 1 || query.Everything().Any(n => n.IsExpression("SUBQUERY")))
                 throw new SqlException(SqlErrorKind.Forbidden, $"'{expression}' is not an expression over the columns of one event.");
             var type = (await binder.BindAsync(sql, cancellationToken))[0].Type;
             if (type is not ("TIMESTAMP" or "TIMESTAMP WITH TIME ZONE"))
-                throw new SqlException(SqlErrorKind.Forbidden, $"'{expression}' is {type}, and the time of an event is a TIMESTAMP. Use strptime or to_timestamp, or cast it.");
+                throw new SqlException(SqlErrorKind.Forbidden, $"'{expression}' is {type}, but the event time must be a TIMESTAMP. Use strptime or to_timestamp, or cast it.");
         }
         catch (SqlException e) when (e.Position is { Line: 1 } position)
         {

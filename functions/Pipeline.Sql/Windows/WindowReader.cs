@@ -26,7 +26,7 @@ internal sealed class WindowReader(QueryBinder binder, string sql, TableSchema? 
         foreach (var call in calls.Where(c => !groups.Contains(c)))
         {
             var name = call.Text("function_name").ToLowerInvariant();
-            throw Fault($"{name}(…) may stand only in GROUP BY, by itself. Write GROUP BY …, {WindowCall.Example(name, timeColumn)}; "
+            throw Fault($"{name}(…) is only allowed as a GROUP BY item of its own. Use GROUP BY …, {WindowCall.Example(name, timeColumn)}; "
                 + "elsewhere use window_start and window_end", call);
         }
 
@@ -39,7 +39,7 @@ internal sealed class WindowReader(QueryBinder binder, string sql, TableSchema? 
         var indexes = calls.ConvertAll(groups.IndexOf);
         if (sets.Exists(s => !s.Exists(indexes.Contains)))
         {
-            throw Fault("The window must be in every grouping set: put it before ROLLUP, CUBE or GROUPING SETS and not into it", calls[0]);
+            throw Fault("The window must be in every grouping set: put it before ROLLUP, CUBE or GROUPING SETS, not inside", calls[0]);
         }
 
         var windows = new List<WindowCall>();
@@ -57,7 +57,7 @@ internal sealed class WindowReader(QueryBinder binder, string sql, TableSchema? 
         var times = stream is null ? await binder.Parser.PrintExpressionsAsync([.. calls.Select(c => c.Objects("children").First())], cancellationToken) : windows.ConvertAll(w => w.TimeColumn);
         if (times.Index().FirstOrDefault(t => t.Item != times[0]) is { Item: not null } other)
         {
-            throw Fault("Windows in GROUPING SETS group by the same time", calls[other.Index]);
+            throw Fault("Windows in GROUPING SETS must use the same time column", calls[other.Index]);
         }
 
         KeepFirst(query, indexes);
@@ -70,18 +70,21 @@ internal sealed class WindowReader(QueryBinder binder, string sql, TableSchema? 
     {
         if (windows.FindIndex(w => w.Slide == 0) is var free and >= 0)
         {
-            throw Fault($"GROUP BY has {calls.Count} windows, and {windows[free].Function} stands alone. {(stream is null ? "Write a SELECT" : "Make a stream")} for each", calls[Math.Max(1, free)]);
+            throw Fault($"GROUP BY has {calls.Count} windows, but {windows[free].Function} cannot be combined. "
+                + $"{(stream is null ? "Write a SELECT" : "Create a stream")} for each", calls[Math.Max(1, free)]);
         }
 
         if (sets.Exists(s => s.Count(indexes.Contains) > 1))
         {
-            throw Fault($"GROUP BY has {calls.Count} windows at once. To have the rows of each, write GROUPING SETS ({string.Join(", ", windows.Select(w => WindowCall.Example(w.Function, w.TimeColumn)))})", calls[1]);
+            throw Fault($"GROUP BY has {calls.Count} windows in one grouping set. To get the rows of each, "
+                + $"use GROUPING SETS ({string.Join(", ", windows.Select(w => WindowCall.Example(w.Function, w.TimeColumn)))})", calls[1]);
         }
 
         var beside = indexes.ConvertAll(index => string.Join('|', sets.Where(s => s.Contains(index)).Select(s => string.Join(',', s.Where(i => i != index).Order())).Order(StringComparer.Ordinal)));
         if (beside.FindIndex(b => b != beside[0]) is var other and >= 0)
         {
-            throw Fault("Windows in GROUPING SETS stand beside the same columns. Write GROUP BY …, GROUPING SETS (…) with only the windows in it", calls[other]);
+            throw Fault("Windows in GROUPING SETS must share the same grouping keys. "
+                + "Use GROUP BY …, GROUPING SETS (…) with only the windows in it", calls[other]);
         }
     }
 
@@ -110,8 +113,8 @@ internal sealed class WindowReader(QueryBinder binder, string sql, TableSchema? 
         var mostArguments = function is "tumble" or "hop" or "cumulate" ? lengths + 2 : lengths + 1;
         if (arguments.Count < lengths + 1 || arguments.Count > mostArguments)
         {
-            throw Fault($"{function} takes a time column and {(lengths == 1 ? "a length" : function == "hop" ? "the distance between windows and their length" : "the step by which windows grow and their greatest length")}"
-                + $"{(mostArguments > lengths + 1 ? ", and an offset if need be" : "")}, as in {WindowCall.Example(function, timeColumn)}", call);
+            throw Fault($"{function} takes a time column and {(lengths == 1 ? "a size" : function == "hop" ? "the slide and the size" : "the step and the maximum size")}"
+                + $"{(mostArguments > lengths + 1 ? ", and optionally an offset" : "")}, as in {WindowCall.Example(function, timeColumn)}", call);
         }
 
         var time = Time(function, arguments[0]);
@@ -127,17 +130,18 @@ internal sealed class WindowReader(QueryBinder binder, string sql, TableSchema? 
             return new WindowCall(function, time, size, 0, 0);
         }
 
-        var slide = lengths == 2 ? await LengthAsync(function, function == "hop" ? "distance" : "step", arguments[1], mayBeZero: false, cancellationToken) : size;
+        var slide = lengths == 2 ? await LengthAsync(function, function == "hop" ? "slide" : "step", arguments[1], mayBeZero: false, cancellationToken) : size;
         if (slide > size)
         {
             throw Fault(function == "hop"
-                ? $"hop: windows of {Text(size)} that start every {Text(slide)} would leave events out. The distance comes first and is at most the length, as in {WindowCall.Example("hop", time)}"
-                : $"cumulate: windows cannot grow by {Text(slide)} up to {Text(size)}. The step comes first and is at most the length, as in {WindowCall.Example("cumulate", time)}", call);
+                ? $"hop: windows of {Text(size)} that start every {Text(slide)} would skip events. The slide comes first and must not exceed the size, as in {WindowCall.Example("hop", time)}"
+                : $"cumulate: windows cannot grow by {Text(slide)} up to {Text(size)}. "
+                    + $"The step comes first and must not exceed the size, as in {WindowCall.Example("cumulate", time)}", call);
         }
 
         if (size / slide > MostOverlapping)
         {
-            throw Fault($"{function}: an event would be in {size / slide:N0} windows; at most {MostOverlapping:N0} may overlap. Make the {(function == "hop" ? $"distance longer, or use sliding({time}, …)" : "step longer")}", call);
+            throw Fault($"{function}: an event would be in {size / slide:N0} windows; at most {MostOverlapping:N0} may overlap. Increase the {(function == "hop" ? $"slide, or use sliding({time}, …)" : "step")}", call);
         }
 
         if (calendar is { } cut)
@@ -164,12 +168,13 @@ internal sealed class WindowReader(QueryBinder binder, string sql, TableSchema? 
         if (zone is not null && name is null)
         {
             var example = function == "tumble" ? $"tumble({timeColumn}, '1 month', 'Europe/Berlin')" : $"cumulate({timeColumn}, '1 day', '1 month', 'Europe/Berlin')";
-            throw Fault($"{function}: windows of {texts[0]} start with the month and take no offset. A time zone may follow, as in {example}", zone);
+            throw Fault($"{function}: windows of {texts[0]} are aligned to the month and take no offset. "
+                + $"A time zone may follow, as in {example}", zone);
         }
 
         if (months > 1 || (months == 1 && size != 30 * Day) || size % Day != 0 || size <= 0 || size > Longest.Ticks / TimeSpan.TicksPerMicrosecond)
         {
-            throw Fault($"{function}: the size {texts[0]} is not a number of days up to {Longest.Days}, or one month", length);
+            throw Fault($"{function}: the size {texts[0]} must be one month, or whole days up to {Longest.Days}", length);
         }
 
         return await binder.WindowStartsAsync(texts[0], name ?? "'UTC'", cancellationToken) is { } starts
@@ -185,7 +190,7 @@ internal sealed class WindowReader(QueryBinder binder, string sql, TableSchema? 
         }
 
         var name = argument.IsExpression("COLUMN_REF") ? argument.Texts("column_names")[^1]
-            : throw Fault($"{function} groups by a time column of the stream and not by an expression. Write {WindowCall.Example(function, timeColumn)}", argument);
+            : throw Fault($"{function} takes a time column of the stream, not an expression. Use {WindowCall.Example(function, timeColumn)}", argument);
         if (Same(name, timeColumn) || Same(name, EnqueuedTime))
         {
             return Same(name, timeColumn) ? timeColumn : EnqueuedTime;
@@ -194,10 +199,11 @@ internal sealed class WindowReader(QueryBinder binder, string sql, TableSchema? 
         var column = stream.Columns.FirstOrDefault(c => Same(c.Name, name));
         var advice = Same(timeColumn, EnqueuedTime) ? $"{EnqueuedTime}, or set \"eventTime\" to a TIMESTAMP column" : $"{timeColumn} (\"eventTime\") or {EnqueuedTime}";
         throw column is null
-            ? new SqlException(SqlErrorKind.Binding, $"{function}: the stream has no column {name}. Windows group by {advice}.{NearestName.Hint(name, stream.Columns.Select(c => c.Name))}", SqlPosition.Of(argument, sql))
+            ? new SqlException(SqlErrorKind.Binding, $"{function}: the stream has no column {name}. Use {advice}.{NearestName.Hint(name, stream.Columns.Select(c => c.Name))}", SqlPosition.Of(argument, sql))
             : column.Type != "TIMESTAMP"
-                ? Fault($"{function}: column {column.Name} is {column.Type}, and a window groups by a TIMESTAMP. Use {advice}", argument)
-                : Fault($"{function}: a window groups by the time that makes the watermark. Use {advice}; or make {column.Name} the stream's \"eventTime\"", argument);
+                ? Fault($"{function}: column {column.Name} is {column.Type}, but a window needs a TIMESTAMP. Use {advice}", argument)
+                : Fault($"{function}: a window must use the column that drives the watermark. Use {advice}; "
+                    + $"or make {column.Name} the stream's \"eventTime\"", argument);
     }
 
     private async Task<long> LengthAsync(string function, string what, JsonObject argument, bool mayBeZero, CancellationToken cancellationToken)
@@ -212,17 +218,18 @@ internal sealed class WindowReader(QueryBinder binder, string sql, TableSchema? 
         var (length, months) = await binder.IntervalAsync(expression, cancellationToken);
         if (length is not { } value)
         {
-            throw Fault($"{function}: {expression} is not a length of time. {Advice}", argument);
+            throw Fault($"{function}: {expression} is not a duration. {Advice}", argument);
         }
 
         if (months != 0)
         {
-            throw Fault($"{function}: months and years differ in length, so the {what} cannot be {expression}. Count it in days; tumble takes '1 month'", argument);
+            throw Fault($"{function}: months and years differ in length, so the {what} cannot be {expression}. Specify it in days; "
+                + "tumble accepts '1 month'", argument);
         }
 
         var most = Longest.Ticks / TimeSpan.TicksPerMicrosecond;
-        return value < 0 || (value == 0 && !mayBeZero) ? throw Fault($"{function}: the {what} must be longer than 0. {Advice}", argument)
-            : value > most ? throw Fault($"{function}: the {what} {Text(value)} is longer than the {Longest.Days} days that a window may last", argument)
+        return value < 0 || (value == 0 && !mayBeZero) ? throw Fault($"{function}: the {what} must be greater than 0. {Advice}", argument)
+            : value > most ? throw Fault($"{function}: the {what} {Text(value)} exceeds the maximum window size of {Longest.Days} days", argument)
             : value;
     }
 

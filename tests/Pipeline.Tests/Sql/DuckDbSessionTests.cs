@@ -167,7 +167,7 @@ public sealed class DuckDbSessionTests : IDisposable
         using var session = DuckDbSession.Open();
         var refused = await Assert.ThrowsAsync<ArgumentException>(() =>
             session.WriteExactAsync("SELECT union_value(k := 1)", [new("u", "UNION(k INTEGER)")], Path.Combine(_folder, "x.parquet"), CancellationToken.None));
-        Assert.Contains("UNION(k INTEGER), which Parquet cannot carry", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("UNION(k INTEGER), which Parquet cannot store", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -201,8 +201,8 @@ public sealed class DuckDbSessionTests : IDisposable
         var failed = await Assert.ThrowsAsync<SqlMemoryException>(() =>
             session.ReadRowsAsync("SELECT list(range) FROM range(20000000)", [new("l", "BIGINT[]")], 1, CancellationToken.None));
         Assert.Equal(20 << 20, failed.LimitBytes);
-        Assert.Contains("more than the 20 MiB of memory that a task may use", failed.Message, StringComparison.Ordinal);
-        Assert.Contains("Allow a task more memory, make tasks smaller, or filter earlier", failed.Message, StringComparison.Ordinal);
+        Assert.Contains("exceeded the task memory limit of 20 MiB", failed.Message, StringComparison.Ordinal);
+        Assert.Contains("Raise the limit, make tasks smaller, or filter earlier", failed.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -216,21 +216,21 @@ public sealed class DuckDbSessionTests : IDisposable
         var refused = Assert.IsType<SqlMemoryException>(session.Translate(new DuckDbError("Out of Memory", message + "\n\nPossible solutions:\n* SET threads=X", null), new InvalidOperationException()));
         Assert.Equal(mayHeal, refused.MayHeal);
         Assert.Equal(mayHeal, JobFaults.Describe(refused, "scan 1/0") is null);
-        Assert.EndsWith($"DuckDB says: {message}", refused.Message, StringComparison.Ordinal);
+        Assert.EndsWith($"DuckDB error: {message}", refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("range(1000000000000)", "range may make at most 100000 elements a row here; FROM range(...) makes as many rows as you like")]
-    [InlineData("range(5, 1000000000000)", "range may make")]
-    [InlineData("range(0, 1000000000000, 3)", "range may make")]
-    [InlineData("range(0, -1000000000000, -1)", "range may make")]
-    [InlineData("range(DATE '0001-01-01', DATE '9999-01-01', INTERVAL 1 SECOND)", "range may make")]
-    [InlineData("generate_series(1, 1000000000000)", "generate_series may make")]
-    [InlineData("list_resize([1], 1000000000000)", "list_resize may make")]
-    [InlineData("array_resize([1], 1000000000000, 0)", "array_resize may make")]
-    [InlineData("repeat('x', 1000000000)", "repeat may make at most 100000 characters")]
-    [InlineData("lpad('x', 1000000000, 'y')", "lpad may make")]
-    [InlineData("rpad('x', 1000000000, 'y')", "rpad may make")]
+    [InlineData("range(1000000000000)", "range is limited to 100000 elements per row; use FROM range(...) for any number of rows")]
+    [InlineData("range(5, 1000000000000)", "range is limited to")]
+    [InlineData("range(0, 1000000000000, 3)", "range is limited to")]
+    [InlineData("range(0, -1000000000000, -1)", "range is limited to")]
+    [InlineData("range(DATE '0001-01-01', DATE '9999-01-01', INTERVAL 1 SECOND)", "range is limited to")]
+    [InlineData("generate_series(1, 1000000000000)", "generate_series is limited to")]
+    [InlineData("list_resize([1], 1000000000000)", "list_resize is limited to")]
+    [InlineData("array_resize([1], 1000000000000, 0)", "array_resize is limited to")]
+    [InlineData("repeat('x', 1000000000)", "repeat is limited to 100000 characters")]
+    [InlineData("lpad('x', 1000000000, 'y')", "lpad is limited to")]
+    [InlineData("rpad('x', 1000000000, 'y')", "rpad is limited to")]
     public async Task Confined_Session_MakesNoValueThatFillsTheMachine(string expression, string message)
     {
         using var session = DuckDbSession.Open();
@@ -285,7 +285,7 @@ public sealed class DuckDbSessionTests : IDisposable
         Assert.False(running.IsCompleted);
         time.Advance(TimeSpan.FromSeconds(31));
         var stopped = await Assert.ThrowsAsync<SqlTimeoutException>(() => running);
-        Assert.Equal("The query ran longer than the 30 s that it may take and was stopped. Filter earlier, or raise the time limit.", stopped.Message);
+        Assert.Equal("The query timed out after 30 s. Filter earlier, or raise the timeout.", stopped.Message);
 
         // The session lives on.
         Assert.Equal(["[1]"], (await session.ReadRowsAsync("SELECT 1", [new("n", "INTEGER")], 1, CancellationToken.None)).Rows);
@@ -328,7 +328,7 @@ public sealed class DuckDbSessionTests : IDisposable
 
         var failed = await Assert.ThrowsAsync<SqlExecutionException>(() => session.ReadRowsAsync("SELECT sum(a) FROM t", [new("n", "HUGEINT")], 1, CancellationToken.None));
 
-        Assert.Equal($"The file {path} cannot be read any more.", failed.Message);
+        Assert.Equal($"The file {path} can no longer be read.", failed.Message);
         Assert.True(failed.MayHeal);
     }
 

@@ -137,19 +137,20 @@ public sealed class QuerySplitterTests(QuerySplitterTests.Data data, ITestOutput
     }
 
     [Theory]
-    [InlineData("select k, sum(random()) from big group by k", "random() gives another value at each call")]
-    [InlineData("select row_number() over (order by i) from big", "a window function looks at all rows")]
+    [InlineData("select k, sum(random()) from big group by k", "random() is non-deterministic")]
+    [InlineData("select row_number() over (order by i) from big", "a window function needs all rows")]
     [InlineData("select count(*) over (partition by k), count(*) over (partition by s, i) from big", "its windows are partitioned by different columns")]
-    [InlineData("select count(*) over (partition by k), count(*) over () from big", "a window function looks at all rows")]
-    [InlineData("select a.k from big a join big b on a.i = b.i", "the large table is joined with itself")]
-    [InlineData("select * from small left join big on k = id", "the large table is on the side of the LEFT JOIN whose rows must all be seen at once")]
-    [InlineData("select id, (select count(*) from big where k = id) from small", "a subquery depends on the query around it")]
-    [InlineData("select big.k from big asof join (select 1 as k, 5 as i) a on big.k = a.k and big.i >= a.i", "DuckDB joins AS OF in two ways, by the number of rows, which differ on nulls")]
-    [InlineData("select count(*) from big using sample 10%", "it takes a sample of rows")]
+    [InlineData("select count(*) over (partition by k), count(*) over () from big", "a window function needs all rows")]
+    [InlineData("select a.k from big a join big b on a.i = b.i", "the driving table is self-joined")]
+    [InlineData("select * from small left join big on k = id", "the driving table is on a side of the LEFT JOIN that cannot be split")]
+    [InlineData("select id, (select count(*) from big where k = id) from small", "a subquery is correlated with the outer query")]
+    [InlineData("select big.k from big asof join (select 1 as k, 5 as i) a on big.k = a.k and big.i >= a.i",
+        "DuckDB picks one of two ASOF join algorithms by row count, and they treat nulls differently")]
+    [InlineData("select count(*) from big using sample 10%", "it samples rows")]
     [InlineData("select * from small", "the query does not read big")]
-    [InlineData("select k, alias(k) from big", "alias() tells how an expression is written, which splitting changes")]
-    [InlineData("select (k, i), count(*) from big group by 1", "an intermediate result has type STRUCT(INTEGER, BIGINT), which Parquet cannot carry")]
-    [InlineData("select s collate nocase as t, count(*) from big group by t", "a value with a collation would lose it between two steps")]
+    [InlineData("select k, alias(k) from big", "alias() depends on the text of an expression, which splitting changes")]
+    [InlineData("select (k, i), count(*) from big group by 1", "an intermediate result has type STRUCT(INTEGER, BIGINT), which Parquet cannot store")]
+    [InlineData("select s collate nocase as t, count(*) from big group by t", "a value would lose its collation between stages")]
     public async Task Split_OfAQueryThatDoesNotDistribute_SaysWhy(string sql, string reason)
     {
         var plan = await new QueryPlanner().PlanAsync(sql, Data.Tables, "big", CancellationToken.None);

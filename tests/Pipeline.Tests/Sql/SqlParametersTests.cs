@@ -33,7 +33,7 @@ public class SqlParametersTests
     [InlineData("SELECT $day", "dya", "The parameter $day has no value.")]
     [InlineData("SELECT $day, 1", "", "The parameter $day has no value.")]
     [InlineData("SELECT 1", "day", "The query has no parameter $day.")]
-    [InlineData("SELECT ?", "day", "Parameters have names here")]
+    [InlineData("SELECT ?", "day", "Parameters must be named")]
     public async Task Fill_WhatDoesNotGoTogether_IsNamed(string sql, string given, string reason)
     {
         KeyValuePair<string, string>[] values = given.Length == 0 ? [] : [KeyValuePair.Create(given, "1")];

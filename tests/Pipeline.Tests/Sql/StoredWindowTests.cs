@@ -51,16 +51,18 @@ public sealed class StoredWindowTests
 
     [Theory]
     [InlineData("select tumble(time, '1 minute') from trades",
-        "tumble(…) may stand only in GROUP BY, by itself. Write GROUP BY …, tumble(time, '1 minute'); elsewhere use window_start and window_end. (line 1, column 8)")]
-    [InlineData("select count(*) from trades group by tumble(time, '1 minute'), session(time, '1 minute')", "GROUP BY has 2 windows, and session stands alone. Write a SELECT for each. (line 1, column 64)")]
+        "tumble(…) is only allowed as a GROUP BY item of its own. Use GROUP BY …, tumble(time, '1 minute'); "
+            + "elsewhere use window_start and window_end. (line 1, column 8)")]
+    [InlineData("select count(*) from trades group by tumble(time, '1 minute'), session(time, '1 minute')",
+        "GROUP BY has 2 windows, but session cannot be combined. Write a SELECT for each. (line 1, column 64)")]
     [InlineData("select count(*) from trades tablesample 10% group by session(time, '1 minute')",
-        "session looks at the events twice, and a sample would hold others each time. Filter by a hash of a column: WHERE hash(id) % 100 = 0. (line 1, column 54)")]
+        "session scans the events twice, and a sample would differ between scans. Filter on a hash of a column: WHERE hash(id) % 100 = 0. (line 1, column 54)")]
     [InlineData("select count(*) from trades where random() < 0.5 group by session(time, '1 minute')",
-        "session looks at the events twice, and a sample would hold others each time. Filter by a hash of a column: WHERE hash(id) % 100 = 0. (line 1, column 59)")]
+        "session scans the events twice, and a sample would differ between scans. Filter on a hash of a column: WHERE hash(id) % 100 = 0. (line 1, column 59)")]
     [InlineData("select symbl,\ncount(*) from trades group by tumble(time, '1 minute')", "(line 1, column 8)")]
     [InlineData("select count(*)\nfrom trades where sise > 1 group by session(time, '1 minute')", "(line 2, column 19)")]
     [InlineData("select count(*) from trades where window_start > time group by tumble(time, '1 minute')",
-        "which have none of that name. Put conditions on them into HAVING, and leave them out of GROUP BY. (line 1, column 35)")]
+        "the events have no such columns. Filter on them in HAVING, and omit them from GROUP BY. (line 1, column 35)")]
     public async Task Windows_ThatAreWrong_AreFaultsWithTheirPlace(string sql, string expected) =>
         Assert.EndsWith(expected, (await Assert.ThrowsAsync<SqlException>(() => PlanAsync(sql))).Message, StringComparison.Ordinal);
 

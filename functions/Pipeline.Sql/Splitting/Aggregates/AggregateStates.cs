@@ -11,7 +11,7 @@ internal static class AggregateStates
     {
         if (call.Name == "bitstring_agg" && call.Arguments.Count < 3)
         {
-            throw new CannotSplitException("bitstring_agg without bounds takes them from the statistics of the whole table; give it a minimum and a maximum");
+            throw new CannotSplitException("bitstring_agg without bounds needs statistics of the whole table; pass a minimum and a maximum");
         }
 
         // Distinct values may repeat in other partials, so their set must travel; an order matters only to some.
