@@ -278,12 +278,13 @@ public sealed class BlobObjectStore : IObjectStore
         var (reason, advice) = first switch
         {
             AuthenticationFailedException => (FirstLine(first),
-                "Sign in (az login), or give the app a managed identity, and name the account in the settings."),
+                "Sign in (az login), or give the app a managed identity, and specify the account in the settings."),
             RequestFailedException { Status: 401 or 403 } denied => ($"access was denied ({denied.ErrorCode ?? "no code"})",
                 "Give the app's identity the role Storage Blob Data Contributor on the account, or check the account key."),
             RequestFailedException { Status: 0 } => (FirstLine(first),
-                "Check that the account's name is right and that it, or Azurite, can be reached."),
-            RequestFailedException failed => ($"{failed.Status} {failed.ErrorCode}", "Try again; if it stays, look at the account's health."),
+                "Check that the account name is correct and that the account (or Azurite) is reachable."),
+            RequestFailedException failed => ($"{failed.Status} {failed.ErrorCode}",
+                "Try again; if the error persists, check the account's health."),
             _ => (FirstLine(first), "Try again."),
         };
         return new StorageException(

@@ -8,14 +8,15 @@ public sealed class ConditionFailedException : StorageException
     }
 
     internal static ConditionFailedException Exists(string container, string path, Exception? inner = null) =>
-        new($"'{path}' in container '{container}' exists already; it was to be written only if absent.", inner);
+        new($"'{path}' in container '{container}' already exists, and the write does not allow overwriting.", inner);
 
     internal static ConditionFailedException Changed(string container, string path, Exception? inner = null) =>
-        new($"'{path}' in container '{container}' was replaced or deleted by another writer in the meantime. " +
-            "Read its present version and try again.", inner);
+        new($"'{path}' in container '{container}' was replaced or deleted by a concurrent writer. " +
+            "Read the current version and try again.", inner);
 
     internal static ConditionFailedException ChangedDuringJob(string container, string path, Exception? inner = null) =>
-        new($"'{path}' in container '{container}' was replaced or deleted while a job read it. Run the job again, on the data as it is now.", inner);
+        new($"'{path}' in container '{container}' was replaced or deleted while a job was reading it. "
+            + "Run the job again on the current data.", inner);
 
     internal static ConditionFailedException Of(WriteCondition condition, string container, string path, Exception? inner = null) =>
         condition.MustBeAbsent ? Exists(container, path, inner) : Changed(container, path, inner);

@@ -5,4 +5,4 @@ namespace Pipeline.Storage;
 /// <param name="path">The path in it.</param>
 /// <param name="innerException">What revealed it.</param>
 public sealed class DamagedObjectException(string container, string path, Exception innerException)
-    : StorageException($"'{path}' in container '{container}' is damaged. Restore it from a backup, or delete it.", innerException);
+    : StorageException($"'{path}' in container '{container}' is corrupt. Restore it from a backup, or delete it.", innerException);

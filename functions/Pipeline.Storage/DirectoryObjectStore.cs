@@ -206,10 +206,10 @@ public sealed class DirectoryObjectStore : IObjectStore
     {
         var reason = exception switch
         {
-            null => "is gone. Connect its disk again, or restart the app to begin with an empty store.",
-            UnauthorizedAccessException => "denies access. Give this user the right to read and write there.",
+            null => "no longer exists. Reconnect its disk, or restart the app to start with an empty store.",
+            UnauthorizedAccessException => "is not accessible. Grant this user read and write permission.",
             IOException e when DurableFolder.IsReadOnly(e) => "is read-only. Make it writable.",
-            IOException e when DurableFolder.IsAway(e) => "does not answer. Connect its disk again.",
+            IOException e when DurableFolder.IsAway(e) => "is unavailable. Reconnect its disk.",
             _ => null,
         };
         return reason is null ? null : new StorageException($"'{path}' in container '{container}' could not be {what}: the folder '{Root}' {reason}", exception) { MayHeal = true, IsUnavailable = true };
@@ -226,7 +226,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     {
         if (Directory.Exists(file))
             throw new InvalidObjectNameException(
-                $"'{path}' cannot name an object in container '{container}': it is a folder there, with objects below it.");
+                $"'{path}' is not a valid object name in container '{container}': it is a folder that contains objects.");
 
         while (true)
         {
@@ -273,7 +273,7 @@ public sealed class DirectoryObjectStore : IObjectStore
             {
                 if (File.Exists(Path.Combine(Root, container, parent)))
                     throw new InvalidObjectNameException(
-                        $"'{path}' cannot name an object in container '{container}': '{parent}' is an object there, not a folder.");
+                        $"'{path}' is not a valid object name in container '{container}': '{parent}' is an object, not a folder.");
             }
 
             throw;

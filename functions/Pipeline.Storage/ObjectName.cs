@@ -34,8 +34,8 @@ public static class ObjectName
         ArgumentNullException.ThrowIfNull(container);
         if (ContainerFault(container) is { } fault)
             throw new InvalidObjectNameException(
-                $"'{Show(container)}' cannot name a container: {fault}. " +
-                "Use 3 to 63 lower-case letters, digits and single hyphens, with a letter or digit at both ends.");
+                $"'{Show(container)}' is not a valid container name: {fault}. " +
+                "Use 3 to 63 lower-case letters, digits and single hyphens, starting and ending with a letter or digit.");
     }
 
     /// <summary>Checks an object's path: segments joined by '/', such as <c>flights/month=2001-01/part-0.parquet</c>.</summary>
@@ -44,7 +44,7 @@ public static class ObjectName
     {
         ArgumentNullException.ThrowIfNull(path);
         if (PathFault(path) is { } fault)
-            throw new InvalidObjectNameException($"'{Show(path)}' cannot name an object: {fault}.");
+            throw new InvalidObjectNameException($"'{Show(path)}' is not a valid object name: {fault}.");
     }
 
     /// <summary>Checks a name that is one segment of a path, such as a dataset's.</summary>
@@ -52,8 +52,8 @@ public static class ObjectName
     public static void CheckSegment(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        var fault = name.Contains('/') ? "it holds a '/'" : PathFault(name);
-        if (fault is not null) throw new InvalidObjectNameException($"'{Show(name)}' cannot be a name: {fault}.");
+        var fault = name.Contains('/') ? "it contains a '/'" : PathFault(name);
+        if (fault is not null) throw new InvalidObjectNameException($"'{Show(name)}' is not a valid name: {fault}.");
     }
 
     /// <summary>Checks what a listing's paths are to start with: the start of a path, or nothing.</summary>
@@ -68,7 +68,7 @@ public static class ObjectName
         // The last segment may go on, so only what no longer name could mend is a fault.
         fault ??= rest.Length > 0 ? CharacterFault(rest) : null;
         fault ??= prefix.Length > MaxPathLength ? TooLong(prefix) : null;
-        if (fault is not null) throw new InvalidObjectNameException($"'{Show(prefix)}' cannot start a path: {fault}.");
+        if (fault is not null) throw new InvalidObjectNameException($"'{Show(prefix)}' is not a valid path prefix: {fault}.");
     }
 
     private static string? ContainerFault(string name)
@@ -76,11 +76,11 @@ public static class ObjectName
         if (name.Length is < 3 or > 63) return $"it has {name.Length} characters";
         foreach (var c in name)
         {
-            if (!char.IsAsciiLetterLower(c) && !char.IsAsciiDigit(c) && c != '-') return $"it holds {Name(c)}";
+            if (!char.IsAsciiLetterLower(c) && !char.IsAsciiDigit(c) && c != '-') return $"it contains {Name(c)}";
         }
 
         if (name[0] == '-' || name[^1] == '-') return "it begins or ends with a hyphen";
-        return name.Contains("--", StringComparison.Ordinal) ? "it holds two hyphens in a row" : null;
+        return name.Contains("--", StringComparison.Ordinal) ? "it contains consecutive hyphens" : null;
     }
 
     private static string? PathFault(string path)
@@ -88,7 +88,7 @@ public static class ObjectName
         if (path.Length == 0) return "it is empty";
         if (path.Length > MaxPathLength) return TooLong(path);
         if (path[0] == '/') return "it begins with '/'; paths are relative to their container";
-        if (path.Length > 1 && path[1] == ':' && char.IsAsciiLetter(path[0])) return "it is an absolute path of a drive";
+        if (path.Length > 1 && path[1] == ':' && char.IsAsciiLetter(path[0])) return "it is an absolute path with a drive letter";
 
         var segments = path.Split('/');
         if (segments.Length > MaxSegments) return $"it has {segments.Length} segments; at most {MaxSegments} are allowed";
@@ -102,8 +102,8 @@ public static class ObjectName
 
     private static string? SegmentFault(string segment)
     {
-        if (segment.Length == 0) return "it has an empty segment ('//', or a '/' at its end)";
-        if (segment is "." or "..") return $"it has the segment '{segment}', which would lead elsewhere";
+        if (segment.Length == 0) return "it has an empty segment ('//', or a trailing '/')";
+        if (segment is "." or "..") return $"it contains the relative segment '{segment}'";
         if (CharacterFault(segment) is { } fault) return fault;
         if (segment[^1] is '.' or ' ') return $"its segment '{segment}' ends with a {(segment[^1] == '.' ? "dot" : "space")}";
         if (Encoding.UTF8.GetByteCount(segment) > MaxSegmentBytes)
@@ -113,7 +113,7 @@ public static class ObjectName
         foreach (var device in s_deviceNames)
         {
             if (stem.Equals(device, StringComparison.OrdinalIgnoreCase))
-                return $"its segment '{segment}' is the name of a device on Windows";
+                return $"its segment '{segment}' is a reserved device name on Windows";
         }
 
         return null;
@@ -124,10 +124,10 @@ public static class ObjectName
         for (var i = 0; i < segment.Length; i++)
         {
             var c = segment[i];
-            if (char.IsControl(c) || s_refused.Contains(c)) return $"it holds {Name(c)}";
+            if (char.IsControl(c) || s_refused.Contains(c)) return $"it contains {Name(c)}";
             if (!char.IsSurrogate(c)) continue;
             if (i + 1 < segment.Length && char.IsSurrogatePair(c, segment[i + 1])) i++;
-            else return "it holds half of a surrogate pair, which is not a character";
+            else return "it contains an unpaired surrogate";
         }
 
         return null;

@@ -50,8 +50,8 @@ internal sealed record StorageAccountSettings(string Name, string? ConnectionStr
         var address = BlobServiceUri ?? $"https://{AccountName}.blob.core.windows.net";
         if (!Uri.TryCreate(address, UriKind.Absolute, out var uri) || uri.Scheme is not ("https" or "http"))
             throw new StorageException(
-                $"The setting {Name}__{(BlobServiceUri is null ? "accountName" : "blobServiceUri")} gives '{address}', which is not an address. " +
-                "It has the form https://ACCOUNT.blob.core.windows.net.");
+                $"The setting {Name}__{(BlobServiceUri is null ? "accountName" : "blobServiceUri")} gives '{address}', " +
+                "which is not a valid URL. The expected form is https://ACCOUNT.blob.core.windows.net.");
         return new BlobServiceClient(uri, Credential(), options);
     }
 

@@ -20,7 +20,7 @@ internal sealed class VerifiedStream(IObjectStore store, string container, IRead
             {
                 _ended = true;
                 if (Convert.ToHexStringLower(_hash.GetHashAndReset()) != sha256)
-                    throw new InvalidDataException("The checksum of the bytes does not match.");
+                    throw new InvalidDataException("The checksum does not match.");
                 break;
             }
             var read = await _part.ReadAsync(buffer, cancellationToken);

@@ -111,10 +111,10 @@ internal static class DurableFolder
 
     private static IOException Failure(string from, string to, int error) => error switch
     {
-        NoEntry when File.Exists(from) => new DirectoryNotFoundException($"The folder of '{to}' is gone."),
+        NoEntry when File.Exists(from) => new DirectoryNotFoundException($"The folder of '{to}' no longer exists."),
         CrossDevice => new CrossDeviceException(
-            $"'{to}' is on another file system than '{from}', so it cannot be replaced at once. " +
-            "Keep the whole store on one file system: no links or mounts to others in folders that are written to."),
+            $"'{to}' is on a different file system from '{from}', so it cannot be replaced atomically. " +
+            "Keep the whole store on one file system: writable folders must not contain links or mounts to others."),
         _ => new IOException($"'{from}' cannot be renamed to '{to}': {Marshal.GetPInvokeErrorMessage(error)}", error),
     };
 

@@ -41,7 +41,8 @@ internal static partial class CompactionFiles
         catch (JsonException e)
         {
             throw new StorageException(
-                $"'{path}' in container '{DatasetFolders.Container}' is damaged: {e.Message}. It tells which files of the dataset count; restore it from a backup.", e);
+                $"'{path}' in container '{DatasetFolders.Container}' is corrupt: {e.Message}. "
+                    + "It records which files of the dataset are live; restore it from a backup.", e);
         }
     }
 

@@ -62,7 +62,8 @@ public sealed class DatasetCompactor(
             session.Confine(local);
             var written = await session.WriteAsync($"SELECT * FROM {Table}", DeltaTypes.StoredColumns(schema.Columns), local, "zstd", [], ct);
             if (written.Sum(f => f.Rows) is var rows && rows != files.Sum(f => f.Rows))
-                throw new StorageException($"Of {files.Sum(f => f.Rows)} rows {rows} were written to a compacted file of '{files[0].Object.Path}' and {files.Count - 1} more. Nothing was changed.");
+                throw new StorageException($"Only {rows} of {files.Sum(f => f.Rows)} rows were written when compacting "
+                    + $"'{files[0].Object.Path}' and {files.Count - 1} more files. Nothing was changed.");
         }
 
         foreach (var (slice, fetched) in slices) await fetcher.EnsureUnchangedAsync(slice, fetched, ct);

@@ -102,7 +102,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         if (dataset.IsPast)
         {
             return SnapshotOf(latest is null
-                ? throw new StorageException($"Dataset '{name}' has no versions yet: it is a plain folder, which gets them with the first change by a job, a stream or an upload to it.")
+                ? throw new StorageException($"Dataset '{name}' has no versions yet: it is a plain folder. Versioning starts with the first change by a job, a stream or an upload.")
                 : await listing.Log.ReadAsync(latest, dataset, ct));
         }
 
@@ -188,8 +188,8 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     {
         if (others.Count > 0)
             return new DatasetNotFoundException(
-                $"Dataset '{name}' has no Parquet files; it has {others.Count} others, such as '{others[0]}'. " +
-                $"Its data must be in files that end with {DatasetFolders.Extension}.{(others.Exists(o => o.EndsWith(".txt", StringComparison.OrdinalIgnoreCase)) ? " Upload tables in text as .csv or .tsv." : "")}");
+                $"Dataset '{name}' has no Parquet files; it has {others.Count} other files, such as '{others[0]}'. " +
+                $"Data files must end with {DatasetFolders.Extension}.{(others.Exists(o => o.EndsWith(".txt", StringComparison.OrdinalIgnoreCase)) ? " Upload delimited text as .csv or .tsv." : "")}");
         var known = (await ListAsync(ct)).Select(d => d.Name).ToList();
         var hint = known.Count == 0 ? " There are no datasets yet: upload one." : NearestName.Hint(name, known);
         return new DatasetNotFoundException($"There is no dataset '{name}'.{hint}");

@@ -51,7 +51,8 @@ public sealed class DatasetListing(IObjectStore store, TimeProvider? time = null
             return files;
         }
 
-        throw new StorageException($"The files of dataset '{dataset}' were being compacted at each of {Attempts} attempts to list them. Try again.");
+        throw new StorageException(
+            $"Cannot list the files of dataset '{dataset}': a compaction interfered with all {Attempts} attempts. Try again.");
     }
 
     /// <summary>A file of a table as an object, at the version that the log means.</summary>

@@ -36,7 +36,7 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
         var columns = (await catalog.FindAsync(dataset, ct)).Columns;
         var column = columns.FirstOrDefault(c => Same(c.Name, retention.Column))
             ?? throw new SchemaMismatchException($"Dataset '{dataset}' has no column '{retention.Column}'.{NearestName.Hint(retention.Column, columns.Select(c => c.Name))}");
-        if (!IsTime(column.Type)) throw new SchemaMismatchException($"The column '{column.Name}' of dataset '{dataset}' is {column.Type}. Name one of the type DATE or TIMESTAMP.");
+        if (!IsTime(column.Type)) throw new SchemaMismatchException($"Column '{column.Name}' of dataset '{dataset}' is {column.Type}. Specify a DATE or TIMESTAMP column.");
         await store.WriteAsync(DatasetFolders.Container, PathOf(dataset), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(retention with { Column = column.Name })), WriteCondition.None, ct);
     }
 

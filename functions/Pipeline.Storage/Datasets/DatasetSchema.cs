@@ -76,8 +76,8 @@ internal static class DatasetSchema
         var shown = faults.Take(MostDifferencesShown).Select(c => $"column '{c.Name}' is {string.Join(" and ", c.Types.Select(t => $"{t.Key} in '{t.Value.Object.Path}'"))}");
         var more = faults.Count - MostDifferencesShown;
         return new SchemaMismatchException(
-            $"The files of dataset '{dataset}' have types that do not go together: {string.Join("; ", shown)}{(more > 0 ? $"; and {more} more" : "")}. " +
-            "Write them with the same types, delete the file that is wrong, or keep them in two datasets.");
+            $"The files of dataset '{dataset}' have incompatible types: {string.Join("; ", shown)}{(more > 0 ? $"; and {more} more" : "")}. " +
+            "Write them with the same types, delete the incorrect file, or store them in separate datasets.");
     }
 
     /// <summary>A column, and the first file of each type that it has.</summary>

@@ -46,7 +46,7 @@ public sealed class DatasetWriter(IObjectStore store, DatasetListing listing, Da
         if (hidden.Count > 0)
         {
             if (DatasetPseudonyms.HiddenIn(await FooterReader.ReadAsync(parquet ?? received.Name, target, ct), hidden) is { Count: > 0 } before)
-                onHint?.Invoke($"'{path}' has pseudonyms in {string.Join(", ", before)} already. They stay what they are.");
+                onHint?.Invoke($"'{path}' already has pseudonyms in {string.Join(", ", before)}. They are left unchanged.");
             parquet = await pseudonyms!.ReplaceAsync(parquet ?? received.Name, target, hidden, folder, ct);
         }
 
@@ -133,7 +133,7 @@ public sealed class DatasetWriter(IObjectStore store, DatasetListing listing, Da
             var stays = replace ? [] : live.Where(f => !names.Contains(DatasetUploads.ShownName(DeltaPath.ToObject(dataset, f.Path)))).ToList();
             if (stays.Count > 0 && !now!.Metadata.PartitionColumns.SequenceEqual(partitionColumns, StringComparer.OrdinalIgnoreCase))
             {
-                throw new IncompatibleColumnsException($"The files do not fit into dataset '{dataset}', which is {(now.Metadata.PartitionColumns.Count == 0 ? "not partitioned" : $"partitioned by {string.Join(", ", now.Metadata.PartitionColumns)}")}: "
+                throw new IncompatibleColumnsException($"The files do not match dataset '{dataset}', which is {(now.Metadata.PartitionColumns.Count == 0 ? "not partitioned" : $"partitioned by {string.Join(", ", now.Metadata.PartitionColumns)}")}: "
                     + $"'{DatasetUploads.ShownName(waiting[0].Path)}' has {(partitionColumns.Count == 0 ? "no partition folders" : $"folders for {string.Join(", ", partitionColumns)}")}. Upload them with the same folders, or replace the dataset.");
             }
 
@@ -176,9 +176,10 @@ public sealed class DatasetWriter(IObjectStore store, DatasetListing listing, Da
     {
         if (pseudonyms is null || await pseudonyms.FindAsync(dataset, ct) is not { Columns: { Count: > 0 } columns }) return [];
         if (DeltaPath.IsOfLog(target) || DatasetFolders.IsFileByName(target))
-            throw new InvalidObjectNameException($"'{target}' may have real values of {string.Join(", ", columns)}, which dataset '{dataset}' pseudonymises. {(DeltaPath.IsOfLog(target) ? "Upload the table's Parquet files without its log" : "Upload the file to another dataset")}.");
+            throw new InvalidObjectNameException($"'{target}' may hold real values of {string.Join(", ", columns)}, which dataset '{dataset}' pseudonymises. {(DeltaPath.IsOfLog(target) ? "Upload the table's Parquet files without its log" : "Upload the file to another dataset")}.");
         return target.Split('/')[1..^1].Where(HivePartition.IsPartition).Select(f => f[..f.IndexOf('=', StringComparison.Ordinal)]).FirstOrDefault(p => columns.Contains(p, StringComparer.OrdinalIgnoreCase)) is { } partition
-            ? throw new InvalidObjectNameException($"The folder '{partition}=…' would tell real values of a column that dataset '{dataset}' pseudonymises. Put the column into the files.")
+            ? throw new InvalidObjectNameException($"Cannot partition dataset '{dataset}' by a pseudonymised column: "
+                + $"the folder '{partition}=…' would expose its values. Store the column in the files.")
             : columns;
     }
 
@@ -205,7 +206,9 @@ public sealed class DatasetWriter(IObjectStore store, DatasetListing listing, Da
         var magic = new byte[4];
         file.Position = 0;
         var isParquet = await file.ReadAtLeastAsync(magic, magic.Length, throwOnEndOfStream: false, ct) == magic.Length && magic.AsSpan().SequenceEqual("PAR1"u8);
-        if (!isParquet) throw new InvalidObjectNameException($"'{path}' cannot be a file of dataset '{dataset}': it is neither Parquet nor a table in text (.csv, .tsv). Save it as one of these.");
+        if (!isParquet)
+            throw new InvalidObjectNameException($"'{path}' cannot be added to dataset '{dataset}': "
+                + "it is neither Parquet nor delimited text (.csv, .tsv). Convert it to one of these.");
     }
 
     // What is in a log stays: another version of it would be another table.
@@ -224,7 +227,7 @@ public sealed class DatasetWriter(IObjectStore store, DatasetListing listing, Da
         catch (ConditionFailedException)
         {
             if (await store.FindAsync(DatasetFolders.Container, target, ct) is { } there && await IsSameAsync(there, file, ct)) return there;
-            throw new IncompatibleColumnsException($"Dataset '{dataset}' has another history than the table that is being uploaded: '{target}' differs. Delete the dataset first, or give the table another name.");
+            throw new IncompatibleColumnsException($"Dataset '{dataset}' has a different history from the table being uploaded: '{target}' differs. Delete the dataset first, or give the table another name.");
         }
     }
 

@@ -93,11 +93,11 @@ internal static class HivePartition
         try
         {
             var text = new UTF8Encoding(false, throwOnInvalidBytes: true).GetString([.. bytes]);
-            return text.Contains('\0') ? throw new InvalidDataException("it escapes a NUL character") : text;
+            return text.Contains('\0') ? throw new InvalidDataException("it contains an escaped NUL character") : text;
         }
         catch (DecoderFallbackException)
         {
-            throw new InvalidDataException("its escapes are not UTF-8");
+            throw new InvalidDataException("its escape sequences are not valid UTF-8");
         }
     }
 }

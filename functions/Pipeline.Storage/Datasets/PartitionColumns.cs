@@ -17,7 +17,7 @@ internal static class PartitionColumns
             names ??= keys;
             if (!names.SequenceEqual(keys, StringComparer.Ordinal))
                 throw new SchemaMismatchException(
-                    $"The files of dataset '{dataset}' disagree on their partition folders: '{files[0].Path}' has {Show(names)}, but " +
+                    $"The files of dataset '{dataset}' have inconsistent partition folders: '{files[0].Path}' has {Show(names)}, but " +
                     $"'{file.Path}' has {Show(keys)}. Give all files the same folders, in the same order.");
             values.Add([.. pairs.Select(p => p.Value)]);
         }
@@ -38,7 +38,7 @@ internal static class PartitionColumns
         }
         catch (InvalidDataException e)
         {
-            throw new SchemaMismatchException($"A partition folder of '{path}' has no readable value: {e.Message}. Rename it.");
+            throw new SchemaMismatchException($"A partition folder of '{path}' has an invalid value: {e.Message}. Rename it.");
         }
 
         return pairs.GroupBy(p => p.Key, StringComparer.OrdinalIgnoreCase).FirstOrDefault(g => g.Count() > 1) is { } twice

@@ -44,11 +44,12 @@ public sealed record DeletionVector
         try
         {
             var rows = Rows(StorageType == "i" ? Decode(PathOrInlineDv)[..SizeInBytes] : await FetchAsync(store, dataset, ct));
-            return rows.Count == Cardinality ? rows : throw new InvalidDataException($"it has {rows.Count} rows where the log names {Cardinality}");
+            return rows.Count == Cardinality ? rows
+                : throw new InvalidDataException($"it has {rows.Count} rows but the log specifies {Cardinality}");
         }
         catch (Exception e) when (e is InvalidDataException or ArgumentException or IndexOutOfRangeException)
         {
-            throw DeltaException.Damaged(dataset, Id, $"as a deletion vector, {e.Message}", e);
+            throw DeltaException.Damaged(dataset, Id, $"invalid deletion vector: {e.Message}", e);
         }
     }
 
@@ -66,13 +67,13 @@ public sealed record DeletionVector
         checksum.Update(bitmap);
         return BinaryPrimitives.ReadInt32BigEndian(bytes) == SizeInBytes && BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(^4..)) == checksum.Value
             ? bitmap
-            : throw new InvalidDataException($"the size or checksum in '{path}' is another");
+            : throw new InvalidDataException($"the size or checksum in '{path}' does not match");
     }
 
     /// <summary>Reads the serialized form: for each of the upper 32 bits a Roaring bitmap of the lower ones.</summary>
     internal static List<long> Rows(ReadOnlySpan<byte> bytes)
     {
-        if (BinaryPrimitives.ReadInt32LittleEndian(bytes) != Magic) throw new InvalidDataException("it does not begin as one");
+        if (BinaryPrimitives.ReadInt32LittleEndian(bytes) != Magic) throw new InvalidDataException("its magic number is wrong");
         var count = BinaryPrimitives.ReadInt64LittleEndian(bytes[4..]);
         bytes = bytes[12..];
         var rows = new List<long>();
@@ -105,7 +106,7 @@ public sealed record DeletionVector
         }
         else
         {
-            throw new InvalidDataException("its bitmap is of no known form");
+            throw new InvalidDataException("its bitmap has an unknown format");
         }
 
         var headers = bytes[..checked(4 * containers)];
@@ -149,7 +150,7 @@ public sealed record DeletionVector
 
     private static byte[] Decode(string text)
     {
-        if (text.Length % 5 != 0) throw new InvalidDataException("its text has a length that is no multiple of five");
+        if (text.Length % 5 != 0) throw new InvalidDataException("its encoded length is not a multiple of five");
         var bytes = new byte[text.Length / 5 * 4];
         for (var i = 0; i < text.Length; i += 5)
         {
@@ -157,7 +158,7 @@ public sealed record DeletionVector
             for (var j = 0; j < 5; j++)
             {
                 var digit = Z85.IndexOf(text[i + j], StringComparison.Ordinal);
-                if (digit < 0) throw new InvalidDataException($"its text holds '{text[i + j]}'");
+                if (digit < 0) throw new InvalidDataException($"its encoding contains the invalid character '{text[i + j]}'");
                 value = unchecked((value * 85) + (uint)digit);
             }
 

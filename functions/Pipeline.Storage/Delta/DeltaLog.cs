@@ -54,10 +54,12 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         var first = beginning is not null && !await IsErasedAsync(beginning, ct) ? 0 : log.Where(f => f.File.IsCheckpoint).Min(f => f.File.Version);
         var number = wanted.Number ?? await VersionAtAsync(latest, first, wanted.AsOf!.Value, ct);
         if (number == latest.Version) return latest;
-        var reason = number > latest.Version ? $"it has no version {number} yet" : wanted.AsOf is { } at && number < first ? $"it has no version of {at:u} any more" : $"it has no version {number} any more";
+        var reason = number > latest.Version ? $"version {number} does not exist yet"
+            : wanted.AsOf is { } at && number < first ? $"no version as of {at:u} is retained"
+            : $"version {number} is no longer retained";
         return number >= first && number < latest.Version && await LoadAsync(latest.Dataset, number, ct) is { } found
             ? found
-            : throw new DeltaException(latest.Dataset, reason, $"Its versions are {first} to {latest.Version}.");
+            : throw new DeltaException(latest.Dataset, reason, $"Available versions are {first} to {latest.Version}.");
     }
 
     private async Task<bool> IsErasedAsync(DeltaLogFile commit, CancellationToken ct)
@@ -240,7 +242,7 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
             }
             catch (JsonException e)
             {
-                throw DeltaException.Damaged(dataset, path, $"line {number} is no action ({e.Message.TrimEnd('.')})", e);
+                throw DeltaException.Damaged(dataset, path, $"line {number} is not a valid action ({e.Message.TrimEnd('.')})", e);
             }
         }
     }

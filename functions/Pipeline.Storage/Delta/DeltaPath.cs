@@ -80,5 +80,5 @@ internal sealed class DeltaException(string dataset, string reason, string advic
 {
     /// <summary>An object of the log is not what it should be.</summary>
     public static DeltaException Damaged(string dataset, string path, string reason, Exception? inner = null) =>
-        new(dataset, $"'{path}' is damaged: {reason.TrimEnd('.')}", "Restore the file from a backup, or upload the table again.", inner);
+        new(dataset, $"'{path}' is corrupt: {reason.TrimEnd('.')}", "Restore the file from a backup, or upload the table again.", inner);
 }

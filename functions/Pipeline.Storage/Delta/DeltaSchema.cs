@@ -54,7 +54,7 @@ internal static class DeltaSchema
         }
         catch (Exception e) when (e is System.Text.Json.JsonException or InvalidOperationException or NullReferenceException or FormatException)
         {
-            throw new DeltaException(dataset, $"its schema is damaged ({e.Message.TrimEnd('.')})", "Write the table again.", e);
+            throw new DeltaException(dataset, $"its schema is corrupt ({e.Message.TrimEnd('.')})", "Write the table again.", e);
         }
     }
 
@@ -76,7 +76,7 @@ internal static class DeltaSchema
                 "struct" => $"STRUCT({string.Join(", ", Fields(nested).Select(f => $"{SqlText.Name(f.Name)} {SqlType(f.Type)}"))})",
                 "array" => SqlType(nested["elementType"]!) + "[]",
                 "map" => $"MAP({SqlType(nested["keyType"]!)}, {SqlType(nested["valueType"]!)})",
-                var other => throw new NotSupportedException($"it has a column of the type '{other}', which is not supported"),
+                var other => throw new NotSupportedException($"it has a column of unsupported type '{other}'"),
             };
         }
 
@@ -98,7 +98,7 @@ internal static class DeltaSchema
             "void" => "INTEGER",
             _ when name.StartsWith("decimal(", StringComparison.Ordinal) => name.ToUpperInvariant(),
             _ when name.StartsWith("char(", StringComparison.Ordinal) || name.StartsWith("varchar(", StringComparison.Ordinal) => "VARCHAR",
-            _ => throw new NotSupportedException($"it has a column of the type '{name}', which is not supported"),
+            _ => throw new NotSupportedException($"it has a column of unsupported type '{name}'"),
         };
     }
 

@@ -13,12 +13,14 @@ internal sealed class DeltaSnapshot
     public DeltaSnapshot(string dataset, long version, DateTimeOffset committedAt, DeltaState state)
     {
         (Dataset, Version, CommittedAt) = (dataset, version, committedAt);
-        Protocol = state.Protocol ?? throw new DeltaException(dataset, "its log names no protocol", "Upload the whole folder '_delta_log'.");
+        Protocol = state.Protocol
+            ?? throw new DeltaException(dataset, "its log has no protocol action", "Upload the whole folder '_delta_log'.");
         HasSchema = state.Metadata is not null;
         Metadata = state.Metadata ?? new DeltaMetadata { Id = "", SchemaString = DeltaSchema.Write([]) };
         (Files, Removed, Transactions) = (state.Files, state.Removed, state.Transactions);
         if (Protocol.MinReaderVersion > 3)
-            throw new DeltaException(dataset, $"it needs version {Protocol.MinReaderVersion} of the protocol, and 3 is the last one that is supported", "Write it for an earlier version.");
+            throw new DeltaException(dataset, $"it requires reader protocol version {Protocol.MinReaderVersion}, "
+                + "but the highest supported is 3", "Write it with an earlier protocol version.");
         if (Protocol.ReaderFeatures?.Except(s_readable, StringComparer.Ordinal).ToList() is { Count: > 0 } unknown)
             throw new DeltaException(dataset, $"it uses the table feature '{string.Join("', '", unknown)}', which is not supported", "Drop the feature (ALTER TABLE … DROP FEATURE), or write the table without it.");
         if (Metadata.Format.Provider != "parquet")

@@ -47,7 +47,8 @@ internal static class FileOrigin
         var path = ListOf(dataset, DeltaPath.ToObject(dataset, file.Path));
         return await store.FindJsonAsync<List<T>>(DatasetFolders.Container, path, null, ct) is var (parts, _)
             ? parts
-            : throw new StorageException($"'{path}' is missing; it tells where the rows of '{file.Path}' come from. Restore it from a backup.");
+            : throw new StorageException(
+                $"'{path}' is missing; it records where the rows of '{file.Path}' come from. Restore it from a backup.");
     }
 
     /// <summary>Says of a file that several have become where its rows come from.</summary>

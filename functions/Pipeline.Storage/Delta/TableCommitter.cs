@@ -62,7 +62,7 @@ public sealed class TableCommitter(IObjectStore store, DatasetListing listing, D
             await Task.Delay(Random.Shared.Next(Math.Min(attempt, 20)), ct);
         }
 
-        throw new StorageException($"Dataset '{dataset}' was changed by others at each of {Attempts} attempts to write to it. Let fewer writers write to it, or try again.") { MayHeal = true };
+        throw new StorageException($"Cannot write to dataset '{dataset}': all {Attempts} attempts had write conflicts. Use fewer writers, or try again.") { MayHeal = true };
     }
 
     /// <summary>The latest version of a dataset, which becomes a table if it was a plain folder; null where there is none.</summary>
@@ -108,7 +108,7 @@ public sealed class TableCommitter(IObjectStore store, DatasetListing listing, D
             return true;
         }
 
-        throw new StorageException($"Dataset '{dataset}' was changed by others at each of {Attempts} attempts to delete it.") { MayHeal = true };
+        throw new StorageException($"Cannot delete dataset '{dataset}': all {Attempts} attempts had write conflicts.") { MayHeal = true };
     }
 
     // Makes a table of a plain folder, with the files that it has, or of one whose log says nothing of columns.
@@ -167,7 +167,8 @@ public sealed class TableCommitter(IObjectStore store, DatasetListing listing, D
         catch (Exception e) when (e is not OperationCanceledException)
         {
             // The commit stands. The next one tries again.
-            _logger.LogWarning(e, "Version {Version} of dataset '{Dataset}' has no checkpoint", after.Version.ToString(CultureInfo.InvariantCulture), dataset);
+            _logger.LogWarning(e, "Could not checkpoint version {Version} of dataset '{Dataset}'",
+                after.Version.ToString(CultureInfo.InvariantCulture), dataset);
         }
 
         return after;

@@ -16,7 +16,9 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     /// <exception cref="StorageException">It may still be at it.</exception>
     public void EnsureIsOver(DeltaSnapshot marked)
     {
-        if (!IsSilent(marked)) throw new StorageException($"Dataset '{marked.Dataset}' is being deleted. Write to it when that is done: within a minute, if it was interrupted.") { MayHeal = true };
+        if (!IsSilent(marked))
+            throw new StorageException($"Dataset '{marked.Dataset}' is being deleted. Retry when that finishes; "
+                + "an interrupted deletion times out in a minute.") { MayHeal = true };
     }
 
     /// <summary>Says that a dataset is being deleted: from now on nobody sees it.</summary>
@@ -67,7 +69,7 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
             marked = held;
             await Parallel.ForEachAsync(some, new ParallelOptions { MaxDegreeOfParallelism = ParallelDeletes, CancellationToken = ct }, async (path, token) =>
             {
-                if (IsSilent(held)) throw new StorageException($"The storage takes too long to delete dataset '{marked.Dataset}'. Delete it again to remove the rest.") { MayHeal = true };
+                if (IsSilent(held)) throw new StorageException($"Timed out deleting dataset '{marked.Dataset}'. Delete it again to remove the rest.") { MayHeal = true };
                 await store.DeleteAsync(DatasetFolders.Container, path, token);
             });
         }

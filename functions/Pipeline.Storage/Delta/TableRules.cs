@@ -26,15 +26,17 @@ internal static class TableRules
     {
         var settings = table.Metadata.Configuration;
         var obstacle = table.Protocol.WriterFeatures?.Except(s_writable, StringComparer.Ordinal).ToList() is { Count: > 0 } unknown ? $"it has the table feature '{string.Join("', '", unknown)}'"
-            : change.Removed.Count > 0 && change.DataChange && settings.GetValueOrDefault("delta.appendOnly") == "true" ? "rows may only be added to it (delta.appendOnly)"
+            : change.Removed.Count > 0 && change.DataChange && settings.GetValueOrDefault("delta.appendOnly") == "true" ? "it is append-only (delta.appendOnly)"
             : change.Columns is null ? null
             : settings.Keys.FirstOrDefault(k => k.StartsWith("delta.constraints.", StringComparison.Ordinal)) is { } constraint ? $"it has a constraint ({constraint})"
             : table.Columns.FirstOrDefault(c => c.Metadata.Any(m => m.Key is "delta.invariants" or "delta.generationExpression" || m.Key.StartsWith("delta.identity.", StringComparison.Ordinal))) is { } column
-                ? $"its column '{column.Name}' has values of rules that are not checked here"
-            : table.Columns.FirstOrDefault(c => DeltaSchema.Source(c) is not null) is { } renamed ? $"its files have the column '{renamed.Name}' under another name"
+                ? $"its column '{column.Name}' has an invariant or generated values, which are not supported"
+            : table.Columns.FirstOrDefault(c => DeltaSchema.Source(c) is not null) is { } renamed
+                ? $"its column '{renamed.Name}' has a different physical name in the files"
             : null;
         if (obstacle is not null)
-            throw new DeltaException(table.Dataset, $"it is not written to, as {obstacle}", "Write to it with the program that made it, or write to another dataset.");
+            throw new DeltaException(table.Dataset, $"writes are not supported because {obstacle}",
+                "Write to it with the program that created it, or write to another dataset.");
     }
 
     /// <summary>The columns of a table once files with some columns have joined it.</summary>
@@ -50,7 +52,7 @@ internal static class TableRules
             if (added.FirstOrDefault(c => Same(c.Name, old.Name)) is not { } other) return old;
             if (CommonType.Of(old.SqlType, other.Type) is not { } type)
             {
-                faults.Add($"column '{old.Name}' is {old.SqlType} there and {other.Type} in the new rows");
+                faults.Add($"column '{old.Name}' is {old.SqlType} in the dataset but {other.Type} in the new rows");
                 return old;
             }
 
@@ -60,7 +62,8 @@ internal static class TableRules
             return type == old.SqlType ? old : wider;
         }).ToList();
         if (faults.Count > 0)
-            throw new IncompatibleColumnsException($"The rows do not fit into dataset '{dataset}': {string.Join("; ", faults)}. Cast them in the query, replace the dataset, or write to another one.");
+            throw new IncompatibleColumnsException($"The rows do not match the schema of dataset '{dataset}': {string.Join("; ", faults)}. "
+                + "Cast them in the query, replace the dataset, or write to another one.");
         return [.. merged, .. added.Where(c => !known.Any(k => Same(k.Name, c.Name))).Select(c => DeltaColumn.Of(c.Name, c.Type))];
     }
 

@@ -25,7 +25,8 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         var footer = await footers.ReadAsync(file, ct);
         var rowGroups = slice.RowGroups.Distinct().Order().ToList();
         if (rowGroups.Exists(g => g < 0 || g >= footer.RowGroups.Count))
-            throw new ArgumentException($"'{slice.Path}' has {footer.RowGroups.Count} row groups, not number {rowGroups[^1]}.", nameof(slice));
+            throw new ArgumentException(
+                $"'{slice.Path}' has {footer.RowGroups.Count} row groups; there is no row group {rowGroups[^1]}.", nameof(slice));
         var deleted = slice.Deletes is { } deletes ? await deletes.ReadAsync(store, slice.Path[..slice.Path.IndexOf('/', StringComparison.Ordinal)], ct) : null;
         // A column of that name would hide the numbers by which DuckDB picks the rows of a file in place.
         var canPickRows = !footer.Columns.Any(c => c.Name.Equals("file_row_number", StringComparison.OrdinalIgnoreCase));

@@ -71,7 +71,7 @@ internal ref struct FooterGuard
             }
 
             if (field.Refusal is { } refusal) throw new NotSupportedException(refusal);
-            if ((seen & field.Bit) != 0) throw _reader.Malformed($"a {structure.Name} has two {field.Name}");
+            if ((seen & field.Bit) != 0) throw _reader.Malformed($"a {structure.Name} has a duplicate {field.Name}");
             seen |= field.Bit;
             _copy.WriteFieldHead(last, id, type);
             last = id;
@@ -80,7 +80,8 @@ internal ref struct FooterGuard
 
         _copy.WriteByte((byte)ThriftType.Stop);
         if (structure.Missing(seen) is { } missing) throw _reader.Malformed($"a {structure.Name} has no {missing.Name}");
-        if (structure.IsUnion && BitOperations.PopCount(seen) > 1) throw _reader.Malformed($"a {structure.Name} is two things at once");
+        if (structure.IsUnion && BitOperations.PopCount(seen) > 1)
+            throw _reader.Malformed($"a {structure.Name} union has more than one field set");
     }
 
     private void CopyValue(FooterField field, ThriftType type)
@@ -116,7 +117,7 @@ internal ref struct FooterGuard
 
     private void Check(FooterField field, int value)
     {
-        if (field.Last is { } last && (value < 0 || value > last)) throw _reader.Malformed($"there is no {field.Name} {value}");
+        if (field.Last is { } last && (value < 0 || value > last)) throw _reader.Malformed($"unknown {field.Name} {value}");
         if (ReferenceEquals(field, FooterStructure.NumChildren)) _children = value;
     }
 
@@ -126,7 +127,7 @@ internal ref struct FooterGuard
         var count = _reader.ReadListOf(ThriftType.Struct);
         if (isSchema && count is 0 or > MostSchemaElements) throw new InvalidDataException($"its schema has {count} elements");
         _elements += count;
-        if (_elements > MostElements) throw new InvalidDataException($"its footer has more than the {MostElements} elements that are read");
+        if (_elements > MostElements) throw new InvalidDataException($"its footer has more than the maximum of {MostElements} elements");
         _copy.WriteListHead(count);
         for (var i = 0; i < count; i++)
         {
@@ -135,17 +136,17 @@ internal ref struct FooterGuard
             if (isSchema) AddToSchema(isRoot: i == 0);
         }
 
-        if (isSchema && _enclosing.Count > 0) throw new InvalidDataException("its schema ends too early");
+        if (isSchema && _enclosing.Count > 0) throw new InvalidDataException("its schema is truncated");
     }
 
     private void AddToSchema(bool isRoot)
     {
-        if (_children < 0) throw new InvalidDataException($"its schema has an element of {_children} children");
+        if (_children < 0) throw new InvalidDataException($"its schema has an element with {_children} children");
         if (!isRoot && _enclosing.Count == 0) throw new InvalidDataException("its schema has elements that belong to no column");
         if (_children > 0)
         {
             _enclosing.Push(_children);
-            if (_enclosing.Count > DeepestSchema) throw new InvalidDataException("its schema is nested too deep");
+            if (_enclosing.Count > DeepestSchema) throw new InvalidDataException("its schema is nested too deeply");
             return;
         }
 

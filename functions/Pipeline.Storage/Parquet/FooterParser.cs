@@ -22,12 +22,12 @@ internal static class FooterParser
     {
         if (trailer[4..].SequenceEqual("PARE"u8)) throw new NotSupportedException("its footer is encrypted");
         if (!trailer[4..].SequenceEqual("PAR1"u8))
-            throw new InvalidDataException("it does not end as a Parquet file does, so it is cut off or of another format");
+            throw new InvalidDataException("it does not end with the Parquet magic bytes, so it is truncated or in another format");
         var length = BinaryPrimitives.ReadInt32LittleEndian(trailer);
         if (length <= 0 || length > fileLength - 4 - TrailerLength)
-            throw new InvalidDataException($"its footer should have {(uint)length} bytes, but the file has {fileLength}");
+            throw new InvalidDataException($"its footer length is {(uint)length} bytes, but the file has only {fileLength}");
         if (length > LongestFooter)
-            throw new InvalidDataException($"its footer should have {length} bytes; at most {LongestFooter} are read");
+            throw new InvalidDataException($"its footer length is {length} bytes; the maximum is {LongestFooter}");
         return length + TrailerLength;
     }
 
@@ -50,17 +50,17 @@ internal static class FooterParser
         {
             // So that no sum of them overflows.
             if (group.NumRows < 0 || group.NumRows > metadata.NumRows || firstRow > metadata.NumRows - group.NumRows)
-                throw new InvalidDataException($"it should have {metadata.NumRows} rows, but its row group {number} has {group.NumRows} more than {firstRow}");
+                throw new InvalidDataException($"it declares {metadata.NumRows} rows, but row group {number} adds {group.NumRows} to the first {firstRow}");
             if (group.Columns.Count != leaves)
                 throw new InvalidDataException(
-                    $"its row group {number} has {group.Columns.Count} column chunks, where the schema has {leaves} columns");
+                    $"its row group {number} has {group.Columns.Count} column chunks, but the schema has {leaves} columns");
             groups.Add(new ParquetRowGroup(firstRow, group.NumRows, Chunks(group, columns, number, dataEnd)));
             firstRow += group.NumRows;
         }
 
         return firstRow == metadata.NumRows
             ? new ParquetFooter([.. columns.Select(c => c.Column)], firstRow, groups, footer.Length) { Bytes = footer }
-            : throw new InvalidDataException($"it should have {metadata.NumRows} rows, but its row groups have {firstRow}");
+            : throw new InvalidDataException($"it declares {metadata.NumRows} rows, but its row groups have {firstRow}");
     }
 
     private static async Task<FileMetaData> ReadAsync(MemoryStream guarded, CancellationToken ct)
@@ -72,7 +72,7 @@ internal static class FooterParser
         }
         catch (Exception e) when (e is not (OperationCanceledException or OutOfMemoryException))
         {
-            throw new InvalidDataException($"Parquet.Net finds its footer damaged ({e.Message.TrimEnd('.')})", e);
+            throw new InvalidDataException($"Parquet.Net reports a corrupt footer ({e.Message.TrimEnd('.')})", e);
         }
     }
 

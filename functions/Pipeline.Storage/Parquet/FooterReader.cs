@@ -47,7 +47,7 @@ public sealed class FooterReader : IDisposable
             for (var done = 0; done < buffer.Length;)
             {
                 var read = await RandomAccess.ReadAsync(handle, buffer[done..], offset + done, ct);
-                if (read == 0) throw new EndOfStreamException($"'{localFile}' shrank while it was read.");
+                if (read == 0) throw new EndOfStreamException($"'{localFile}' shrank while it was being read.");
                 done += read;
             }
         }, ct);
@@ -68,12 +68,12 @@ public sealed class FooterReader : IDisposable
         try
         {
             if (length < FooterParser.ShortestFile)
-                throw new InvalidDataException(length == 0 ? "it is empty" : $"it has {length} bytes, fewer than the shortest Parquet file");
+                throw new InvalidDataException(length == 0 ? "it is empty" : $"it has {length} bytes, too few for a Parquet file");
             var tail = new byte[Math.Min(length, FirstRead)];
             await readAt(length - tail.Length, tail);
             var footerLength = FooterParser.LengthOf(tail.AsSpan(^FooterParser.TrailerLength..), length);
             if (tail.Length == length && !tail.AsSpan(0, 4).SequenceEqual("PAR1"u8))
-                throw new InvalidDataException("it does not begin as a Parquet file does");
+                throw new InvalidDataException("it does not start with the Parquet magic bytes");
             if (footerLength <= tail.Length) return await FooterParser.ParseAsync(tail.AsSpan(^footerLength..).ToArray(), length, ct);
 
             var footer = new byte[footerLength];

@@ -29,7 +29,7 @@ internal static class ParquetSchema
             var leaves = 0;
             var (type, element) = Node(elements, ref next, ref leaves);
             if (!names.Add(element.Name))
-                throw new NotSupportedException($"it has two columns named '{element.Name}' (case aside), which SQL cannot tell apart");
+                throw new NotSupportedException($"it has two columns named '{element.Name}' (ignoring case), which SQL cannot distinguish");
             var plain = next == first + 1 && element.RepetitionType != FieldRepetitionType.REPEATED ? element : null;
             var column = new DatasetColumn(element.Name, type, element.RepetitionType is not (null or FieldRepetitionType.REQUIRED)) { Source = SourceOf(element) };
             entries.Add(new Entry(column, leaves, column.Source is null ? plain : null));
@@ -68,7 +68,8 @@ internal static class ParquetSchema
         {
             return fields.Count == 2
                 ? $"MAP({fields[0].Type}, {fields[1].Type})"
-                : throw new InvalidDataException($"its map '{group.Name}' has {fields.Count} fields in an entry, not a key and a value");
+                : throw new InvalidDataException(
+                    $"its map '{group.Name}' has {fields.Count} fields per entry instead of a key and a value");
         }
 
         var isWrapper = group.RepetitionType == FieldRepetitionType.REPEATED || IsMap(group) || group.ConvertedType == ConvertedType.LIST || group.LogicalType?.LIST is not null;
@@ -104,7 +105,7 @@ internal static class ParquetSchema
             ConvertedType.JSON => "JSON",
             ConvertedType.INTERVAL => "INTERVAL",
             ConvertedType.DECIMAL => Decimal(leaf, leaf.Precision ?? 0, leaf.Scale ?? 0),
-            ConvertedType.BSON => throw new NotSupportedException($"its column '{leaf.Name}' is BSON, which DuckDB does not read"),
+            ConvertedType.BSON => throw new NotSupportedException($"its column '{leaf.Name}' is BSON, which DuckDB cannot read"),
             _ => PhysicalType(type),
         };
     }
@@ -123,10 +124,10 @@ internal static class ParquetSchema
             16 => "SMALLINT",
             32 => "INTEGER",
             64 => "BIGINT",
-            _ => throw new InvalidDataException($"its column '{leaf.Name}' is a number of {number.BitWidth} bits"),
+            _ => throw new InvalidDataException($"its column '{leaf.Name}' has an invalid integer width of {number.BitWidth} bits"),
         },
         { TIME.Unit: { MILLIS: null, MICROS: null, NANOS: null } } or { TIMESTAMP.Unit: { MILLIS: null, MICROS: null, NANOS: null } } =>
-            throw new InvalidDataException($"its column '{leaf.Name}' is a time of no known unit"),
+            throw new InvalidDataException($"its column '{leaf.Name}' has an unknown time unit"),
         { TIME.IsAdjustedToUTC: true } => "TIME WITH TIME ZONE",
         { TIME.Unit.NANOS: not null } => "TIME_NS",
         { TIME: not null } => "TIME",
@@ -139,7 +140,7 @@ internal static class ParquetSchema
     private static string Decimal(SchemaElement leaf, int precision, int scale)
     {
         if (precision < 1 || scale < 0 || scale > precision)
-            throw new InvalidDataException($"its column '{leaf.Name}' is a decimal of {precision} digits, {scale} of them after the point");
+            throw new InvalidDataException($"its column '{leaf.Name}' is an invalid decimal with precision {precision} and scale {scale}");
         // DuckDB has no wider decimals.
         return precision > 38 ? "DOUBLE" : string.Create(CultureInfo.InvariantCulture, $"DECIMAL({precision},{scale})");
     }

@@ -19,7 +19,7 @@ internal ref struct ThriftCompactReader(ReadOnlySpan<byte> bytes)
     /// <summary>Enters a struct: its fields follow.</summary>
     public void BeginStruct()
     {
-        if (++_depth > DeepestNesting) throw Malformed("it is nested too deep");
+        if (++_depth > DeepestNesting) throw Malformed("it is nested too deeply");
     }
 
     /// <summary>Goes to the next field of a struct.</summary>
@@ -68,7 +68,7 @@ internal ref struct ThriftCompactReader(ReadOnlySpan<byte> bytes)
     /// <summary>Makes sure of a type.</summary>
     public readonly void Expect(ThriftType actual, ThriftType expected)
     {
-        if (actual != expected) throw Malformed($"a {actual} stands where a {expected} should");
+        if (actual != expected) throw Malformed($"expected {expected} but found {actual}");
     }
 
     /// <summary>Passes over a value.</summary>
@@ -109,7 +109,7 @@ internal ref struct ThriftCompactReader(ReadOnlySpan<byte> bytes)
                 for (var id = 0; NextField(ref id, out var field);) Skip(field);
                 break;
             default:
-                throw Malformed($"there is no type {(int)type}");
+                throw Malformed($"unknown type {(int)type}");
         }
     }
 
@@ -118,7 +118,7 @@ internal ref struct ThriftCompactReader(ReadOnlySpan<byte> bytes)
 
     private void SkipElements(int count, ThriftType first, ThriftType second, bool both = false)
     {
-        if (++_depth > DeepestNesting) throw Malformed("it is nested too deep");
+        if (++_depth > DeepestNesting) throw Malformed("it is nested too deeply");
         for (var i = 0; i < count; i++)
         {
             SkipElement(first);
@@ -150,7 +150,8 @@ internal ref struct ThriftCompactReader(ReadOnlySpan<byte> bytes)
         return count <= (ulong)(_bytes.Length - _position) ? (int)count : throw Malformed("a list extends past the end");
     }
 
-    private int ReadInt16() => ReadZigZag() is var id and > 0 and <= short.MaxValue ? (int)id : throw Malformed("a field has no number");
+    private int ReadInt16() => ReadZigZag() is var id and > 0 and <= short.MaxValue ? (int)id
+        : throw Malformed("a field has an invalid id");
 
     private long ReadZigZag()
     {
@@ -168,14 +169,14 @@ internal ref struct ThriftCompactReader(ReadOnlySpan<byte> bytes)
             if (part < 0x80) return value;
         }
 
-        throw Malformed("a number does not end");
+        throw Malformed("a varint is too long");
     }
 
-    private byte ReadByte() => _position < _bytes.Length ? _bytes[_position++] : throw Malformed("it ends too early");
+    private byte ReadByte() => _position < _bytes.Length ? _bytes[_position++] : throw Malformed("it is truncated");
 
     private void Advance(int count)
     {
-        if (count > _bytes.Length - _position) throw Malformed("it ends too early");
+        if (count > _bytes.Length - _position) throw Malformed("it is truncated");
         _position += count;
     }
 }

@@ -87,7 +87,8 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     {
         if (change.Added.Count == 0 || await FindAsync(dataset, ct) is not { Columns: { Count: > 0 } columns }) return change;
         if (change.PartitionBy?.FirstOrDefault(p => columns.Contains(p, StringComparer.OrdinalIgnoreCase)) is { } partition)
-            throw new IncompatibleColumnsException($"The column '{partition}' of dataset '{dataset}' is pseudonymised, so that no folders can be named after its values. Partition by another column.");
+            throw new IncompatibleColumnsException($"Cannot partition dataset '{dataset}' by the pseudonymised column '{partition}': "
+                + "folder names would expose its values. Partition by another column.");
         var added = change.Added.ToList();
         for (var i = 0; i < added.Count; i++)
         {
@@ -110,9 +111,9 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     internal static void Check(string column, string name, IReadOnlyList<DatasetColumn> known)
     {
         if (known.FirstOrDefault(c => Same(c.Name, column)) is not { } found)
-            throw new SchemaMismatchException($"'{name}' has no column '{column}', which is to be pseudonymised.{NearestName.Hint(column, known.Select(c => c.Name))} Name the column so, or change which columns are pseudonymised.");
+            throw new SchemaMismatchException($"'{name}' has no column '{column}' to pseudonymise.{NearestName.Hint(column, known.Select(c => c.Name))} Rename the column, or change which columns are pseudonymised.");
         if (TextOf(found.Type, "") is null)
-            throw new SchemaMismatchException($"The column '{found.Name}' of '{name}' is {found.Type}. Only texts, numbers, dates, times, truth values and UUIDs can be pseudonymised: write its parts as columns.");
+            throw new SchemaMismatchException($"Column '{found.Name}' of '{name}' is {found.Type}. Only strings, numbers, dates, times, booleans and UUIDs can be pseudonymised: split it into separate columns.");
     }
 
     private async Task<string> RewriteAsync(string file, IReadOnlyList<DatasetColumn> known, IReadOnlyList<string> columns, TaskFolder folder, CancellationToken ct)

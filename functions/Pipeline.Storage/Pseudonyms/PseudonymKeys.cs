@@ -82,7 +82,7 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
         catch (ConditionFailedException)
         {
             // Another host came first: there is one ring.
-            return await LoadAsync(cancellationToken) is var (ring, etag) ? new Known(ring, etag, at) : throw new StorageException("The keys of pseudonyms are being replaced. Try again.") { MayHeal = true };
+            return await LoadAsync(cancellationToken) is var (ring, etag) ? new Known(ring, etag, at) : throw new StorageException("The pseudonym keys are being replaced. Try again.") { MayHeal = true };
         }
     }
 
@@ -97,12 +97,12 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
         }
         catch (InvalidDataException e)
         {
-            throw new StorageException($"The keys of pseudonyms, '{RingFile}' in container '{Container}', cannot be read. {e.Message}", e);
+            throw new StorageException($"The pseudonym keys ('{RingFile}' in container '{Container}') cannot be read. {e.Message}", e);
         }
     }
 
     private Task<ObjectInfo> WriteAsync(PseudonymRing ring, WriteCondition condition, CancellationToken cancellationToken) =>
-        SecretObjects.WriteAsync(store, Container, "The keys of pseudonyms. Keep this to yourself, and keep no copies: they know what was forgotten.\n", RingFile, Wrap(ring.Write()), condition, cancellationToken);
+        SecretObjects.WriteAsync(store, Container, "Pseudonym keys. Keep them secret and make no copies: a copy would still contain deleted keys.\n", RingFile, Wrap(ring.Write()), condition, cancellationToken);
 
     // One byte says whether a nonce and a tag follow, or the ring itself.
     private byte[] Wrap(byte[] ring)
@@ -118,7 +118,7 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
     {
         var (nonce, tag) = (AesGcm.NonceByteSizes.MaxSize, AesGcm.TagByteSizes.MaxSize);
         if (bytes is [0, ..]) return bytes[1..];
-        if (bytes.Length < 1 + nonce + tag) throw new InvalidDataException("The end is missing.");
+        if (bytes.Length < 1 + nonce + tag) throw new InvalidDataException("The file is truncated.");
         var ring = new byte[bytes.Length - 1 - nonce - tag];
         foreach (var secret in Secrets())
         {
@@ -134,12 +134,14 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
             }
         }
 
-        throw new InvalidDataException($"The setting {Setting} must have the secret with which they were written, if only behind a new one and a comma.");
+        throw new InvalidDataException(
+            $"The setting {Setting} must include the secret they were encrypted with. It may follow a new secret, after a comma.");
     }
 
     private IReadOnlyList<byte[]> Secrets() => [.. (configuration[Setting] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(text =>
         text.Length >= LeastSecret ? SHA256.HashData(Encoding.UTF8.GetBytes(text))
-            : throw new StorageException($"The setting {Setting} needs {LeastSecret} characters or more that nobody can guess. Make them with: openssl rand -hex 32"))];
+            : throw new StorageException($"The setting {Setting} must be a random secret of at least {LeastSecret} characters. "
+                + "Generate one with: openssl rand -hex 32"))];
 
     private sealed record Known(PseudonymRing Ring, string ETag, long At);
 }

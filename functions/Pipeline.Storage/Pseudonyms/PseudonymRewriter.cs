@@ -13,13 +13,13 @@ public sealed class PseudonymRewriter(
         {
             var snapshot = DatasetCatalog.SnapshotOf(table);
             if (!table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline))
-                throw new IncompatibleColumnsException($"Dataset '{dataset}' was made by another program, whose earlier versions are not removed here. Write its rows to a new dataset with a job, pseudonymise that, and delete this one.");
+                throw new IncompatibleColumnsException($"Dataset '{dataset}' was created by another program, so its old versions cannot be removed. Write its rows to a new dataset with a job, pseudonymise that, and delete this one.");
             columns = [.. columns.Select(c => snapshot.Columns.FirstOrDefault(k => Same(k.Name, c))?.Name ?? c)];
             foreach (var column in columns)
             {
                 DatasetPseudonyms.Check(column, dataset, snapshot.Columns);
                 if (snapshot.PartitionColumns.Contains(column))
-                    throw new IncompatibleColumnsException($"Dataset '{dataset}' is partitioned by '{column}', so that folders tell its values. Write its rows to a new dataset that is partitioned otherwise.");
+                    throw new IncompatibleColumnsException($"Dataset '{dataset}' is partitioned by '{column}', so folder names expose its values. Write its rows to a new dataset with different partitioning.");
             }
         }
 

@@ -78,7 +78,7 @@ internal sealed class PseudonymRing
         try
         {
             using var reader = new BinaryReader(new MemoryStream(bytes));
-            if (reader.ReadByte() != Version) throw new InvalidDataException("It is of another version of the app.");
+            if (reader.ReadByte() != Version) throw new InvalidDataException("The file was written by a different version of the app.");
             var generations = new List<Generation>();
             for (var left = reader.ReadInt32(); left > 0; left--)
             {
@@ -91,7 +91,7 @@ internal sealed class PseudonymRing
         }
         catch (EndOfStreamException e)
         {
-            throw new InvalidDataException("Its end is missing.", e);
+            throw new InvalidDataException("The file is truncated.", e);
         }
     }
 

@@ -81,7 +81,7 @@ internal sealed class PuncturableFunction
         Kind.Seed => new Node(reader.ReadBytes(Bytes)),
         Kind.Forgotten when level == Levels => new Node(null),
         Kind.Divided when level < Levels => new Node(null) { Children = [.. Enumerable.Range(0, Children).Select(_ => Read(reader, level + 1))] },
-        _ => throw new InvalidDataException("A seed is damaged."),
+        _ => throw new InvalidDataException("A seed is corrupt."),
     };
 
     private static int Child(ulong place, int level) => (int)(place >> (60 - (4 * level))) & 15;

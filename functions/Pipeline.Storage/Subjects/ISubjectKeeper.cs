@@ -39,6 +39,6 @@ public sealed record SubjectRest(string Where, string Until)
     public static SubjectRest Unsearched(string what, StorageException reason)
     {
         ArgumentNullException.ThrowIfNull(reason);
-        return new SubjectRest($"{what}, which could not be searched: {reason.Message}", "until that is mended; ask again then");
+        return new SubjectRest($"{what}, which could not be searched: {reason.Message}", "until that is fixed; then submit a new request");
     }
 }

@@ -51,7 +51,7 @@ public sealed class TableEraser
             if (await SnapshotAsync(dataset, ct) is not { } snapshot || SubjectSql.For(subject, snapshot.Table("t").Columns) is not { } sql) return [];
             var holders = await HoldersAsync(snapshot, sql, visible: false, clean, ct);
             if (holders.Count == 0) return await EraseHistoryAsync(dataset, sql, ct);
-            if (attempt > Attempts) throw new StorageException($"Dataset '{dataset}' was changed by others at each of {Attempts} attempts to erase rows.") { MayHeal = true };
+            if (attempt > Attempts) throw new StorageException($"Cannot erase rows of dataset '{dataset}': all {Attempts} attempts had write conflicts.") { MayHeal = true };
             // A plain folder becomes a table, which has the same files.
             if (await _tables.FindAsync(dataset, ct) is { } table) await ReplaceAsync(table, snapshot.Table("t"), sql, [.. holders.Select(h => h.File)], ct);
         }
@@ -152,7 +152,8 @@ public sealed class TableEraser
         }
 
         if (!table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline))
-            return [new SubjectRest($"the log of dataset '{dataset}', whose statistics may name the value", "until the program that made the table cleans its log")];
+            return [new SubjectRest($"the log of dataset '{dataset}', whose statistics may contain the value",
+                "until the program that created the table cleans up its log")];
         await _listing.Upkeep.EraseHistoryAsync(table, dead.Select(f => f.Path).Concat(missing).ToHashSet(StringComparer.Ordinal), ct);
         return [];
     }

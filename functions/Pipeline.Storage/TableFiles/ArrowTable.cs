@@ -34,7 +34,7 @@ internal static class ArrowTable
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException or IndexOutOfRangeException or ArgumentException or OverflowException or NotSupportedException or NotImplementedException or SqlExecutionException or EndOfStreamException or NullReferenceException)
         {
-            throw new FormatException($"It is no Arrow file that can be read: {e.Message}", e);
+            throw new FormatException($"It is not a readable Arrow file: {e.Message}", e);
         }
     }
 
@@ -197,6 +197,6 @@ internal static class ArrowTable
         BinaryArray values => values.GetBytes(i).ToArray(),
         LargeBinaryArray values => values.GetBytes(i).ToArray(),
         FixedSizeBinaryArray values => values.GetBytes(i).ToArray(),
-        _ => throw new NotSupportedException($"A column has the type {array.Data.DataType.Name}. Save the table as Parquet."),
+        _ => throw new NotSupportedException($"A column has the unsupported type {array.Data.DataType.Name}. Save the table as Parquet."),
     };
 }

@@ -32,9 +32,11 @@ internal static partial class JsonTable
                 columns = await session.DescribeAsync(sql, ct);
             }
 
-            if (columns is [{ Name: "json" }]) throw new FormatException("It has no objects, whose names would be the columns. Save it as a list of objects, or as one object a line.");
+            if (columns is [{ Name: "json" }])
+                throw new FormatException(
+                    "It contains no objects to take column names from. Save it as an array of objects, or as one object per line.");
             if (options.Types.FirstOrDefault(t => !columns.Any(c => Same(c.Name, t.Key))) is { Key: not null } unknown)
-                throw new FormatException($"There is no column '{unknown.Key}' to have the type {unknown.Value}.{NearestName.Hint(unknown.Key, columns.Select(c => c.Name))}");
+                throw new FormatException($"There is no column '{unknown.Key}' to convert to {unknown.Value}.{NearestName.Hint(unknown.Key, columns.Select(c => c.Name))}");
             // Where a column has numbers and texts, it is one of texts, too.
             var mixed = columns.Where(c => c.Type == "JSON").Select(c => $"{SqlText.Name(c.Name)}->>'$' AS {SqlText.Name(c.Name)}").ToList();
             if (mixed.Count > 0) sql = $"SELECT * REPLACE ({string.Join(", ", mixed)}) FROM ({sql})";

@@ -40,8 +40,11 @@ internal static class Packed
         return tables switch
         {
             [var only] => await WriteAsync(await only.OpenAsync(ct), only.Name),
-            [] => throw new FormatException(entries.Count == 0 ? "It is empty." : $"It has no table, only {string.Join(", ", entries.Take(3).Select(e => e.FullName))}."),
-            _ => throw new FormatException($"It has several tables: {string.Join(", ", tables.Take(3).Select(e => e.FullName))}{(tables.Count > 3 ? ", …" : "")}. Unpack it and upload each one, or the folder if they belong together."),
+            [] => throw new FormatException(entries.Count == 0 ? "It is empty."
+                : $"It contains no table, only {string.Join(", ", entries.Take(3).Select(e => e.FullName))}."),
+            _ => throw new FormatException("It contains several tables: "
+                + $"{string.Join(", ", tables.Take(3).Select(e => e.FullName))}{(tables.Count > 3 ? ", …" : "")}. "
+                + "Extract it and upload each one, or the folder if they belong together."),
         };
 
         async Task<(string, string)> WriteAsync(Stream unpacked, string inner)
@@ -56,7 +59,7 @@ internal static class Packed
                 }
                 catch (Exception e) when (e is ZstdException or EndOfStreamException)
                 {
-                    throw new InvalidDataException("It is damaged, or only a part of the file.", e);
+                    throw new InvalidDataException("It is corrupt or truncated.", e);
                 }
 
                 return (target, inner);

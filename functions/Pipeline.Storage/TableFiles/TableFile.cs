@@ -49,7 +49,7 @@ internal static class TableFile
         catch (NotSupportedException e)
         {
             // The reader takes rows of up to 16 MB.
-            throw new DamagedFileException(path, "One of its rows has more than 16 MB. A quote may have no end.", e);
+            throw new DamagedFileException(path, "A row is larger than 16 MB. Check for an unterminated quote.", e);
         }
     }
 

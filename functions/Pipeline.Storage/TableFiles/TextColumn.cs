@@ -81,14 +81,16 @@ internal sealed class TextColumn
         if (_point.Fits | _comma.Fits)
         {
             if (mark is null && _point.Fits && _comma.Fits && _twoNumbers is { } number)
-                throw new FormatException($"'{number}' can be {Both(number)}. Say which with --decimal point or --decimal comma (over HTTP: decimal=point or comma).");
+                throw new FormatException($"'{number}' could be {Both(number)}. "
+                    + "Choose one with --decimal point or --decimal comma (over HTTP: decimal=point or comma).");
             var chosen = Choose(_point, _comma, mark);
             return new TextForm(chosen.HasMore ? TextType.Number : TextType.Whole, Mark: chosen.Way);
         }
 
         if (!(_dayFirst.Fits | _monthFirst.Fits) || (_hasOffset && _lacksOffset)) return default;
         if (order is null && _dayFirst.Fits && _monthFirst.Fits && _twoDays is { } day)
-            throw new FormatException($"'{day}' can be in two months. Say which with --date-order dmy or --date-order mdy (over HTTP: dateOrder=dmy or mdy).");
+            throw new FormatException($"'{day}' could be day first or month first. "
+                + "Choose one with --date-order dmy or --date-order mdy (over HTTP: dateOrder=dmy or mdy).");
         var way = Choose(_dayFirst, _monthFirst, order);
         return new TextForm(_hasOffset ? TextType.Moment : way.HasMore ? TextType.Time : TextType.Day, Order: way.Way);
     }

@@ -49,7 +49,7 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
     {
         if (header == 0) return new TextDialect(separator, hasQuotes, rows[0].Line, new string?[width]);
         var at = rows.FindIndex(r => r.Line == header);
-        if (at < 0) throw new FormatException($"Line {header} has no values that could be the columns' names.");
+        if (at < 0) throw new FormatException($"Line {header} has no values to use as column names.");
         return new TextDialect(separator, hasQuotes, at + 1 < rows.Count ? rows[at + 1].Line : int.MaxValue, [.. rows[at].Cells.Select(Name)]) { HeaderLine = header };
     }
 

@@ -21,7 +21,7 @@ internal static class TextEncodings
         if (start.Span is [0xFF, 0xFE, 0, 0, ..]) return Encoding.UTF32;
         if (start.Span is [0xFF, 0xFE, ..]) return Encoding.Unicode;
         if (start.Span is [0xFE, 0xFF, ..]) return Encoding.BigEndianUnicode;
-        if (start.Span.Contains((byte)0)) return WideOf(start.Span) ?? throw new FormatException("It is no text.");
+        if (start.Span.Contains((byte)0)) return WideOf(start.Span) ?? throw new FormatException("It is not a text file.");
         if (await IsUtf8Async(start, content, ct)) return Encoding.UTF8;
         // The first accent may come late; then the beginning says nothing.
         await using var again = Open(file);
@@ -38,7 +38,7 @@ internal static class TextEncodings
         }
         catch (ArgumentException e)
         {
-            throw new FormatException($"There is no encoding '{name}'. Usual ones are utf-8, utf-16, windows-1252 and shift_jis.", e);
+            throw new FormatException($"Unknown encoding '{name}'. Common encodings are utf-8, utf-16, windows-1252 and shift_jis.", e);
         }
     }
 

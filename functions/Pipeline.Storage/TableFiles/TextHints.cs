@@ -23,7 +23,8 @@ internal static partial class TextHints
         if (layout.Dialect.HeaderLine > 0 && RowBelowNames(texts, rows) is { } below) return below;
         var hints = columns.Select(c => (c, Values: rows.Select(r => Cell(r, c.Index)).Where(v => !TextValues.IsNothing(v)).ToList()))
             .Select(x => x.c.Form.Type == TextType.Text ? OddValue(x.c, x.Values) : SerialDate(x.c, x.Values)).OfType<string>().Take(Most + 1).ToList();
-        return hints.Count == 0 ? null : string.Join(" ", hints.Count > Most ? [.. hints.Take(Most), "More columns are like these."] : hints);
+        return hints.Count == 0 ? null
+            : string.Join(" ", hints.Count > Most ? [.. hints.Take(Most), "More columns have similar issues."] : hints);
     }
 
     private static List<(int Line, string[] Cells)> Sample(string file, Encoding encoding, TextLayout layout)
@@ -49,7 +50,7 @@ internal static partial class TextHints
         var changed = texts.Where(c => Cell(rows[0], c.Index) is { Length: > 0 } && rows.Skip(1).Select(r => Cell(r, c.Index)).Where(v => v.Length > 0).ToList() is { Count: > 1 } below && below.TrueForAll(TextValues.IsValue)).ToList();
         if (changed.Count == 0) return null;
         var names = string.Join(", ", changed.Take(3).Select(c => c.Name)) + (changed.Count > 3 ? ", …" : "");
-        return $"Line {rows[0].Line} makes {names} a text: it has '{Cell(rows[0], changed[0].Index)}' where numbers or dates follow. If it holds units, delete it. If it holds the names, these are in line {rows[0].Line} (--header {rows[0].Line}).";
+        return $"Line {rows[0].Line} causes {names} to be read as text: it has '{Cell(rows[0], changed[0].Index)}' above numbers or dates. If it contains units, delete it. If it contains the column names, use --header {rows[0].Line}.";
     }
 
     private static string? OddValue(TextLayout.Column column, List<string> values)
@@ -57,9 +58,10 @@ internal static partial class TextHints
         if (values.Count < 2) return null;
         var number = Number().Match(values[0]);
         if (number.Success && Beside(number).Length > 0 && values.TrueForAll(v => Number().Match(v) is { Success: true } other && Beside(other) == Beside(number)))
-            return $"Column '{column.Name}' is a text, as its numbers have '{Beside(number)}' beside them. Delete it there to calculate with them.";
+            return $"Column '{column.Name}' is read as text because its numbers include '{Beside(number)}'. Remove that to read them as numbers.";
         var odd = values.Count(TextValues.IsValue) is var fits && fits == values.Count ? column.Odd : fits * 2 > values.Count ? values.Find(v => !TextValues.IsValue(v)) : null;
-        return odd is null ? null : $"Column '{column.Name}' is a text, as '{odd}' is neither a number nor a date like the others. Correct it, or leave it out with try_cast in the query.";
+        return odd is null ? null : $"Column '{column.Name}' is read as text because '{odd}' is not a number or date like the "
+            + "other values. Correct it, or skip it with try_cast in the query.";
     }
 
     private static string? SerialDate(TextLayout.Column column, List<string> values)
@@ -70,7 +72,7 @@ internal static partial class TextHints
         if (!values.TrueForAll(v => TextValues.TryNumber(v, mark, out _, out var days) && days is > 20_000 and < 80_000)) return null;
         _ = TextValues.TryNumber(values[0], mark, out var whole, out var first);
         var date = new DateTime(1899, 12, 30).AddDays(first);
-        return $"Column '{column.Name}' has numbers. If {values[0]} stands for {date.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}, as Excel counts days, say so with --types {column.Name}={(whole is null ? "TIMESTAMP" : "DATE")} (over HTTP: types=…).";
+        return $"Column '{column.Name}' is numeric. If {values[0]} is the Excel serial date {date.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}, use --types {column.Name}={(whole is null ? "TIMESTAMP" : "DATE")} (over HTTP: types=…).";
     }
 
     private static string Beside(Match match) => match.Groups["before"].Value.Trim() + match.Groups["after"].Value.Trim();

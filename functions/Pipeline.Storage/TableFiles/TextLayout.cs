@@ -26,7 +26,7 @@ internal sealed record TextLayout(TextDialect Dialect, IReadOnlyList<TextLayout.
     /// <exception cref="FormatException">It can be read in two ways.</exception>
     public static TextLayout Settle(IReadOnlyList<TextColumn> seen, TextDialect dialect, TextOptions options)
     {
-        if (seen.Count > MostColumns) throw new FormatException($"It has {seen.Count} columns; at most {MostColumns} are read.");
+        if (seen.Count > MostColumns) throw new FormatException($"It has {seen.Count} columns; the maximum is {MostColumns}.");
         // Where commas separate values, they do not stand before fractions.
         var mark = options.Decimal ?? Agreed(seen.Select(c => c.Mark)) ?? (dialect.Separator == ',' && !seen.Any(c => c.Mark is not null) ? DecimalMark.Point : null);
         var order = options.DateOrder ?? Agreed(seen.Select(c => c.Order));
@@ -47,7 +47,7 @@ internal sealed record TextLayout(TextDialect Dialect, IReadOnlyList<TextLayout.
         }
 
         if (options.Types.FirstOrDefault(t => !names.Contains(t.Key)) is { Key: not null } unknown)
-            throw new FormatException($"There is no column '{unknown.Key}' to have the type {unknown.Value}.{NearestName.Hint(unknown.Key, names)}");
+            throw new FormatException($"There is no column '{unknown.Key}' to convert to {unknown.Value}.{NearestName.Hint(unknown.Key, names)}");
         return new TextLayout(dialect, columns, mark, order);
     }
 

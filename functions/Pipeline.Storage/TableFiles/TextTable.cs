@@ -92,7 +92,7 @@ internal static class TextTable
                 var value = row[i].Span.Trim();
                 if (isFirst && !value.IsEmpty && TextValues.IsTotal(value)) total = (TextDialect.LineOf(row), CellsOf(row));
                 else if (i < columns.Count) columns[i].Add(value);
-                else if (!value.IsEmpty) throw new FormatException($"Line {TextDialect.LineOf(row)} has {row.ColCount} values, and the table has {columns.Count} columns. Put values that hold a '{dialect.Separator}' in quotes.");
+                else if (!value.IsEmpty) throw new FormatException($"Line {TextDialect.LineOf(row)} has {row.ColCount} values, but the table has {columns.Count} columns. Quote values that contain '{dialect.Separator}'.");
                 isFirst &= value.IsEmpty;
             }
         }
@@ -132,7 +132,7 @@ internal static class TextTable
         }
         catch (Exception e) when (e is SqlException or SqlExecutionException)
         {
-            throw new FormatException($"The types that are asked for do not fit: {e.Message.Split('\n')[0]}", e);
+            throw new FormatException($"Cannot convert to the requested types: {e.Message.Split('\n')[0]}", e);
         }
     }
 
@@ -177,7 +177,8 @@ internal static class TextTable
         if (TextDialect.LineOf(row) < (dialect.FirstLine == int.MaxValue ? dialect.HeaderLine + 1 : dialect.FirstLine)) return false;
         // A quote that is never closed takes all that follows.
         if (dialect.HasQuotes && row.LineNumberToExcl - row.LineNumberFrom > 1 && row.Span.Count('"') % 2 != 0)
-            throw new FormatException($"A quote in line {TextDialect.LineOf(row)} has no end. Write a quote within a value twice.");
+            throw new FormatException(
+                $"Unterminated quote in line {TextDialect.LineOf(row)}. Escape a quote inside a value by doubling it.");
         var (values, isFence) = (0, false);
         for (var i = 0; i < row.ColCount; i++)
         {

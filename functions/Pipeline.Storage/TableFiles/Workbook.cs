@@ -54,11 +54,11 @@ internal static class Workbook
         }
         catch (InvalidPasswordException e)
         {
-            throw new FormatException("It is protected by a password. Save it without one.", e);
+            throw new FormatException("It is password-protected. Save it without a password.", e);
         }
         catch (Exception e) when (e is ExcelReaderException or InvalidDataException)
         {
-            throw new FormatException($"It is no Excel workbook ({e.Message.TrimEnd('.')}).", e);
+            throw new FormatException($"It is not an Excel workbook ({e.Message.TrimEnd('.')}).", e);
         }
     }
 
@@ -72,12 +72,14 @@ internal static class Workbook
         }
         while (reader.NextResult());
         if (sheet is not null)
-            return all.Find(name => string.Equals(name, sheet, StringComparison.OrdinalIgnoreCase)) ?? throw new FormatException($"It has no sheet '{sheet}', but {string.Join(", ", all)}.");
+            return all.Find(name => string.Equals(name, sheet, StringComparison.OrdinalIgnoreCase))
+                ?? throw new FormatException($"It has no sheet '{sheet}'. Its sheets: {string.Join(", ", all)}.");
         return filled switch
         {
             [var only] => only,
             [] => throw new FormatException("It has no rows."),
-            _ => throw new FormatException($"Several of its sheets have rows: {string.Join(", ", filled)}. Say which with --sheet NAME (over HTTP: sheet=NAME)."),
+            _ => throw new FormatException(
+                $"Several of its sheets have rows: {string.Join(", ", filled)}. Choose one with --sheet NAME (over HTTP: sheet=NAME)."),
         };
     }
 

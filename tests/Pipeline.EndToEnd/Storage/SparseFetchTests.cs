@@ -105,7 +105,7 @@ public sealed class SparseFetchTests(AzuriteFixture azurite, ITestOutputHelper o
 
         var e = await Assert.ThrowsAsync<ConditionFailedException>(() => new ParquetFetcher(_store, _footers!).FetchAsync(
             new ParquetSlice("datasets", file.Object.Path, file.Object.ETag, ["c0"], [0]), task, s_ct));
-        Assert.Contains("was replaced or deleted while a job read it", e.Message, StringComparison.Ordinal);
+        Assert.Contains("was replaced or deleted while a job was reading it", e.Message, StringComparison.Ordinal);
     }
 
     private async Task<Dataset> UploadAsync(string dataset, int rows, int rowGroup = 122_880)

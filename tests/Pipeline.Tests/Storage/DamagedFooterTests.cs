@@ -103,23 +103,24 @@ public sealed class DamagedFooterTests : IDisposable
         var ofTwoThings = ThriftBytes.Struct((1, ThriftType.Struct, [0]), (6, ThriftType.Struct, [0]));
         return new()
         {
-            { "a number without an end", [0x15, .. Enumerable.Repeat<byte>(0xFF, 20)], "a number does not end" },
-            { "nothing after a field's head", [0x29], "it ends too early" },
+            { "a number without an end", [0x15, .. Enumerable.Repeat<byte>(0xFF, 20)], "a varint is too long" },
+            { "nothing after a field's head", [0x29], "it is truncated" },
             { "a schema of two thousand million elements", [0x29, 0xFC, .. ThriftBytes.Size(int.MaxValue)], "a list extends past the end" },
             { "a schema of less than no elements", [0x29, 0xFC, .. ThriftBytes.Size(uint.MaxValue)], "a list extends past the end" },
             { "a name of two thousand million bytes", [0x29, 0x1C, 0x48, .. ThriftBytes.Size(int.MaxValue), 0], "a string extends past the end" },
             { "an unknown text that is too long", [0x08, 0x80, 0x02, .. ThriftBytes.Size(1L << 62)], "a string extends past the end" },
-            { "unknown structs without an end", [.. Enumerable.Repeat<byte>(0xFC, 1_000_000)], "it is nested too deep" },
-            { "unknown lists of lists without an end", [0xF9, .. Enumerable.Repeat<byte>(0x19, 1_000_000)], "it is nested too deep" },
+            { "unknown structs without an end", [.. Enumerable.Repeat<byte>(0xFC, 1_000_000)], "it is nested too deeply" },
+            { "unknown lists of lists without an end", [0xF9, .. Enumerable.Repeat<byte>(0x19, 1_000_000)], "it is nested too deeply" },
             { "an empty schema", Schema(), "its schema has 0 elements" },
-            { "a schema as deep as the stack", Schema([.. Enumerable.Repeat(Element(1), 100_000)]), "its schema is nested too deep" },
+            { "a schema as deep as the stack", Schema([.. Enumerable.Repeat(Element(1), 100_000)]), "its schema is nested too deeply" },
             { "a schema of too many elements", Schema([.. Enumerable.Repeat(Element(0), 100_001)]), "its schema has 100001 elements" },
-            { "a column that lacks its children", Schema(Element(1), Element(2), Element(0)), "its schema ends too early" },
+            { "a column that lacks its children", Schema(Element(1), Element(2), Element(0)), "its schema is truncated" },
             { "columns beside the table", Schema(Element(1), Element(0), Element(0)), "its schema has elements that belong to no column" },
-            { "an element of less than no children", Schema(Element(-1)), "its schema has an element of -1 children" },
-            { "too many row groups", [0x49, 0xFC, .. ThriftBytes.Size(1_000_001), .. new byte[1_000_001]], "more than the 1000000 elements that are read" },
-            { "two schemas", [0x29, 0x1C, .. Element(0), 0x09, 0x04, 0x1C, .. Element(0)], "a FileMetaData has two schema" },
-            { "a column of two types", Schema(ThriftBytes.Struct((10, ThriftType.Struct, ofTwoThings))), "a LogicalType is two things at once" },
+            { "an element of less than no children", Schema(Element(-1)), "its schema has an element with -1 children" },
+            { "too many row groups", [0x49, 0xFC, .. ThriftBytes.Size(1_000_001), .. new byte[1_000_001]], "more than the maximum of 1000000 elements" },
+            { "two schemas", [0x29, 0x1C, .. Element(0), 0x09, 0x04, 0x1C, .. Element(0)], "a FileMetaData has a duplicate schema" },
+            { "a column of two types", Schema(ThriftBytes.Struct((10, ThriftType.Struct, ofTwoThings))),
+                "a LogicalType union has more than one field set" },
             { "nothing at all", [0], "a FileMetaData has no schema" },
             { "an encrypted file", ThriftBytes.Struct((8, ThriftType.Struct, [0])), "it is encrypted" },
         };
@@ -149,7 +150,7 @@ public sealed class DamagedFooterTests : IDisposable
         var (parsed, refusal) = await ReadOrRefuseAsync(footer, FileLength);
 
         Assert.Null(parsed);
-        Assert.Equal("it should have -9223372036854775808 rows, but its row group 0 has 4611686018427387904 more than 0", refusal);
+        Assert.Equal("it declares -9223372036854775808 rows, but row group 0 adds 4611686018427387904 to the first 0", refusal);
     }
 
     [Fact]

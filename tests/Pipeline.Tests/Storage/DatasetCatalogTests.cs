@@ -123,8 +123,8 @@ public sealed class DatasetCatalogTests : IDisposable
         var e = await Assert.ThrowsAsync<SchemaMismatchException>(() => _catalog.OpenAsync("d", s_ct));
 
         Assert.Equal(
-            $"The files of dataset 'd' have types that do not go together: column 'x' is {types}. " +
-            "Write them with the same types, delete the file that is wrong, or keep them in two datasets.",
+            $"The files of dataset 'd' have incompatible types: column 'x' is {types}. " +
+            "Write them with the same types, delete the incorrect file, or store them in separate datasets.",
             e.Message);
     }
 
@@ -150,7 +150,7 @@ public sealed class DatasetCatalogTests : IDisposable
 
     [Theory]
     [InlineData("d/a=1/A=2/f.parquet", "two folders for the partition column 'a'")]
-    [InlineData("d/a=%FF/f.parquet", "its escapes are not UTF-8")]
+    [InlineData("d/a=%FF/f.parquet", "its escape sequences are not valid UTF-8")]
     public async Task Open_PartitionFoldersThatMakeNoColumn_SaysWhy(string path, string message)
     {
         Add(path, "SELECT 1 AS x");
@@ -193,7 +193,7 @@ public sealed class DatasetCatalogTests : IDisposable
         await File.WriteAllTextAsync(_folder["datasets", "d", "a.csv"], "x,y");
 
         var e = await Assert.ThrowsAsync<DatasetNotFoundException>(() => _catalog.OpenAsync("d", s_ct));
-        Assert.Contains("has no Parquet files; it has 1 others, such as 'd/a.csv'", e.Message, StringComparison.Ordinal);
+        Assert.Contains("has no Parquet files; it has 1 other files, such as 'd/a.csv'", e.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -43,7 +43,7 @@ public sealed class DatasetRetentionTests : IDisposable
     {
         await AddAsync("a", "select 1 as id, DATE '2026-01-01' as day");
 
-        Assert.Contains("Name one of the type DATE or TIMESTAMP", (await Assert.ThrowsAsync<SchemaMismatchException>(() => SetAsync("id"))).Message, StringComparison.Ordinal);
+        Assert.Contains("Specify a DATE or TIMESTAMP column", (await Assert.ThrowsAsync<SchemaMismatchException>(() => SetAsync("id"))).Message, StringComparison.Ordinal);
         Assert.Contains("Did you mean 'day'?", (await Assert.ThrowsAsync<SchemaMismatchException>(() => SetAsync("dya"))).Message, StringComparison.Ordinal);
 
         Task SetAsync(string column) => _retention.SetAsync("d", new RowRetention(column, TimeSpan.FromDays(30)), default);

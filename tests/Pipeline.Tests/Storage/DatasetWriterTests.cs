@@ -91,7 +91,8 @@ public sealed class DatasetWriterTests : IDisposable
 
         var e = await Assert.ThrowsAsync<CorruptParquetException>(() => WriteAsync("a.parquet", cut));
 
-        Assert.StartsWith("'d/a.parquet' cannot be read as Parquet: it does not end as a Parquet file does", e.Message, StringComparison.Ordinal);
+        Assert.StartsWith("'d/a.parquet' cannot be read as Parquet: it does not end with the Parquet magic bytes",
+            e.Message, StringComparison.Ordinal);
         Assert.Equal(old, await _bed.Store.FindAsync("datasets", "d/a.parquet", s_ct));
     }
 
@@ -108,7 +109,7 @@ public sealed class DatasetWriterTests : IDisposable
     [Theory]
     [InlineData("_a.parquet", "names that start with '_' or '.' are ignored")]
     [InlineData(".tmp/a.parquet", "names that start with '_' or '.' are ignored")]
-    [InlineData("../other/a.parquet", "has the segment '..'")]
+    [InlineData("../other/a.parquet", "contains the relative segment '..'")]
     [InlineData("/etc/a.parquet", "it begins with '/'")]
     public async Task Write_NameThatIsNoDataFile_IsRefusedWithAdvice(string path, string advice)
     {
@@ -120,7 +121,7 @@ public sealed class DatasetWriterTests : IDisposable
 
     [Fact]
     public async Task Write_WhatIsNoTable_IsRefusedWithAdvice() =>
-        Assert.Contains("neither Parquet nor a table in text", (await Assert.ThrowsAsync<InvalidObjectNameException>(() => WriteAsync("data.docx", "a,b\n1,2\n"u8.ToArray()))).Message, StringComparison.Ordinal);
+        Assert.Contains("neither Parquet nor delimited text", (await Assert.ThrowsAsync<InvalidObjectNameException>(() => WriteAsync("data.docx", "a,b\n1,2\n"u8.ToArray()))).Message, StringComparison.Ordinal);
 
     [Fact]
     public async Task Write_TextAndParquet_MakeOneTable()
@@ -214,7 +215,7 @@ public sealed class DatasetWriterTests : IDisposable
     }
 
     [Theory]
-    [InlineData("c.parquet", "SELECT 'text' AS x", "column 'x' is INTEGER there and VARCHAR in the new rows")]
+    [InlineData("c.parquet", "SELECT 'text' AS x", "column 'x' is INTEGER in the dataset but VARCHAR in the new rows")]
     [InlineData("day=1/c.parquet", "SELECT 1 AS x", "which is not partitioned: 'd/day=1/c.parquet' has folders for day")]
     public async Task Complete_FilesThatDoNotFit_LeaveTheDatasetAsItWas(string path, string sql, string reason)
     {

@@ -152,7 +152,7 @@ public sealed class DirectoryObjectStoreTests : ObjectStoreContract, IDisposable
             {
                 var e = await Assert.ThrowsAsync<StorageException>(act);
                 Assert.Equal((true, true), (e.MayHeal, e.IsUnavailable));
-                Assert.Contains("Connect its disk again", e.Message, StringComparison.Ordinal);
+                Assert.Contains("Reconnect its disk", e.Message, StringComparison.Ordinal);
             }
             Assert.False(Directory.Exists(_folder.Path));
         }
@@ -169,11 +169,11 @@ public sealed class DirectoryObjectStoreTests : ObjectStoreContract, IDisposable
     {
         await WriteAsync("a", "file");
         var below = await Assert.ThrowsAsync<InvalidObjectNameException>(() => WriteAsync("a/b/c", "x"));
-        Assert.Contains("'a' is an object there, not a folder", below.Message, StringComparison.Ordinal);
+        Assert.Contains("'a' is an object, not a folder", below.Message, StringComparison.Ordinal);
 
         await WriteAsync("d/e", "x");
         var above = await Assert.ThrowsAsync<InvalidObjectNameException>(() => WriteAsync("d", "x"));
-        Assert.Contains("it is a folder there", above.Message, StringComparison.Ordinal);
+        Assert.Contains("it is a folder that contains objects", above.Message, StringComparison.Ordinal);
     }
 
     [Fact]

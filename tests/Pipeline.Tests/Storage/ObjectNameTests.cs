@@ -16,15 +16,15 @@ public class ObjectNameTests
     [InlineData("", "it has 0 characters")]
     [InlineData("ab", "it has 2 characters")]
     [InlineData("0123456789-0123456789-0123456789-0123456789-0123456789-012345678", "it has 64 characters")]
-    [InlineData("Datasets", "it holds 'D'")]
-    [InlineData("data_sets", "it holds '_'")]
-    [InlineData("data/sets", "it holds '/'")]
-    [InlineData("...", "it holds '.'")]
-    [InlineData("a\nb", "it holds the control character U+000A")]
+    [InlineData("Datasets", "it contains 'D'")]
+    [InlineData("data_sets", "it contains '_'")]
+    [InlineData("data/sets", "it contains '/'")]
+    [InlineData("...", "it contains '.'")]
+    [InlineData("a\nb", "it contains the control character U+000A")]
     [InlineData("-abc", "it begins or ends with a hyphen")]
     [InlineData("abc-", "it begins or ends with a hyphen")]
-    [InlineData("a--b", "it holds two hyphens in a row")]
-    [InlineData("données", "it holds 'é'")]
+    [InlineData("a--b", "it contains consecutive hyphens")]
+    [InlineData("données", "it contains 'é'")]
     public void CheckContainer_OtherName_SaysWhatIsWrong(string name, string fault)
     {
         var e = Assert.Throws<InvalidObjectNameException>(() => ObjectName.CheckContainer(name));
@@ -43,23 +43,23 @@ public class ObjectNameTests
     [Theory]
     [InlineData("", "it is empty")]
     [InlineData("/a", "it begins with '/'")]
-    [InlineData("C:/a", "it is an absolute path of a drive")]
-    [InlineData("c:a", "it is an absolute path of a drive")]
+    [InlineData("C:/a", "it is an absolute path with a drive letter")]
+    [InlineData("c:a", "it is an absolute path with a drive letter")]
     [InlineData("a//b", "it has an empty segment")]
     [InlineData("a/", "it has an empty segment")]
-    [InlineData("../a", "it has the segment '..'")]
-    [InlineData("a/../b", "it has the segment '..'")]
-    [InlineData("a/.", "it has the segment '.'")]
-    [InlineData("a\\b", "it holds '\\'")]
-    [InlineData("at:b", "it holds ':'")]
-    [InlineData("a?", "it holds '?'")]
-    [InlineData("a\u0001", "it holds the control character U+0001")]
-    [InlineData("a\u007f", "it holds the control character U+007F")]
+    [InlineData("../a", "it contains the relative segment '..'")]
+    [InlineData("a/../b", "it contains the relative segment '..'")]
+    [InlineData("a/.", "it contains the relative segment '.'")]
+    [InlineData("a\\b", "it contains '\\'")]
+    [InlineData("at:b", "it contains ':'")]
+    [InlineData("a?", "it contains '?'")]
+    [InlineData("a\u0001", "it contains the control character U+0001")]
+    [InlineData("a\u007f", "it contains the control character U+007F")]
     [InlineData("a./b", "ends with a dot")]
     [InlineData("a /b", "ends with a space")]
-    [InlineData("x/con", "device on Windows")]
-    [InlineData("NUL.txt", "device on Windows")]
-    [InlineData("com1 .x", "device on Windows")]
+    [InlineData("x/con", "device name on Windows")]
+    [InlineData("NUL.txt", "device name on Windows")]
+    [InlineData("com1 .x", "device name on Windows")]
     public void CheckPath_OtherPath_SaysWhatIsWrong(string path, string fault)
     {
         var e = Assert.Throws<InvalidObjectNameException>(() => ObjectName.CheckPath(path));
@@ -70,7 +70,7 @@ public class ObjectNameTests
     public void CheckPath_HalfOfASurrogatePair_IsRefused()
     {
         foreach (var path in new[] { "a\ud800b", "a\udc00", "\ud800" })
-            Assert.Contains("half of a surrogate pair", Assert.Throws<InvalidObjectNameException>(() => ObjectName.CheckPath(path)).Message, StringComparison.Ordinal);
+            Assert.Contains("an unpaired surrogate", Assert.Throws<InvalidObjectNameException>(() => ObjectName.CheckPath(path)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -166,7 +166,7 @@ public abstract class ObjectStoreContract
         var e = await Assert.ThrowsAsync<ConditionFailedException>(
             () => Store.WriteAsync(_container, "a", Bytes("two"), WriteCondition.IfAbsent, s_ct));
 
-        Assert.Contains("exists already", e.Message, StringComparison.Ordinal);
+        Assert.Contains("already exists", e.Message, StringComparison.Ordinal);
         Assert.Equal("one", await ReadAsync("a"));
     }
 

@@ -117,7 +117,8 @@ public sealed class ParquetFetcherTests : IDisposable
         using var footers = new FooterReader(_remote);
 
         var e = await Assert.ThrowsAsync<ConditionFailedException>(() => new ParquetFetcher(_remote, footers).FetchAsync(Slice(file, ["id"], [0]), _task, s_ct));
-        Assert.Equal("'d/a.parquet' in container 'datasets' was replaced or deleted while a job read it. Run the job again, on the data as it is now.", e.Message);
+        Assert.Equal("'d/a.parquet' in container 'datasets' was replaced or deleted while a job was reading it. "
+            + "Run the job again on the current data.", e.Message);
     }
 
     [Fact]

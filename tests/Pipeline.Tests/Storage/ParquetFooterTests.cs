@@ -164,11 +164,11 @@ public sealed class ParquetFooterTests : IDisposable
     }
 
     [Theory]
-    [InlineData("PK\u0003\u0004 a zip file, or anything else", "does not end as a Parquet file does")]
+    [InlineData("PK\u0003\u0004 a zip file, or anything else", "does not end with the Parquet magic bytes")]
     [InlineData("PAR1 and much later PARE", "its footer is encrypted")]
-    [InlineData("PAR1 with a lengthÿÿÿÿPAR1", "its footer should have")]
+    [InlineData("PAR1 with a lengthÿÿÿÿPAR1", "its footer length is")]
     [InlineData("", "it is empty")]
-    [InlineData("PAR1", "fewer than the shortest Parquet file")]
+    [InlineData("PAR1", "too few for a Parquet file")]
     public async Task Read_OtherFormat_SaysWhatIsWrong(string content, string reason)
     {
         var file = _folder["other.parquet"];

@@ -19,7 +19,7 @@ public class UnreachableAccountTests
         var e = await Assert.ThrowsAsync<StorageException>(() => store.FindAsync("datasets", "a/b", CancellationToken.None));
 
         Assert.StartsWith("'a/b' in container 'datasets' of 127.0.0.1 could not be looked up: Connection refused", e.Message, StringComparison.Ordinal);
-        Assert.Contains("Check that the account's name is right", e.Message, StringComparison.Ordinal);
+        Assert.Contains("Check that the account name is correct", e.Message, StringComparison.Ordinal);
         Assert.True(e.MayHeal);
         Assert.Null(JobFaults.Describe(e, "scan 1/0")); // so that the task is tried again
     }

@@ -83,7 +83,7 @@ public sealed class DeltaReadTests : IDisposable
 
     [Theory]
     [InlineData("""{"protocol":{"minReaderVersion":3,"minWriterVersion":7,"readerFeatures":["deletionVectors","variantType"],"writerFeatures":[]}}""", "the table feature 'variantType', which is not supported")]
-    [InlineData("""{"protocol":{"minReaderVersion":4,"minWriterVersion":7}}""", "needs version 4 of the protocol")]
+    [InlineData("""{"protocol":{"minReaderVersion":4,"minWriterVersion":7}}""", "requires reader protocol version 4")]
     public async Task Open_WhatIsNotSupported_IsRefusedByName(string protocol, string reason)
     {
         Commit(0, protocol, Schema("x", "integer"));
@@ -113,7 +113,8 @@ public sealed class DeltaReadTests : IDisposable
 
         var e = await Assert.ThrowsAnyAsync<StorageException>(() => _catalog.OpenAsync("t", default));
 
-        Assert.Contains("'t/_delta_log/00000000000000000001.json' is damaged: line 2 is no action", e.Message, StringComparison.Ordinal);
+        Assert.Contains("'t/_delta_log/00000000000000000001.json' is corrupt: line 2 is not a valid action",
+            e.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -147,7 +148,7 @@ public sealed class DeltaReadTests : IDisposable
         var listed = await _catalog.ListAsync(default);
 
         Assert.Equal(["other"], listed.Where(d => d.Fault is null).Select(d => d.Name));
-        Assert.Contains("needs version 4 of the protocol", Assert.Single(listed, d => d.Name == "t").Fault, StringComparison.Ordinal);
+        Assert.Contains("requires reader protocol version 4", Assert.Single(listed, d => d.Name == "t").Fault, StringComparison.Ordinal);
         var tables = new TableCommitter(_store, new DatasetListing(_store), _catalog, TimeProvider.System);
         Assert.True(await tables.DeleteAsync("t", default));
         Assert.Equal(["other"], (await _catalog.ListAsync(default)).Select(d => d.Name));

@@ -33,8 +33,10 @@ public sealed class TableVersionTests : IDisposable
         Assert.Equal("1", await ValueAsync(new DatasetVersion("d", Number: 1)));
         Assert.Equal("2", await ValueAsync(new DatasetVersion("d", AsOf: s_start.AddHours(2.5))));
         Assert.Equal("4", await ValueAsync(new DatasetVersion("d", AsOf: s_start.AddDays(2))));
-        Assert.Contains("no version 9 yet. Its versions are 0 to 4", (await FaultAsync(new DatasetVersion("d", Number: 9))).Message, StringComparison.Ordinal);
-        Assert.Contains("no version of 2026-11-30", (await FaultAsync(new DatasetVersion("d", AsOf: s_start.AddDays(-1)))).Message, StringComparison.Ordinal);
+        Assert.Contains("version 9 does not exist yet. Available versions are 0 to 4",
+            (await FaultAsync(new DatasetVersion("d", Number: 9))).Message, StringComparison.Ordinal);
+        Assert.Contains("no version as of 2026-11-30",
+            (await FaultAsync(new DatasetVersion("d", AsOf: s_start.AddDays(-1)))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -61,7 +63,8 @@ public sealed class TableVersionTests : IDisposable
         Assert.Equal("449", await ValueAsync(new DatasetVersion("d")));
         Assert.Equal("300", await ValueAsync(new DatasetVersion("d", Number: 300)));
         Assert.Equal("420", await ValueAsync(new DatasetVersion("d", AsOf: s_start.AddHours(420.5))));
-        Assert.Contains("no version 3 any more", (await FaultAsync(new DatasetVersion("d", Number: 3))).Message, StringComparison.Ordinal);
+        Assert.Contains("version 3 is no longer retained",
+            (await FaultAsync(new DatasetVersion("d", Number: 3))).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -119,7 +119,7 @@ public sealed class DatasetPseudonymsTests : IDisposable
         var missing = await Assert.ThrowsAsync<SchemaMismatchException>(() => _bed.UploadAsync("people", "a.csv", "id,emial\n1,canary\n"));
         Assert.Contains("Did you mean 'emial'?", missing.Message, StringComparison.Ordinal);
         var folder = await Assert.ThrowsAsync<InvalidObjectNameException>(() => _bed.UploadAsync("people", "email=canary/a.csv", "id\n1\n"));
-        Assert.Contains("Put the column into the files", folder.Message, StringComparison.Ordinal);
+        Assert.Contains("Store the column in the files", folder.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<InvalidObjectNameException>(() => _bed.UploadAsync("people", "canary.txt", "canary"));
         Assert.Empty(_bed.FilesWith("canary"));
     }

@@ -61,7 +61,8 @@ public sealed class TableFileTests : IDisposable
     public async Task Convert_JsonWithADayInTwoMonths_AsksWhich()
     {
         var json = "[{\"day\":\"01/02/2026\"}]"u8.ToArray();
-        Assert.Contains("Column 'day': '01/02/2026' can be in two months.", (await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync("a.json", json))).Message, StringComparison.Ordinal);
+        Assert.Contains("Column 'day': '01/02/2026' could be day first or month first.",
+            (await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync("a.json", json))).Message, StringComparison.Ordinal);
         Assert.Equal("day DATE: 2026-01-02", await ReadAsync("a.json", json, new TextOptions(DateOrder: DateOrder.Mdy)));
         Assert.Equal("day VARCHAR: 01/02/2026", await ReadAsync("a.json", json, TextOptions.None with { Types = TextOptions.ReadTypes("day=VARCHAR") }));
     }
@@ -77,10 +78,10 @@ public sealed class TableFileTests : IDisposable
 
     [Theory]
     [InlineData("a.json", "{\"a\":1", "")]
-    [InlineData("a.json", "[1, 2]", "It has no objects")]
+    [InlineData("a.json", "[1, 2]", "It contains no objects")]
     [InlineData("a.zip", "PK\u0003\u0004 no archive", "")]
-    [InlineData("a.arrow", "ARROW1 and no more", "It is no Arrow file")]
-    [InlineData("a.feather", "something else", "It is no Arrow file")]
+    [InlineData("a.arrow", "ARROW1 and no more", "It is not a readable Arrow file")]
+    [InlineData("a.feather", "something else", "It is not a readable Arrow file")]
     public async Task Convert_WhatIsNoTable_SaysSo(string name, string content, string reason) =>
         Assert.Contains(reason, (await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync(name, Encoding.UTF8.GetBytes(content)))).Message, StringComparison.Ordinal);
 
@@ -146,7 +147,7 @@ public sealed class TableFileTests : IDisposable
         Assert.Equal("day DATE, at TIMESTAMP: 2026-12-01|2026-12-01 10:00:00", await ReadAsync("a.csv", "day,at\n46357,46357.4166666667\n"u8.ToArray(), TextOptions.None with { Types = TextOptions.ReadTypes("day=DATE,at=TIMESTAMP") }));
 
     [Theory]
-    [InlineData("a=DATE", "The types that are asked for do not fit")]
+    [InlineData("a=DATE", "Cannot convert to the requested types")]
     [InlineData("b=DATE", "There is no column 'b'")]
     [InlineData("a=DATE); DROP", "")]
     public async Task Convert_TypesThatCannotBe_AreRefused(string types, string reason) =>

@@ -109,10 +109,10 @@ public sealed class TextTableTests : IDisposable
     public async Task Convert_Names_AreThoseOfTheFirstFullRow(string text, string types) => Assert.Equal(types, TypesOf(await ConvertAsync(Encoding.UTF8.GetBytes(text))));
 
     [Theory]
-    [InlineData("k;day\nx;01/02/2026\n", "Column 'day': '01/02/2026' can be in two months.")]
-    [InlineData("k;price\nx;1,234\n", "Column 'price': '1,234' can be 1234 or 1.234.")]
-    [InlineData("a,b\n1,2\n3,4,5\n", "Line 3 has 3 values, and the table has 2 columns.")]
-    [InlineData("a,b\n1,\"2\n3,4\n", "A quote in line 2 has no end.")]
+    [InlineData("k;day\nx;01/02/2026\n", "Column 'day': '01/02/2026' could be day first or month first.")]
+    [InlineData("k;price\nx;1,234\n", "Column 'price': '1,234' could be 1234 or 1.234.")]
+    [InlineData("a,b\n1,2\n3,4,5\n", "Line 3 has 3 values, but the table has 2 columns.")]
+    [InlineData("a,b\n1,\"2\n3,4\n", "Unterminated quote in line 2.")]
     [InlineData("shop;sales\na;1,5\nb;2,5\nTotal:;4\n", "Line 4 is the total of the rows above it.")]
     [InlineData("", "It has no rows.")]
     public async Task Convert_WhatCannotBeTold_IsRefusedWithItsCause(string text, string cause)

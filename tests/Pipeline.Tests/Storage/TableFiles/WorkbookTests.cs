@@ -41,9 +41,10 @@ public sealed class WorkbookTests : IDisposable
 
         var e = await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync(Both));
 
-        Assert.Contains("Several of its sheets have rows: Stock, Notes. Say which with --sheet NAME", e.Message, StringComparison.Ordinal);
+        Assert.Contains("Several of its sheets have rows: Stock, Notes. Choose one with --sheet NAME", e.Message, StringComparison.Ordinal);
         Assert.Equal("none", _duck.Value($"SELECT remark FROM '{await ConvertAsync(Both, "notes")}'"));
-        Assert.Contains("It has no sheet 'x', but Stock, Notes, Hidden.", (await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync(Both, "x"))).Message, StringComparison.Ordinal);
+        Assert.Contains("It has no sheet 'x'. Its sheets: Stock, Notes, Hidden.",
+            (await Assert.ThrowsAsync<DamagedFileException>(() => ConvertAsync(Both, "x"))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -53,7 +54,7 @@ public sealed class WorkbookTests : IDisposable
 
         var e = await Assert.ThrowsAsync<DamagedFileException>(() => TableFile.ConvertAsync(_folder.File("a.xlsx"), "a.xlsx", TextOptions.None, _folder, default));
 
-        Assert.Contains("It is no Excel workbook", e.Message, StringComparison.Ordinal);
+        Assert.Contains("It is not an Excel workbook", e.Message, StringComparison.Ordinal);
     }
 
     private static void Fill(XLWorkbook book)
