@@ -23,14 +23,14 @@ public sealed record BatchOptions(long? TaskSize, int ParallelTasks, long Memory
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<long?> TaskSize = Table.Size("taskSize", 1024, 16 * 1024 * Megabyte,
-            "Maximum bytes of Parquet that a task reads. By default a quarter of an even share, 4 MB to 128 MB.");
+            "Maximum bytes of Parquet per task. Default: a quarter of the input size divided by parallelTasks, from 4 MB to 128 MB.");
         public static readonly SpecField<int> ParallelTasks = Table.Integer("parallelTasks", 1, 1_000, Default.ParallelTasks, "Maximum number of concurrent tasks.");
         public static readonly SpecField<long> MemoryPerTask = Table.Size("memoryPerTask", 16 * Megabyte, 1024 * 1024 * Megabyte, Default.MemoryPerTask,
-            "Memory limit of a task; above it, the task spills to disk, and is done in parts if that is not enough.");
+            "Memory limit per task. Above it, a task spills to disk; if that is not enough, it processes its input in parts.");
         public static readonly SpecField<int> TaskTimeout = Table.Integer("taskTimeoutSeconds", 1, (int)LongestTask.TotalSeconds, (int)Default.TaskTimeout.TotalSeconds,
-            "Time limit of a task in seconds.");
+            "Task timeout in seconds.");
         public static readonly SpecField<int?> ShufflePartitions = Table.Integer("shufflePartitions", 2, TaskPacking.MostPartitions,
-            "Number of partitions into which joined tables and groups are always dealt. By default their sizes decide.");
+            "Number of shuffle partitions for joins and aggregations; setting it forces a shuffle. Default: based on the data size.");
     }
 
     internal static BatchOptions Read(SpecReader reader)

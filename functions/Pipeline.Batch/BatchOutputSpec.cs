@@ -31,10 +31,11 @@ public sealed record BatchOutputSpec(string Dataset, IReadOnlyList<string> Parti
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<string?> Dataset = Table.Text("dataset", "The dataset's name.", required: true);
-        public static readonly SpecField<IReadOnlyList<string>> PartitionBy = Table.Texts("partitionBy", "Columns of the result that become Hive folders, outermost first.", maxCount: 8);
+        public static readonly SpecField<IReadOnlyList<string>> PartitionBy = Table.Texts("partitionBy", "Result columns to partition by (Hive-style), outermost first.", maxCount: 8);
         public static readonly SpecField<string> Compression = Table.Choice("compression", Compressions, DefaultCompression, "The Parquet codec.");
         public static readonly SpecField<string> Mode = Table.Choice("mode", [Fail, Append, Replace, ReplacePartitions], Fail,
-            "What to do if the dataset has data: fail, append to it, replace all of it, or replace the partitions that the result has rows of.");
+            "What to do if the dataset already has data: "
+                + "fail, append, replace all of it, or replace only the partitions present in the result.");
     }
 
     internal static BatchOutputSpec? Read(SpecReader reader, List<SpecFault> faults)
@@ -45,7 +46,7 @@ public sealed record BatchOutputSpec(string Dataset, IReadOnlyList<string> Parti
         var (partitionBy, compression, mode) = (reader.Read(Fields.PartitionBy), reader.Read(Fields.Compression), reader.Read(Fields.Mode));
         reader.End();
         if (mode == ReplacePartitions && partitionBy.Count == 0)
-            faults.Add(new SpecFault("/output/partitionBy", $"The mode '{ReplacePartitions}' needs the columns that the dataset is partitioned by."));
+            faults.Add(new SpecFault("/output/partitionBy", $"The mode '{ReplacePartitions}' requires the dataset's partition columns."));
         return dataset is null ? null : new BatchOutputSpec(dataset, partitionBy, compression, mode);
     }
 }

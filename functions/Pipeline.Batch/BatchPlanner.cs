@@ -175,7 +175,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             .ToList();
         faults.AddRange(unknown);
         if (unknown.Count == 0 && output.PartitionBy.Count > 0 && output.PartitionBy.Count >= names.Count)
-            faults.Add(new SpecFault("/output/partitionBy", "Every column of the result is a partition column, which leaves none for the files. Remove one."));
+            faults.Add(new SpecFault("/output/partitionBy", "Cannot partition by all result columns: none would be left for the data files. Remove one."));
     }
 
     // What stages read of a table whose rows their tasks share out; null where a step reads all of it.

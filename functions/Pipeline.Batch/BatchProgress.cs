@@ -104,7 +104,7 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
             return task;
         var others = (stage.BytesRead - task.BytesRead) / (stage.Tasks - 1);
         return others > 0 && task.BytesRead / others is var times and >= ManyTimes
-            ? task with { Reason = string.Create(CultureInfo.InvariantCulture, $"read {times} times as much as the others") }
+            ? task with { Reason = string.Create(CultureInfo.InvariantCulture, $"read {times} times as much data as the other tasks") }
             : task;
     }
 }

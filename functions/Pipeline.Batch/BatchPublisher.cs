@@ -144,18 +144,19 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     }
 
     private static SpecFault Occupied(BatchOutputSpec output) => new("/output/dataset",
-        $"The dataset '{output.Dataset}' has data. Choose another name, or set output.mode to '{BatchOutputSpec.Append}' or '{BatchOutputSpec.Replace}'.");
+        $"The dataset '{output.Dataset}' already has data. "
+            + $"Choose another name, or set output.mode to '{BatchOutputSpec.Append}' or '{BatchOutputSpec.Replace}'.");
 
     private static SpecFault? PartitionFault(BatchOutputSpec output, IReadOnlyList<string> known, IReadOnlyList<ColumnSchema>? columns)
     {
         if (output.PartitionBy.Count > 0 && !output.PartitionBy.SequenceEqual(known, StringComparer.OrdinalIgnoreCase))
         {
             return new SpecFault("/output/partitionBy", $"The dataset '{output.Dataset}' is {(known.Count == 0 ? "not partitioned" : $"partitioned by {string.Join(", ", known)}")}. "
-                + $"Partition the new rows likewise, or set output.mode to '{BatchOutputSpec.Replace}'.");
+                + $"Use the same partitioning, or set output.mode to '{BatchOutputSpec.Replace}'.");
         }
 
         return columns is not null && known.FirstOrDefault(p => !columns.Any(c => string.Equals(c.Name, p, StringComparison.OrdinalIgnoreCase))) is { } missing
-            ? new SpecFault("/output/dataset", $"The dataset '{output.Dataset}' is partitioned by {string.Join(", ", known)}, and the result has no column '{missing}'. Add it to the query.")
+            ? new SpecFault("/output/dataset", $"The dataset '{output.Dataset}' is partitioned by {string.Join(", ", known)}, but the result has no column '{missing}'. Add it to the query.")
             : null;
     }
 

@@ -38,7 +38,7 @@ public sealed class BatchScoring(IRowScorers models)
         var model = score.Model;
         using var scorer = await models.OpenAsync(model.Model, model.Version, score.As, columns, cancellationToken);
         if (scorer.Fingerprint != model.Fingerprint)
-            throw new SpecException("/score", $"Version {model.Version} of the model '{model.Model}' is not the one that the job was planned with: that one was deleted.");
+            throw new SpecException("/score", $"Version {model.Version} of model '{model.Model}' was deleted and replaced after the job was planned.");
         await scorer.ScoreAsync(file, file, compression, cancellationToken);
     }
 }

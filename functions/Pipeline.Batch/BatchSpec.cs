@@ -22,13 +22,14 @@ public sealed record BatchSpec(
     {
         public static readonly SpecTable Table = JobSpec.Fields("batch", "A batch job: one SQL query over datasets, split into tasks.");
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, DatasetVersion>>> Tables = Table.Datasets("tables",
-            "The tables of the query: their names in the query, and the datasets that they stand for, each by its name or at one of its versions.");
-        public static readonly SpecField<string?> Query = Table.Lines("query", "One DuckDB SELECT, as a text or an array of lines.", required: true);
+            "Maps each table name in the query to a dataset, optionally at a specific version.");
+        public static readonly SpecField<string?> Query = Table.Lines("query",
+            "One DuckDB SELECT, as a string or an array of lines.", required: true);
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> Parameters = Table.Values("parameters",
-            "Values for the query's parameters: 'day' here is $day there. Texts such as 2026-12-01 are dates.");
+            "Values for the query's parameters: 'day' sets $day. Strings such as 2026-12-01 are treated as dates.");
         public static readonly SpecField<SpecReader?> Score = ScoreSpec.Declare(Table, "A model that scores each row of the result.");
         public static readonly SpecField<SpecReader?> Output = Table.Section("output", BatchOutputSpec.Fields.Table, "A dataset to write in addition to the job's result.");
-        public static readonly SpecField<SpecReader?> Options = Table.Section("options", BatchOptions.Fields.Table, "How the job runs.");
+        public static readonly SpecField<SpecReader?> Options = Table.Section("options", BatchOptions.Fields.Table, "Execution options.");
     }
 
     /// <summary>The values of the query's parameters, as constants of SQL.</summary>
@@ -58,12 +59,12 @@ public sealed record BatchSpec(
         {
             var named = table.Key.Length is >= 1 and <= 100 && !table.Key.Any(char.IsControl);
             if (!named)
-                faults.Add(new SpecFault(TablePointer(table.Key), "A table's name has 1 to 100 characters and no control characters."));
+                faults.Add(new SpecFault(TablePointer(table.Key), "A table name must have 1 to 100 characters and no control characters."));
             if (CheckDataset(table.Value.Name, TablePointer(table.Key), faults) && named)
                 valid.Add(table);
         }
         if (tables.GroupBy(t => t.Key, StringComparer.OrdinalIgnoreCase).FirstOrDefault(g => g.Count() > 1) is { } twice)
-            reader.Fault("tables", $"'{twice.Key}' is there twice; SQL names are not case-sensitive.");
+            reader.Fault("tables", $"'{twice.Key}' is specified twice; SQL names are not case-sensitive.");
         var query = reader.Read(Fields.Query);
         var parameters = new List<KeyValuePair<string, string>>();
         foreach (var (name, value) in reader.Read(Fields.Parameters))
@@ -71,7 +72,7 @@ public sealed record BatchSpec(
             if (SqlParameters.Constant(value) is { } constant)
                 parameters.Add(KeyValuePair.Create(name, constant));
             else
-                faults.Add(new SpecFault($"/parameters/{SpecReader.Escape(name)}", "A list holds texts, numbers, true, false and null; this one holds lists or objects."));
+                faults.Add(new SpecFault($"/parameters/{SpecReader.Escape(name)}", "A list can contain only strings, numbers, booleans and null, not lists or objects."));
         }
         var score = ScoreSpec.Read(reader.Read(Fields.Score));
         var output = reader.Read(Fields.Output) is { } outputReader ? BatchOutputSpec.Read(outputReader, faults) : null;

@@ -47,7 +47,7 @@ public sealed class OutputFiles(IObjectStore store, FooterReader footers)
         }
         catch (SqlExecutionException e) when (e.Message.Contains("create directory", StringComparison.Ordinal))
         {
-            throw new SpecException("/output/partitionBy", $"A value of {string.Join(" or ", partitionBy)} is too long for the name of a folder. Partition by a column with shorter values.");
+            throw new SpecException("/output/partitionBy", $"A value of {string.Join(" or ", partitionBy)} is too long for a folder name. Partition by a column with shorter values.");
         }
     }
 

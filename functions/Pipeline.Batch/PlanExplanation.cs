@@ -12,7 +12,7 @@ internal static class PlanExplanation
         var tasks = stages.Sum(s => s.Tasks);
         var bytes = stages.Sum(s => s.Bytes);
         var summary = plan.Stages.Count == 0
-            ? $"One task reads {ByteSize.Format(bytes)} and runs the query whole."
+            ? $"One task reads {ByteSize.Format(bytes)} and runs the whole query."
             : $"{tasks:N0} tasks in {stages.Count} stages read {ByteSize.Format(bytes)}, at most {plan.Options.ParallelTasks} at a time. Strategy: {string.Join(", ", Strategy(plan))}.";
         return new JobPlan(spec.Kind, spec.Name, summary, stages, [.. plan.Tables.Select(Explain)], plan.Notes);
     }
@@ -29,10 +29,11 @@ internal static class PlanExplanation
         if (scans.Exists(s => s.Scan!.Kind == ScanBlockKind.Aggregate))
             yield return "two-phase aggregation";
         if (scans.Exists(s => s.Scan!.Kind == ScanBlockKind.Distinct))
-            yield return "distinct rows of each task";
+            yield return "partial distinct";
         if (scans.Exists(s => s.Scan!.Kind == ScanBlockKind.Top))
-            yield return "top rows of each task";
-        yield return plan.Stages.Any(s => s.Sorts) ? "sort by ranges" : plan.StatesAreResult ? "result written by all tasks" : "result made by one task";
+            yield return "top-N per task";
+        yield return plan.Stages.Any(s => s.Sorts) ? "range-partitioned sort"
+            : plan.StatesAreResult ? "result written by all tasks" : "result collected by one task";
     }
 
     private static string List(List<string> names) =>
@@ -45,20 +46,20 @@ internal static class PlanExplanation
     {
         if (stage.IsOutput)
         {
-            yield return new PlanStage(stage.Title, [.. plan.Stages.Where(plan.MakesResult).Select(s => s.Title)], stage.TaskCount, 0, 0, 0, [$"writes the files of dataset {plan.Output!.Dataset}, with the rows of each partition together"]);
+            yield return new PlanStage(stage.Title, [.. plan.Stages.Where(plan.MakesResult).Select(s => s.Title)], stage.TaskCount, 0, 0, 0, [$"writes the files of dataset {plan.Output!.Dataset}, with rows clustered by partition"]);
             yield break;
         }
 
         if (stage is { Scan: null, Shuffle: { Table: var table, Partitions: var partitions } })
         {
             yield return new PlanStage(stage.Title, [], stage.TaskCount, stage.Tasks.Sum(t => t.Bytes), stage.Tasks.Sum(t => t.Rows), stage.Tasks.Sum(t => t.Files.Sum(f => f.RowGroups.Count)),
-                [$"deals out table {table.Read.Table} by {table.Title} into {partitions} partitions", .. stage.MayStay ? ["unless all that it is joined with turns out small: then every task reads that whole"] : Array.Empty<string>()]);
+                [$"hash-partitions {table.Read.Table} on {table.Title} into {partitions} partitions", .. stage.MayStay ? ["switches to a broadcast join at run time if the other inputs are small"] : Array.Empty<string>()]);
             yield break;
         }
 
         if (stage.Sorts)
         {
-            yield return new PlanStage(stage.Title, [plan.Stages[index - 1].Title], stage.TaskCount, 0, 0, 0, ["sorts the result: each task a range of its order, so that the files follow each other", .. Scores(plan)]);
+            yield return new PlanStage(stage.Title, [plan.Stages[index - 1].Title], stage.TaskCount, 0, 0, 0, ["sorts the result: each task sorts one range, so the files are globally ordered", .. Scores(plan)]);
             yield break;
         }
 
@@ -71,28 +72,30 @@ internal static class PlanExplanation
             stage.Tasks.Sum(t => t.Rows) + broadcast.Sum(f => f.Rows) * stage.TaskCount,
             stage.Tasks.Sum(t => t.Files.Sum(f => f.RowGroups.Count)) + broadcast.Sum(f => f.RowGroups.Count) * stage.TaskCount,
             [
-                .. stage.Scan?.Description ?? ["derives a small table that later stages read"],
-                .. stage.Shuffle is { Table.Title: var key, Partitions: var dealt } ? [$"deals its rows out by {key} into {dealt} partitions"] : Array.Empty<string>(),
-                .. stage.Pieces > 0 ? [$"cuts its rows into {stage.Pieces} pieces of their order"] : Array.Empty<string>(),
+                .. stage.Scan?.Description ?? ["materialises a small table for later stages"],
+                .. stage.Shuffle is { Table.Title: var key, Partitions: var dealt }
+                    ? [$"hash-partitions its output on {key} into {dealt} partitions"] : Array.Empty<string>(),
+                .. stage.Pieces > 0 ? [$"range-partitions its output into {stage.Pieces} blocks"] : Array.Empty<string>(),
                 .. plan.MakesResult(stage) ? Scores(plan) : [],
             ]);
         var levels = stage.Levels();
         for (var level = 1; level < levels.Count; level++)
-            yield return new PlanStage($"{stage.Title} merge {level}", [level == 1 ? stage.Title : $"{stage.Title} merge {level - 1}"], levels[level], 0, 0, 0, [$"merges {stage.FanIn} states into one"]);
+            yield return new PlanStage($"{stage.Title} merge {level}", [level == 1 ? stage.Title : $"{stage.Title} merge {level - 1}"],
+                levels[level], 0, 0, 0, [$"merges {stage.FanIn} partial results into one"]);
     }
 
     private static PlanStage Final(BatchPlan plan)
     {
         var read = Read(plan, plan.FinalInputs);
-        string[] details = plan.StatesAreResult ? ["the states are the result"]
+        string[] details = plan.StatesAreResult ? ["uses the task outputs as the result"]
             : plan.Stages.Count == 0 ? ["runs the query unchanged"]
-            : ["merges the remaining states into the result"];
+            : ["merges the remaining partial results"];
         var output = plan.Output is { } o ? new[] { $"writes dataset {o.Dataset}{(o.PartitionBy.Count == 0 ? "" : $", partitioned by {string.Join(", ", o.PartitionBy)}")} ({o.Mode})" } : [];
         return new PlanStage("final", plan.Stages is [.., { IsOutput: true } or { Sorts: true }] ? [plan.Stages[^1].Title] : StagesAmong(plan, plan.FinalInputs), 1, read.Sum(f => f.Bytes), read.Sum(f => f.Rows), read.Sum(f => f.RowGroups.Count), [.. details, .. plan.StatesAreResult ? [] : Scores(plan), .. output]);
     }
 
     private static IReadOnlyList<string> Scores(BatchPlan plan) =>
-        plan.Score is { } score ? [$"scores rows by version {score.Model.Version} of the model {score.Model.Model}, as {score.As}"] : [];
+        plan.Score is { } score ? [$"scores rows with version {score.Model.Version} of model {score.Model.Model}, as {score.As}"] : [];
 
     private static PlanTable Explain(BatchTable table) => new(
         table.Name,

@@ -39,7 +39,7 @@ public sealed class ScoringJobKind(BatchPlanner planner, AzurePrices prices) : B
             {
                 "/score/model" or "/score/version" => fault with { Pointer = fault.Pointer["/score".Length..] },
                 "/score/as" => new SpecFault("/dataset", $"{fault.Detail} A batch job can do that, with score.as."),
-                "/output/dataset" => fault with { Detail = $"The dataset '{output}' has data. Choose another name." },
+                "/output/dataset" => fault with { Detail = $"The dataset '{output}' already has data. Choose another name." },
                 _ => fault with { Pointer = "/dataset" },
             },
         };
@@ -52,7 +52,7 @@ public sealed class ScoringJobKind(BatchPlanner planner, AzurePrices prices) : B
     {
         public static readonly SpecTable Table = JobSpec.Fields(Name, "A scoring job: a model scores every row of a dataset.");
         public static readonly SpecField<string?> Model = Table.Text("model", "The model.", required: true, maxLength: 64);
-        public static readonly SpecField<int?> Version = Table.Integer("version", 1, int.MaxValue, "The model's version; by default the promoted one, or else the newest.");
+        public static readonly SpecField<int?> Version = Table.Integer("version", 1, int.MaxValue, "The model version. Default: the promoted version, or else the latest.");
         public static readonly SpecField<string?> Dataset = Table.Text("dataset", "The dataset.", required: true);
         public static readonly SpecTable OutputTable = new();
         public static readonly SpecField<string?> OutputDataset = OutputTable.Text("dataset", "The dataset's name.", required: true);

@@ -64,9 +64,9 @@ public sealed record TaskReport(
 
     // Some tasks do nothing but write.
     private string? Reason =>
-        IsDivided ? "too large for its memory, so done in parts"
-        : BytesSpilled > 0 ? $"too large for its memory, so {ByteSize.Format(BytesSpilled)} went to disk meanwhile"
-        : FetchMs > Milliseconds / 2 ? "most of its time went into fetching"
-        : WriteMs > Milliseconds / 2 && QueryMs > 0 ? "most of its time went into writing"
+        IsDivided ? "exceeded its memory limit and ran in parts"
+        : BytesSpilled > 0 ? $"exceeded its memory limit and spilled {ByteSize.Format(BytesSpilled)} to disk"
+        : FetchMs > Milliseconds / 2 ? "spent most of its time fetching input"
+        : WriteMs > Milliseconds / 2 && QueryMs > 0 ? "spent most of its time writing output"
         : null;
 }

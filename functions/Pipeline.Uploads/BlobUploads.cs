@@ -46,7 +46,7 @@ public sealed partial class BlobUploads(InboxFunctions inbox, UploadWatch watch,
         }
 
         if (faults.Count > 0)
-            throw new AggregateException($"{faults.Count} uploads could not be handled; they come again.", faults);
+            throw new AggregateException($"{faults.Count} uploads failed and will be retried.", faults);
     }
 
     /// <summary>The blobs that one message speaks of: Event Grid sends an event, or an array of them.</summary>
@@ -118,9 +118,9 @@ public sealed partial class BlobUploads(InboxFunctions inbox, UploadWatch watch,
     private static string? Text(JsonElement json, string name) =>
         json.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
 
-    [LoggerMessage(1, LogLevel.Error, "The upload of {Path} in container '{Container}' could not be handled")]
+    [LoggerMessage(1, LogLevel.Error, "Could not process the upload of {Path} in container '{Container}'")]
     private partial void LogFault(Exception error, string container, string path);
 
-    [LoggerMessage(2, LogLevel.Error, "An event of {Length} characters in the hub for uploads is not JSON; it is left out")]
+    [LoggerMessage(2, LogLevel.Error, "An event of {Length} characters in the uploads hub is not JSON and was skipped")]
     private partial void LogUnreadable(Exception error, int length);
 }

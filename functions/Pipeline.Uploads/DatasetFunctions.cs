@@ -40,7 +40,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(await reader.FilesAsync(name, Responses.Top(request.Query, 1_000, 100_000), cancellationToken)));
 
-    /// <summary>Lists the versions of a dataset, newest first: a job reads one with "tables": { "t": { "dataset": "…", "version": 12 } }.</summary>
+    /// <summary>Lists the versions of a dataset, newest first; a job reads one with "tables": { "t": { "dataset": "…", "version": 12 } }.</summary>
     [Function("GetDatasetHistory")]
     [RequiresRole(Role.Reader)]
     [Query("top", "Maximum number of versions.", 1, 1_000, 50)]
@@ -52,7 +52,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(await datasets.HistoryAsync(name, Responses.Top(request.Query, 50, 1_000), cancellationToken)));
 
-    /// <summary>Deletes a dataset with all its versions and the files beside them.</summary>
+    /// <summary>Deletes a dataset with all its versions and auxiliary files.</summary>
     [Function("DeleteDataset")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
@@ -66,7 +66,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         return new NoContentResult();
     });
 
-    /// <summary>Deletes one file of a dataset, or beside its data.</summary>
+    /// <summary>Deletes one data file or auxiliary file of a dataset.</summary>
     [Function("DeleteDatasetFile")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
@@ -81,7 +81,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         return new NoContentResult();
     });
 
-    /// <summary>Gives the first rows of a dataset.</summary>
+    /// <summary>Returns the first rows of a dataset.</summary>
     [Function("GetDatasetRows")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Read)]
@@ -94,7 +94,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(await reader.RowsAsync(name, Responses.Top(request.Query, 50, 1_000), cancellationToken)));
 
-    /// <summary>Tells how much of a file has arrived that is uploaded in parts.</summary>
+    /// <summary>Returns how much of a multipart upload has been received.</summary>
     [Function("GetDatasetParts")]
     [RequiresRole(Role.Submitter)]
     [Answers(200, typeof(PartsView))]
@@ -105,7 +105,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         string sha256,
         CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(new PartsView(await parts.LengthAsync(name, sha256, cancellationToken))));
 
-    /// <summary>Takes a part of a file that is too large for one request. The whole is written by PUT /api/datasets/{name}/files/{path}?sha256=… without a body.</summary>
+    /// <summary>Uploads one part of a file too large for one request. Finish with PUT /api/datasets/{name}/files/{path}?sha256=… without a body.</summary>
     [Function("UploadDatasetPart")]
     [RequiresRole(Role.Submitter)]
     [NotAudited("The whole file is recorded when it is complete.")]
@@ -123,12 +123,12 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         return new NoContentResult();
     });
 
-    /// <summary>Shows what an upload would make of a file, without keeping it: the columns with their types, the first rows, and what was found out of the file.</summary>
+    /// <summary>Previews how a file would be imported, without storing it: the columns and their types, the first rows and the detected format.</summary>
     [Function("PreviewTable")]
     [RequiresRole(Role.Submitter)]
-    [NotAudited("It keeps nothing.")]
-    [Query("path", "The file's name, which tells its format.", Required = true)]
-    [Query("partial", "1: the body is only the beginning of a file of text or JSON lines.", 0, 1, 0)]
+    [NotAudited("It stores nothing.")]
+    [Query("path", "The file name, which determines the format.", Required = true)]
+    [Query("partial", "1: the body is only the beginning of a text or JSON Lines file.", 0, 1, 0)]
     [Query("top", "Maximum number of rows.", 1, 1_000, 20)]
     [TakesTable]
     [Takes("application/octet-stream")]
@@ -139,11 +139,11 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await TablePreviews.ReadAsync(
             request.Query["path"].ToString(), request.Body, Responses.Number(request.Query, "partial", 0, 1) == 1, Responses.Top(request.Query, 20, 1_000), TakesTableAttribute.Read(request.Query), cancellationToken)));
 
-    /// <summary>Uploads one file, whole or not at all: Parquet, a table in text (CSV, TSV), JSON, Excel or Arrow, or a file that applications read by name.</summary>
+    /// <summary>Uploads one file atomically: Parquet, delimited text (CSV, TSV), JSON, Excel or Arrow, or a file that applications read by name.</summary>
     [Function("UploadDatasetFile")]
     [RequiresRole(Role.Submitter)]
-    [Query("sha256", "The checksum of a file whose parts have been uploaded; the request has no body then.")]
-    [Query("wait", "1: the file counts only when the upload is closed. Files of a dataset that has versions always wait.", 0, 1, 0)]
+    [Query("sha256", "The checksum of a file whose parts have been uploaded; the request then has no body.")]
+    [Query("wait", "1: the file is added only when the upload is completed. Always so for a versioned dataset.", 0, 1, 0)]
     [TakesTable]
     [Takes("application/octet-stream")]
     [Answers(201, typeof(UploadedFile))]
@@ -173,7 +173,8 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         catch (InvalidDataException e)
         {
             await parts.RemoveAsync(name, sha256, cancellationToken);
-            throw new SpecException("", $"The parts of '{path}' do not make the file: {e.Message} Upload them again.", ProblemTypes.InvalidRequest);
+            throw new SpecException("",
+                $"The parts of '{path}' could not be assembled: {e.Message} Upload them again.", ProblemTypes.InvalidRequest);
         }
         await parts.RemoveAsync(name, sha256, cancellationToken);
         return Uploaded(written);
@@ -182,12 +183,12 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
             Responses.Ok(new UploadedFile(file.Container, file.Path, file.Length, file.ETag, file.LastModified, hint), StatusCodes.Status201Created);
     });
 
-    /// <summary>Closes an upload: its files join the dataset, all at once. Large texts are the work of a job: 202 with its address.</summary>
+    /// <summary>Completes an upload: its files are added atomically. Large text files are imported by a job: 202 with its URL.</summary>
     [Function("CompleteDataset")]
     [RequiresRole(Role.Submitter)]
-    [Query("replace", "1: the uploaded files take the place of all that the dataset had.", 0, 1, 0)]
+    [Query("replace", "1: the uploaded files replace all existing data in the dataset.", 0, 1, 0)]
     [Answers(200, typeof(DatasetView))]
-    [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's address."])]
+    [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Policy, ProblemTypes.StorageFull)]
     public Task<IActionResult> CompleteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/datasets/{name}/complete")] HttpRequest request,

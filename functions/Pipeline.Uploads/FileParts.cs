@@ -50,6 +50,7 @@ public sealed class FileParts(IObjectStore store)
     {
         ObjectName.CheckSegment(dataset);
         return sha256 is { Length: 64 } && sha256.All(char.IsAsciiHexDigitLower) ? $"{dataset}/{DatasetFolders.Parts}/{sha256}/"
-            : throw new SpecException("", "A file's checksum is its SHA-256 in 64 lower-case hexadecimal digits.", ProblemTypes.InvalidRequest);
+            : throw new SpecException("",
+                "The checksum must be the file's SHA-256 as 64 lower-case hexadecimal digits.", ProblemTypes.InvalidRequest);
     }
 }

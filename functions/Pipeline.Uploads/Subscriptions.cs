@@ -43,7 +43,8 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
             if (!use.InputDatasets.Contains(dataset, StringComparer.Ordinal))
                 return;
             if (use.OutputDatasets.FirstOrDefault(o => use.InputDatasets.Contains(o, StringComparer.Ordinal)) is { } output)
-                throw new SpecException("/output/dataset", $"A subscription that reads and writes the dataset '{output}' would start itself endlessly. Write another dataset.");
+                throw new SpecException("/output/dataset", $"A subscription that reads and writes the dataset '{output}' would trigger "
+                    + "itself endlessly. Write to another dataset.");
             var id = $"sub-{fingerprint}";
             await jobs.SubmitAsync(client, json, id, cancellationToken);
             await receipts.WriteAsync(receipt, id, [], cancellationToken);
@@ -54,12 +55,12 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
         }
         catch (DataPolicyException e)
         {
-            logger.LogWarning("The spec {Spec} is refused: {Reason}", subscription.Path, e.Message);
+            logger.LogWarning("The spec {Spec} was rejected: {Reason}", subscription.Path, e.Message);
             await receipts.WriteAsync(receipt, null, [new SpecFault("", e.Message)], cancellationToken);
         }
         catch (SpecException e)
         {
-            logger.LogWarning("The subscription {Spec} is refused: {Faults}", subscription.Path, e.Message);
+            logger.LogWarning("The subscription {Spec} was rejected: {Faults}", subscription.Path, e.Message);
             await receipts.WriteAsync(receipt, null, e.Faults, cancellationToken);
         }
     }

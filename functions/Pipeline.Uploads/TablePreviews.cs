@@ -18,7 +18,9 @@ internal static class TablePreviews
     public static async Task<TablePreview> ReadAsync(string name, Stream content, bool isPart, int top, TextOptions options, CancellationToken cancellationToken)
     {
         var isParquet = name.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase);
-        if (!isParquet && !TableFile.Is(name)) throw new SpecException("", $"'{name}' is no table: its name does not end like {TableFile.Formats}.", ProblemTypes.InvalidRequest);
+        if (!isParquet && !TableFile.Is(name))
+            throw new SpecException("",
+                $"'{name}' is not a table: its extension is not that of a {TableFile.Formats} file.", ProblemTypes.InvalidRequest);
         var folder = TaskFolder.Create();
         try
         {

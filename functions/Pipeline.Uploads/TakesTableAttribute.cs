@@ -10,20 +10,21 @@ internal sealed class TakesTableAttribute : Attribute, IQueryParameters
     /// <inheritdoc/>
     public IReadOnlyList<QueryAttribute> Parameters { get; } =
     [
-        new("decimal", "What stands before the fraction of a number, for a text file that does not tell.") { Words = typeof(DecimalMark) },
-        new("dateOrder", "What comes first in dates, for a text file that does not tell.") { Words = typeof(DateOrder) },
+        new("decimal", "Decimal separator of a text file, if it cannot be detected.") { Words = typeof(DecimalMark) },
+        new("dateOrder", "Order of day and month in a text file's dates, if it cannot be detected.") { Words = typeof(DateOrder) },
         new("encoding", "The encoding of a text file, such as windows-1252."),
-        new("separator", "What is between two values of a text file."),
-        new("header", "The line of a text file that has the columns' names; 0 where there is none.", 0, int.MaxValue),
+        new("separator", "The field delimiter of a text file."),
+        new("header", "The line number of a text file's header; 0 if there is none.", 0, int.MaxValue),
         new("types", "SQL types of columns, for instance amount=DECIMAL(12,2),id=VARCHAR."),
-        new("sheet", "The sheet of an Excel workbook, where several have rows."),
+        new("sheet", "The sheet of an Excel workbook, if several contain rows."),
     ];
 
     /// <summary>Reads the parameters.</summary>
     /// <exception cref="SpecException">One of them is wrong.</exception>
     public static TextOptions Read(IQueryCollection query)
     {
-        if (Text("separator") is { Length: > 1 } separator) throw new SpecException("", $"'separator' is one character; this is '{separator}'.", ProblemTypes.InvalidRequest);
+        if (Text("separator") is { Length: > 1 } separator)
+            throw new SpecException("", $"'separator' must be a single character, not '{separator}'.", ProblemTypes.InvalidRequest);
         try
         {
             return new TextOptions(Responses.Word<DecimalMark>(query, "decimal"), Responses.Word<DateOrder>(query, "dateOrder"), Text("sheet"))

@@ -60,11 +60,15 @@ internal sealed class UploadSubjects(IObjectStore store, SubjectObjects objects,
 
     private async Task<SubjectRest?> EraseAsync(string dataset, ObjectInfo file, Kind kind, DataSubject subject, CancellationToken cancellationToken)
     {
-        if (kind == Kind.Part) return new SubjectRest($"parts of a file that is being uploaded to dataset '{dataset}', which cannot be searched", "until the upload is complete; erase again then");
+        if (kind == Kind.Part) return new SubjectRest($"parts of a file that is being uploaded to dataset '{dataset}', which cannot be searched", "until the upload is complete; then erase again");
         if (kind == Kind.Waiting) await objects.EraseAsync(file, subject, cancellationToken);
         if (kind == Kind.Waiting || await CountAsync(file, subject, null, cancellationToken) == 0) return null;
-        if (kind == Kind.Uncommitted) return new SubjectRest($"a file that a job or stream has written for dataset '{dataset}' and not committed", "until it is committed, or two days if its writer has died; erase again then");
-        if (!await receipts.IsDoneAsync(file, cancellationToken)) return new SubjectRest($"a file of text that waits to join dataset '{dataset}'", "until it has joined; erase again then");
+        if (kind == Kind.Uncommitted)
+            return new SubjectRest($"a file that a job or stream has written for dataset '{dataset}' but not committed",
+                "until it is committed, or for two days if its writer crashed; then erase again");
+        if (!await receipts.IsDoneAsync(file, cancellationToken))
+            return new SubjectRest($"a text file waiting to be imported into dataset '{dataset}'",
+                "until it is imported; then erase again");
         await store.DeleteAsync(file.Container, file.Path, cancellationToken);
         return null;
     }

@@ -69,7 +69,7 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
         }
         catch (StorageException e) when (!e.MayHeal)
         {
-            logger.LogWarning("Files that were uploaded to dataset '{Dataset}' do not join it: {Reason}", dataset, e.Message);
+            logger.LogWarning("Files uploaded to dataset '{Dataset}' could not be added: {Reason}", dataset, e.Message);
             return;
         }
 

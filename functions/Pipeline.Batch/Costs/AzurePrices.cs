@@ -16,7 +16,7 @@ public sealed record AzurePrices(
     private const string Section = "PipelinePrices";
 
     /// <summary>List prices for Flex Consumption on demand and hot, locally redundant storage, rounded.</summary>
-    public static AzurePrices Usual { get; } = new("list prices of East US, May 2025", 0.000026, 0.40, 0.05, 0.004, 0.004);
+    public static AzurePrices Usual { get; } = new("list prices for East US, May 2025", 0.000026, 0.40, 0.05, 0.004, 0.004);
 
     /// <summary>The prices that the settings name, and the usual ones for the others.</summary>
     /// <exception cref="InvalidOperationException">A setting is no price.</exception>
@@ -24,7 +24,7 @@ public sealed record AzurePrices(
     {
         var given = configuration?.GetSection(Section).GetChildren().ToDictionary(price => price.Key, price => price.Value, StringComparer.OrdinalIgnoreCase) ?? [];
         return new AzurePrices(
-            given.GetValueOrDefault("source") ?? (given.Count > 0 ? $"{Usual.Source}, and own ones ({Section})" : Usual.Source),
+            given.GetValueOrDefault("source") ?? (given.Count > 0 ? $"{Usual.Source}, with overrides ({Section})" : Usual.Source),
             Price("gigabyteSecond", Usual.GigabyteSecond),
             Price("millionExecutions", Usual.MillionExecutions),
             Price("tenThousandWrites", Usual.TenThousandWrites),

@@ -13,7 +13,7 @@ namespace Pipeline.Batch;
 /// <summary>Queries over HTTP: SQL in, rows out.</summary>
 public sealed class QueryFunctions(DirectQueries queries, JobService jobs, DatasetCatalog datasets, IDataPolicy policy)
 {
-    /// <summary>Answers a query, or the spec of a batch job: 200 with its rows. One that reads much becomes a job: 202 with its address.</summary>
+    /// <summary>Runs a query or a batch job spec and returns 200 with the rows. A large query becomes a job: 202 with the job's URL.</summary>
     [Function("Query")]
     [RequiresRole(Role.Submitter)]
     [NotAudited(JobsFunctions.AuditedByUse)]
@@ -22,7 +22,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     [Query("format", ResultFile.AboutFormat, Words = typeof(ResultFormat))]
     [Query("excel", ResultFile.AboutExcel, 0, 1, 0)]
     [Answers(200, typeof(JobResult))]
-    [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's address."])]
+    [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
     public Task<IActionResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/query")] HttpRequest request,

@@ -11,9 +11,10 @@ internal static partial class QuerySpec
 {
     private static class Fields
     {
-        public static readonly SpecTable Table = new("A query. Its tables are datasets by their names.");
-        public static readonly SpecField<string?> Query = Table.Lines("query", "One DuckDB SELECT, as a text or an array of lines.", required: true);
-        public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> Parameters = Table.Values("parameters", "Values for the query's parameters: 'day' here is $day there.");
+        public static readonly SpecTable Table = new("A query. Table names refer to datasets.");
+        public static readonly SpecField<string?> Query = Table.Lines("query",
+            "One DuckDB SELECT, as a string or an array of lines.", required: true);
+        public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> Parameters = Table.Values("parameters", "Values for the query's parameters: 'day' sets $day.");
     }
 
     /// <summary>Whether what is sent is the spec of a job, and no query alone.</summary>
@@ -77,7 +78,7 @@ internal static partial class QuerySpec
     private static partial Regex Explain();
 }
 
-/// <summary>A query that is sent over HTTP (<c>POST /api/query</c>). The SQL alone will do, too.</summary>
-/// <param name="Query">One DuckDB SELECT. Its tables are datasets by their names.</param>
-/// <param name="Parameters">Values for the query's parameters: <c>day</c> here is <c>$day</c> there.</param>
+/// <summary>The request body of <c>POST /api/query</c>. Plain SQL is also accepted.</summary>
+/// <param name="Query">One DuckDB SELECT. Table names refer to datasets.</param>
+/// <param name="Parameters">Values for the query's parameters: <c>day</c> sets <c>$day</c>.</param>
 public sealed record QueryRequest(string Query, IReadOnlyDictionary<string, JsonElement>? Parameters = null);

@@ -7,7 +7,7 @@ namespace Pipeline.Batch;
 internal sealed class LostShuffleException : StorageException
 {
     public LostShuffleException(BatchTaskRef task, string how, Exception? innerException = null)
-        : base($"The shuffle object of task {task}, '{BatchFiles.Shuffle(task)}' in container '{JobFiles.Container}', is {how}.", innerException)
+        : base($"The shuffle output of task {task}, '{BatchFiles.Shuffle(task)}' in container '{JobFiles.Container}', is {how}.", innerException)
     {
         Task = task;
         MayHeal = true;

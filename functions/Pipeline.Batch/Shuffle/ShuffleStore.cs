@@ -57,18 +57,18 @@ public sealed class ShuffleStore(IObjectStore store)
         var head = new byte[FirstRead];
         var read = await ReadAsync(task, 0, head, cancellationToken);
         if (read < HeaderLength || BinaryPrimitives.ReadUInt64LittleEndian(head) != Magic)
-            throw new LostShuffleException(task, "damaged");
+            throw new LostShuffleException(task, "corrupt");
         if (BinaryPrimitives.ReadUInt32LittleEndian(head.AsSpan(8)) != s_engine)
-            throw new LostShuffleException(task, "of another version of the app");
+            throw new LostShuffleException(task, "from a different version of the app");
         var length = BinaryPrimitives.ReadInt32LittleEndian(head.AsSpan(12));
         if (length < 0)
-            throw new LostShuffleException(task, "damaged");
+            throw new LostShuffleException(task, "corrupt");
         var index = new byte[length];
         var known = Math.Min(length, read - HeaderLength);
         head.AsSpan(HeaderLength, known).CopyTo(index);
         if (known < length && await ReadAsync(task, HeaderLength + known, index.AsMemory(known), cancellationToken) < length - known
             || Checksum.Of(index) != BinaryPrimitives.ReadUInt32LittleEndian(head.AsSpan(16)))
-            throw new LostShuffleException(task, "damaged");
+            throw new LostShuffleException(task, "corrupt");
         var from = new ShuffleObject(task, HeaderLength + length);
         return [.. JsonSerializer.Deserialize<List<ShuffleSegment>>(index)!.Select(s => s with { Object = from })];
     }
@@ -87,14 +87,14 @@ public sealed class ShuffleStore(IObjectStore store)
             {
                 var part = buffer.AsMemory(0, (int)Math.Min(buffer.Length, segment.Length - done));
                 if (await ReadAsync(task, dataAt + segment.Offset + done, part, cancellationToken) < part.Length)
-                    throw new LostShuffleException(task, "damaged");
+                    throw new LostShuffleException(task, "corrupt");
                 checksum = Checksum.Of(part.Span, checksum);
                 await to.WriteAsync(part, cancellationToken);
                 done += part.Length;
             }
 
             if (checksum != segment.Checksum)
-                throw new LostShuffleException(task, "damaged");
+                throw new LostShuffleException(task, "corrupt");
         }
         finally
         {

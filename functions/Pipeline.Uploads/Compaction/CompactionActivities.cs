@@ -48,7 +48,7 @@ public sealed class CompactionActivities(DatasetCompactor compactor, CompactionO
         }
         catch (Exception e) when (e is ConditionFailedException or CorruptParquetException or SchemaMismatchException)
         {
-            logger.LogWarning("The compaction {Id} of dataset '{Dataset}' is given up: {Reason}", step.Id, step.Dataset, e.Message);
+            logger.LogWarning("Compaction {Id} of dataset '{Dataset}' was abandoned: {Reason}", step.Id, step.Dataset, e.Message);
             return false;
         }
     }

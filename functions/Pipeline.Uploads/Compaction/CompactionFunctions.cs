@@ -37,7 +37,7 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
         }
     }
 
-    /// <summary>Compacts a dataset now: 202.</summary>
+    /// <summary>Starts compacting a dataset now and returns 202.</summary>
     [Function("CompactDataset")]
     [RequiresRole(Role.Operator)]
     [Answers(202, typeof(CompactionStarted))]
@@ -62,7 +62,7 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
         catch (StorageException e)
         {
             // The others must not wait for it.
-            logger.LogError("Rows of dataset '{Dataset}' whose time is over could not be removed: {Reason}", dataset, e.Message);
+            logger.LogError("Could not remove expired rows from dataset '{Dataset}': {Reason}", dataset, e.Message);
         }
     }
 

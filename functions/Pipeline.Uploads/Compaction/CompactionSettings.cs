@@ -18,7 +18,7 @@ internal static class CompactionSettings
             options = options with
             {
                 MinFiles = int.TryParse(files, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 2
-                    ? number : throw Fault("PipelineCompactionMinFiles", files, "a whole number above 1"),
+                    ? number : throw Fault("PipelineCompactionMinFiles", files, "an integer greater than 1"),
             };
         }
 

@@ -1,7 +1,7 @@
 namespace Pipeline.Uploads;
 
-/// <summary>The answer to the start of a compaction.</summary>
+/// <summary>The response to a compaction request.</summary>
 /// <param name="Dataset">The dataset.</param>
-/// <param name="Id">The orchestration.</param>
-/// <param name="StatusQueryGetUri">Where it tells how it stands.</param>
+/// <param name="Id">The orchestration id.</param>
+/// <param name="StatusQueryGetUri">The URL to poll for its status.</param>
 public sealed record CompactionStarted(string Dataset, string Id, string? StatusQueryGetUri);

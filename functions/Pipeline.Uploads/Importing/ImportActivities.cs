@@ -61,7 +61,7 @@ public sealed class ImportActivities(
         foreach (var (file, note) in await receipts.FindAsync(dataset, cancellationToken))
             files.Add(await DivideAsync(file, note.Options, cancellationToken));
         var plan = await plans.WriteAsync(run, new ImportPlan(dataset, replace, files), cancellationToken);
-        return plan.Files.Count == 0 ? new ImportShape([], new JobError($"No file waits to join the dataset '{dataset}'.", "plan")) : new ImportShape([.. plan.Files.Select(f => f.Parts)]);
+        return plan.Files.Count == 0 ? new ImportShape([], new JobError($"Dataset '{dataset}' has no files to import.", "plan")) : new ImportShape([.. plan.Files.Select(f => f.Parts)]);
     }
 
     private async Task<ImportFile> DivideAsync(ObjectInfo file, TextOptions options, CancellationToken ct)
@@ -87,7 +87,9 @@ public sealed class ImportActivities(
         catch (DamagedFileException) when (hidden.Count > 0)
         {
             // What is wrong may be told with a value, and would stay with the job.
-            throw new DamagedFileException(file.Path, $"It is not kept, as dataset '{dataset}' has pseudonyms, and neither is what is wrong with it: 'preview' tells that of your own copy. Mend it, and upload it again.");
+            throw new DamagedFileException(file.Path, "The file is invalid and was deleted. "
+                + $"Details are withheld as they may hold personal data (dataset '{dataset}' is pseudonymised). "
+                + "Run 'preview' on your copy, fix it and upload it again.");
         }
     }
 
@@ -162,7 +164,7 @@ public sealed class ImportActivities(
             // A file that comes again takes the place of what was made of it before.
             var stays = plan.Replaces ? [] : live.Where(f => !names.Contains(DatasetUploads.ShownName(DeltaPath.ToObject(plan.Dataset, f.Path)))).ToList();
             if (stays.Count > 0 && !now!.Metadata.PartitionColumns.SequenceEqual(partitionColumns, StringComparer.OrdinalIgnoreCase))
-                throw new IncompatibleColumnsException($"The files do not fit into dataset '{plan.Dataset}': their partition folders differ from its own.");
+                throw new IncompatibleColumnsException($"The files do not match dataset '{plan.Dataset}': their partition folders differ from its own.");
             return new TableChange("WRITE")
             {
                 Added = added,

@@ -8,9 +8,9 @@ internal sealed class ImportJobKind(ImportReceipts receipts) : IJobKind
 {
     private static class Fields
     {
-        public static readonly SpecTable Table = JobSpec.Fields(Name, "An import: files that were uploaded to a dataset's folder as text, JSON, Excel or Arrow become its rows. Uploads start it by themselves.");
+        public static readonly SpecTable Table = JobSpec.Fields(Name, "An import job: loads the text, JSON, Excel or Arrow files uploaded to a dataset's folder. Uploads start it automatically.");
         public static readonly SpecField<string?> Dataset = Table.Text("dataset", "The dataset.", required: true, maxLength: 200);
-        public static readonly SpecField<bool> Replace = Table.Flag("replace", false, "Whether the files take the place of all that the dataset has.");
+        public static readonly SpecField<bool> Replace = Table.Flag("replace", false, "Whether the files replace all existing data in the dataset.");
     }
 
     /// <summary>What specs call it.</summary>
@@ -53,7 +53,7 @@ internal sealed class ImportJobKind(ImportReceipts receipts) : IJobKind
     public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken)
     {
         if ((await receipts.FindAsync(Read(spec).Dataset, cancellationToken)).Count == 0)
-            throw new SpecException("/dataset", $"No file waits to join the dataset '{Read(spec).Dataset}'. Upload one first.");
+            throw new SpecException("/dataset", $"Dataset '{Read(spec).Dataset}' has no files to import. Upload one first.");
     }
 
     /// <inheritdoc/>
@@ -61,7 +61,7 @@ internal sealed class ImportJobKind(ImportReceipts receipts) : IJobKind
     {
         var files = await receipts.FindAsync(Read(spec).Dataset, cancellationToken);
         var bytes = files.Sum(f => f.File.Length);
-        return new JobPlan(Kind, spec.Name, $"{files.Count:N0} files with {ByteSize.Format(bytes)} become rows.", [new PlanStage("read", [], files.Count, bytes, 0, 0, [.. files.Take(20).Select(f => f.File.Path)])], [], []);
+        return new JobPlan(Kind, spec.Name, $"Imports {files.Count:N0} files ({ByteSize.Format(bytes)}).", [new PlanStage("read", [], files.Count, bytes, 0, 0, [.. files.Take(20).Select(f => f.File.Path)])], [], []);
     }
 
     /// <inheritdoc/>

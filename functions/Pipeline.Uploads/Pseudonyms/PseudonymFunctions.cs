@@ -23,10 +23,10 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
         string name,
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             await pseudonyms.FindAsync(name, cancellationToken) is { Columns: { Count: > 0 } columns } ? Responses.Ok(new PseudonymsView(columns))
-                : throw new NotFoundException($"The dataset '{name}' has no pseudonyms: its rows have real values."));
+                : throw new NotFoundException($"The dataset '{name}' is not pseudonymised: its rows contain real values."));
 
-    /// <summary>Says which columns of a dataset are pseudonymised: <c>{"columns": ["email"]}</c>. Rows that it has are rewritten; where <c>remaining</c> is not 0, the same
-    /// request goes on with them. No columns end it for rows that come later.</summary>
+    /// <summary>Sets the pseudonymised columns of a dataset: <c>{"columns": ["email"]}</c>. Existing rows are rewritten; if <c>remaining</c> is not 0, repeat the
+    /// request to continue. An empty list turns pseudonymisation off for new rows.</summary>
     [Function("PutDatasetPseudonyms")]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(PseudonymsView))]
@@ -39,8 +39,8 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
     {
         var columns = await ReadAsync(request, reader =>
         {
-            if (!reader.Has("columns")) reader.Fault("columns", "Name the columns, such as [\"email\"]; [] ends it.");
-            return reader.Texts("columns", about: "The columns that are pseudonymised.");
+            if (!reader.Has("columns")) reader.Fault("columns", "List the columns, such as [\"email\"]; [] turns pseudonymisation off.");
+            return reader.Texts("columns", about: "The columns to pseudonymise.");
         }, cancellationToken);
         var known = (await pseudonyms.FindAsync(name, cancellationToken)).Columns;
         if (!known.ToHashSet(StringComparer.OrdinalIgnoreCase).SetEquals(columns))
@@ -51,7 +51,7 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
         return Responses.Ok(new PseudonymsView((await pseudonyms.FindAsync(name, cancellationToken)).Columns, remaining));
     });
 
-    /// <summary>Tells the pseudonym of a value, <c>{"value": "anna@example.org"}</c>. The audit log has who asked, and not for which value.</summary>
+    /// <summary>Looks up a value's pseudonym: <c>{"value": "anna@example.org"}</c>. The audit log records the caller but not the value.</summary>
     [Function("FindPseudonym")]
     [RequiresRole(Role.Operator)]
     [Audited("pseudonym")]
@@ -65,7 +65,7 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
         return Responses.Ok(new PseudonymView((await keys.GetAsync(cancellationToken)).Of(value)));
     });
 
-    /// <summary>Deletes the key of a value: nobody can compute its pseudonym any more. Should the value come again, it gets another one.</summary>
+    /// <summary>Deletes a value's key, so its pseudonym can no longer be linked to it. New rows with the value get a new pseudonym.</summary>
     [Function("ForgetPseudonym")]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(PseudonymValue))]
@@ -77,12 +77,13 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
     {
         var value = await ReadValueAsync(request, cancellationToken);
         if (PseudonymText.Is(value))
-            throw new SpecException("/value", "This is a pseudonym. The key is that of the real value: give that one.", ProblemTypes.InvalidRequest);
+            throw new SpecException("/value",
+                "This is a pseudonym. Keys belong to real values: specify the real value.", ProblemTypes.InvalidRequest);
         await keys.ChangeAsync(ring => ring.Forget(value), cancellationToken);
         return new NoContentResult();
     });
 
-    /// <summary>Shows which key counts, and which datasets have pseudonyms.</summary>
+    /// <summary>Shows the current key generation and the pseudonymised datasets.</summary>
     [Function("GetPseudonyms")]
     [RequiresRole(Role.Operator)]
     [Answers(200, typeof(PseudonymGeneration))]
@@ -91,8 +92,8 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(new PseudonymGeneration((await keys.GetAsync(cancellationToken)).Last, await pseudonyms.ListAsync(cancellationToken))));
 
-    /// <summary>Replaces the key by the one of the next number, <c>{"generation": 2}</c>: all pseudonyms become others. Rows that come from now on have them; PUT
-    /// /api/datasets/{name}/pseudonyms maps those of each dataset in the answer. The same number again changes nothing.</summary>
+    /// <summary>Rotates the master key to the next generation, <c>{"generation": 2}</c>, which changes all pseudonyms. New rows get the new ones; PUT
+    /// /api/datasets/{name}/pseudonyms converts each dataset listed in the response. Repeating a generation has no effect.</summary>
     [Function("RotatePseudonyms")]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(PseudonymGeneration))]
@@ -102,13 +103,13 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/pseudonyms/rotate")] HttpRequest request,
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
     {
-        var wanted = (int)(await ReadAsync(request, reader => reader.Integer("generation", 2, 9_999, required: true, about: "The number of the new key: one more than that of the last."), cancellationToken))!;
+        var wanted = (int)(await ReadAsync(request, reader => reader.Integer("generation", 2, 9_999, required: true, about: "The new key generation: the current one plus 1."), cancellationToken))!;
         if ((await keys.GetAsync(cancellationToken)).Last != wanted)
         {
             await keys.ChangeAsync(ring =>
             {
                 if (ring.Last == wanted - 1) ring.Rotate();
-                return ring.Last == wanted ? 0 : throw new ConflictException($"The key that counts has the number {ring.Last}, so that the next one is {ring.Last + 1}.");
+                return ring.Last == wanted ? 0 : throw new ConflictException($"The current key generation is {ring.Last}, so the next one must be {ring.Last + 1}.");
             }, cancellationToken);
         }
 
@@ -116,7 +117,8 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
     });
 
     private static async Task<string> ReadValueAsync(HttpRequest request, CancellationToken cancellationToken) =>
-        PseudonymText.OfText((await ReadAsync(request, reader => reader.Text("value", required: true, maxLength: 10_000, about: "The value, as a text."), cancellationToken))!);
+        PseudonymText.OfText((await ReadAsync(request,
+            reader => reader.Text("value", required: true, maxLength: 10_000, about: "The value, as a string."), cancellationToken))!);
 
     private static async Task<T> ReadAsync<T>(HttpRequest request, Func<SpecReader, T> read, CancellationToken cancellationToken)
     {
@@ -130,18 +132,18 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
 
 /// <summary>The pseudonymised columns of a dataset.</summary>
 /// <param name="Columns">Their names.</param>
-/// <param name="Remaining">How many files still have other values.</param>
+/// <param name="Remaining">The number of files still to be rewritten.</param>
 public sealed record PseudonymsView(IReadOnlyList<string> Columns, int? Remaining = null);
 
-/// <summary>A value whose pseudonym or key is meant.</summary>
-/// <param name="Value">The value, as a text.</param>
+/// <summary>A value whose pseudonym is looked up or whose key is deleted.</summary>
+/// <param name="Value">The value, as a string.</param>
 public sealed record PseudonymValue(string Value);
 
 /// <summary>The pseudonym of a value.</summary>
 /// <param name="Pseudonym">The pseudonym.</param>
 public sealed record PseudonymView(string Pseudonym);
 
-/// <summary>The key that counts.</summary>
-/// <param name="Generation">Its number, which its pseudonyms have in their beginning: <c>psn2-</c>.</param>
-/// <param name="Datasets">The datasets that have pseudonyms.</param>
+/// <summary>The current master key.</summary>
+/// <param name="Generation">Its generation, which appears in the prefix of its pseudonyms: <c>psn2-</c>.</param>
+/// <param name="Datasets">The pseudonymised datasets.</param>
 public sealed record PseudonymGeneration(int Generation, IReadOnlyList<string>? Datasets = null);

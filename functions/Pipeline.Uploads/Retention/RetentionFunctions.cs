@@ -12,7 +12,7 @@ public sealed class RetentionFunctions(DatasetRetention retention)
 
     private static readonly TimeSpan s_longest = TimeSpan.FromDays(36_500);
 
-    /// <summary>Shows how long a dataset keeps its rows.</summary>
+    /// <summary>Shows a dataset's retention period.</summary>
     [Function("GetDatasetRetention")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(RetentionView))]
@@ -21,9 +21,10 @@ public sealed class RetentionFunctions(DatasetRetention retention)
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets/{name}/retention")] HttpRequest request,
         string name,
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(View(await retention.FindAsync(name, cancellationToken) ?? throw new NotFoundException($"The dataset '{name}' keeps its rows: it has no retention period."))));
+            Responses.Ok(View(await retention.FindAsync(name, cancellationToken)
+                ?? throw new NotFoundException($"The dataset '{name}' has no retention period: its rows never expire."))));
 
-    /// <summary>Says how long a dataset keeps its rows, by a column with their time: <c>{"column": "time", "keep": "365d"}</c>.</summary>
+    /// <summary>Sets a dataset's retention period, based on a time column: <c>{"column": "time", "keep": "365d"}</c>.</summary>
     [Function("PutDatasetRetention")]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(RetentionView))]
@@ -39,7 +40,7 @@ public sealed class RetentionFunctions(DatasetRetention retention)
         return Responses.Ok(View(wanted));
     });
 
-    /// <summary>Lets a dataset keep its rows.</summary>
+    /// <summary>Removes a dataset's retention period, so its rows never expire.</summary>
     [Function("DeleteDatasetRetention")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
@@ -57,10 +58,10 @@ public sealed class RetentionFunctions(DatasetRetention retention)
     {
         var faults = new List<SpecFault>();
         var reader = SpecReader.Open(SpecJson.Parse(json, MaxBytes), faults);
-        var column = reader.Text("column", required: true, about: "The column with a row's time.");
-        var keep = reader.Time("keep", TimeSpan.FromDays(1), s_longest, "How long after that time the row is kept, such as 365d.");
+        var column = reader.Text("column", required: true, about: "The column that holds each row's time.");
+        var keep = reader.Time("keep", TimeSpan.FromDays(1), s_longest, "How long a row is retained after that time, such as 365d.");
         if (keep is null && faults.Count == 0)
-            reader.Fault("keep", "Say how long rows are kept, such as 365d.");
+            reader.Fault("keep", "Specify the retention period, such as 365d.");
         reader.End();
         return faults.Count == 0 ? new RowRetention(column!, keep!.Value) : throw new SpecException(faults);
     }
@@ -68,7 +69,7 @@ public sealed class RetentionFunctions(DatasetRetention retention)
     private static RetentionView View(RowRetention retention) => new(retention.Column, Duration.Format(retention.Keep));
 }
 
-/// <summary>How long a dataset keeps its rows.</summary>
-/// <param name="Column">The column with a row's time.</param>
-/// <param name="Keep">How long after that time, such as <c>365d</c>.</param>
+/// <summary>A dataset's retention period.</summary>
+/// <param name="Column">The column that holds each row's time.</param>
+/// <param name="Keep">How long a row is retained after that time, such as <c>365d</c>.</param>
 public sealed record RetentionView(string Column, string Keep);

@@ -94,7 +94,7 @@ public abstract class UploadedSpecs(SalesApp sales) : IAsyncLifetime
         await CopyAsync("unclear/a.csv", "day,n\n01/02/2026,1\n");
         await CopyAsync("unclear/_SUCCESS", "");
         var job = Assert.Single(await RunningApp.UntilAsync(() => ListAsync("unclear"), list => list is [{ Status: JobStatus.Failed }]));
-        Assert.Contains("'01/02/2026' can be in two months", job.Error!.Message, StringComparison.Ordinal);
+        Assert.Contains("'01/02/2026' could be day first or month first", job.Error!.Message, StringComparison.Ordinal);
     }
 
     [SkippableTheory]

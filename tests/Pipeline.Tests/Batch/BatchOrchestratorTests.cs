@@ -85,11 +85,11 @@ public class BatchOrchestratorTests
     [Theory]
     [InlineData(100, 0, 10, 0, false, null)]
     [InlineData(299, 0, 10, 0, false, null)]
-    [InlineData(1_250, 9, 0, 0, false, "read 12 times as much as the others")]
-    [InlineData(100, 9, 1, 0, false, "most of its time went into fetching")]
-    [InlineData(100, 0, 1, 9, false, "most of its time went into writing")]
+    [InlineData(1_250, 9, 0, 0, false, "read 12 times as much data as the other tasks")]
+    [InlineData(100, 9, 1, 0, false, "spent most of its time fetching input")]
+    [InlineData(100, 0, 1, 9, false, "spent most of its time writing output")]
     [InlineData(100, 0, 0, 10, false, null)]
-    [InlineData(100, 9, 1, 0, true, "too large for its memory, so done in parts")]
+    [InlineData(100, 9, 1, 0, true, "exceeded its memory limit and ran in parts")]
     public async Task Run_SlowTask_ShowsTheReasonThatItsFiguresTell(long bytes, long fetchMs, long queryMs, long writeMs, bool isDivided, string? reason)
     {
         Plan(new BatchShape([new BatchShapeStage("scan 1", 4, true)], 8, 1, Plan: [new StageProgress("scan 1", [], 0, 4), new StageProgress("final", ["scan 1"], 0, 1)]));

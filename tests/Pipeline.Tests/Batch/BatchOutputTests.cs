@@ -129,10 +129,11 @@ public sealed class BatchOutputTests : IDisposable
     }
 
     [Theory]
-    [InlineData("select 'text' as id, 'x' as k", "append", "", "/output/dataset", "column 'id' is BIGINT there and VARCHAR in the new rows")]
+    [InlineData("select 'text' as id, 'x' as k", "append", "", "/output/dataset",
+        "column 'id' is BIGINT in the dataset but VARCHAR in the new rows")]
     [InlineData("select 1 as id, 'x' as k", "append", "k", "/output/partitionBy", "is not partitioned")]
     [InlineData("select 1 as id, 'x' as k", "fail", "", "/output/dataset", "has data")]
-    [InlineData("select 1 as id, 'x' as k", "replace-partitions", "", "/output/partitionBy", "needs the columns")]
+    [InlineData("select 1 as id, 'x' as k", "replace-partitions", "", "/output/partitionBy", "requires the dataset's partition columns")]
     public async Task Check_WhatDoesNotFit_IsSaidBeforeAnythingRuns(string query, string mode, string partitionBy, string pointer, string detail)
     {
         await _bed.RunAsync(Spec("select * from s", "o"), "first");

@@ -55,7 +55,8 @@ public sealed class BatchScoringTests : IDisposable
 
         var outcome = await _bed.Activities.RunFinalTask(run, default);
 
-        Assert.Contains("Version 1 of the model 'tens' is not the one that the job was planned with", outcome.Report.Error!.Message, StringComparison.Ordinal);
+        Assert.Contains("Version 1 of model 'tens' was deleted and replaced after the job was planned",
+            outcome.Report.Error!.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -36,11 +36,11 @@ public class BatchSpecTests
 
     [Theory]
     [InlineData("""{ "query": "select 1", "parameters": { "a": {} } }""", "/parameters/a", "this is an object")]
-    [InlineData("""{ "query": "select 1", "parameters": { "a": [[1]] } }""", "/parameters/a", "this one holds lists")]
+    [InlineData("""{ "query": "select 1", "parameters": { "a": [[1]] } }""", "/parameters/a", "not lists or objects")]
     [InlineData("""{ "tables": { "t": "a" } }""", "/query", "missing")]
     [InlineData("""{ "tables": { "t": "../secrets" }, "query": "select 1" }""", "/tables/t", "'/'")]
     [InlineData("""{ "tables": { "t": "/etc" }, "query": "select 1" }""", "/tables/t", "'/'")]
-    [InlineData("""{ "tables": { "t": ".." }, "query": "select 1" }""", "/tables/t", "lead elsewhere")]
+    [InlineData("""{ "tables": { "t": ".." }, "query": "select 1" }""", "/tables/t", "relative segment")]
     [InlineData("""{ "tables": { "t": "a\u0000b" }, "query": "select 1" }""", "/tables/t", "U+0000")]
     [InlineData("""{ "tables": { "": "a" }, "query": "select 1" }""", "/tables/", "1 to 100 characters")]
     [InlineData("""{ "tables": { "a\u0000b": "a" }, "query": "select 1" }""", "/tables/a\0b", "no control characters")]

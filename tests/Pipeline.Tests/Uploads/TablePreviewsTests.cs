@@ -21,12 +21,12 @@ public sealed class TablePreviewsTests
     }
 
     [Theory]
-    [InlineData("name;weight;day\n;kg;\na;1,5;01.02.2026\nb;2,5;13.02.2026\n", "Line 2 makes weight a text: it has 'kg'")]
-    [InlineData("Sales,,Costs,\nQ1,Q2,Q1,Q2\n1,2,3,4\n5,6,7,8\n", "Line 2 makes Sales, column2, Costs, … a text: it has 'Q1'")]
-    [InlineData("name,price\na,$5\nb,$1.50\n", "Column 'price' is a text, as its numbers have '$' beside them.")]
-    [InlineData("name,size\na,5 kg\nb,7 kg\nc,\n", "Column 'size' is a text, as its numbers have 'kg' beside them.")]
-    [InlineData("name,n\na,5\nb,(7)\nc,8\n", "Column 'n' is a text, as '(7)' is neither")]
-    [InlineData("name,day\na,46357\nb,46358\n", "Column 'day' has numbers. If 46357 stands for 2026-12-01")]
+    [InlineData("name;weight;day\n;kg;\na;1,5;01.02.2026\nb;2,5;13.02.2026\n", "Line 2 causes weight to be read as text: it has 'kg'")]
+    [InlineData("Sales,,Costs,\nQ1,Q2,Q1,Q2\n1,2,3,4\n5,6,7,8\n", "Line 2 causes Sales, column2, Costs, … to be read as text: it has 'Q1'")]
+    [InlineData("name,price\na,$5\nb,$1.50\n", "Column 'price' is read as text because its numbers include '$'.")]
+    [InlineData("name,size\na,5 kg\nb,7 kg\nc,\n", "Column 'size' is read as text because its numbers include 'kg'.")]
+    [InlineData("name,n\na,5\nb,(7)\nc,8\n", "Column 'n' is read as text because '(7)' is not a number or date")]
+    [InlineData("name,day\na,46357\nb,46358\n", "Column 'day' is numeric. If 46357 is the Excel serial date 2026-12-01")]
     [InlineData("name,amount\na,46357\nb,46358\n", null)]
     [InlineData("name,room\na,A12\nb,B7\n", null)]
     [InlineData("name,city\na,Bonn\nb,Köln\nc,Ulm\n", null)]
@@ -46,6 +46,6 @@ public sealed class TablePreviewsTests
 
         var preview = await TablePreviews.ReadAsync("table.csv", new MemoryStream(Encoding.UTF8.GetBytes(text)), isPart: false, top: 9, TextOptions.None, CancellationToken.None);
 
-        Assert.StartsWith("Column 'v' is a text, as '12O4' is neither", preview.File.Hint, StringComparison.Ordinal);
+        Assert.StartsWith("Column 'v' is read as text because '12O4' is not a number or date", preview.File.Hint, StringComparison.Ordinal);
     }
 }

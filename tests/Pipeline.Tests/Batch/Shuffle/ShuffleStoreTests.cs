@@ -42,10 +42,10 @@ public sealed class ShuffleStoreTests : IDisposable
     }
 
     [Theory]
-    [InlineData(3, "index", "damaged")]
-    [InlineData(9, "index", "of another version")]
-    [InlineData(20, "index", "damaged")]
-    [InlineData(-1, "segment", "damaged")]
+    [InlineData(3, "index", "corrupt")]
+    [InlineData(9, "index", "from a different version")]
+    [InlineData(20, "index", "corrupt")]
+    [InlineData(-1, "segment", "corrupt")]
     public async Task Read_OneByteIsOther_SaysWhatIsWrong(int at, string what, string how)
     {
         await WriteAsync(3);

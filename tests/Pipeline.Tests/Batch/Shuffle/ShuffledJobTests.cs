@@ -204,8 +204,8 @@ public sealed class ShuffledJobTests : IDisposable
 
         Assert.Equal(["shuffle 1", "shuffle 2", "reduce 3", "final"], plan.Stages.Select(s => s.Name));
         Assert.Equal(["shuffle 1", "shuffle 2"], plan.Stages[2].DependsOn);
-        Assert.StartsWith("deals out table o by id into ", plan.Stages[0].Details[0], StringComparison.Ordinal);
-        Assert.Equal("unless all that it is joined with turns out small: then every task reads that whole", plan.Stages[1].Details[1]);
+        Assert.StartsWith("hash-partitions o on id into ", plan.Stages[0].Details[0], StringComparison.Ordinal);
+        Assert.Equal("switches to a broadcast join at run time if the other inputs are small", plan.Stages[1].Details[1]);
         Assert.EndsWith("Strategy: shuffle of o by id and s by id, result written by all tasks.", plan.Summary, StringComparison.Ordinal);
     }
 
@@ -216,7 +216,7 @@ public sealed class ShuffledJobTests : IDisposable
 
         var plan = PlanExplanation.Of(spec, await _bed.Get<BatchPlanner>().CheckAsync(spec, default));
 
-        Assert.Contains(plan.Stages[2].Details, d => d.StartsWith("deals its rows out by id into ", StringComparison.Ordinal));
+        Assert.Contains(plan.Stages[2].Details, d => d.StartsWith("hash-partitions its output on id into ", StringComparison.Ordinal));
         Assert.EndsWith("Strategy: shuffle of o by k, s by k, joined rows by id and s by id, result written by all tasks.", plan.Summary, StringComparison.Ordinal);
     }
 

@@ -79,7 +79,7 @@ public sealed class SortedJobTests(ITestOutputHelper output)
         Assert.Equal(["scan 1", "sort 2", "final"], plan.Stages.Select(s => s.Name));
         Assert.Equal([[], ["scan 1"], ["sort 2"]], plan.Stages.Select(s => s.DependsOn));
         Assert.StartsWith("sorts the result", plan.Stages[1].Details[0], StringComparison.Ordinal);
-        Assert.EndsWith("Strategy: sort by ranges.", plan.Summary, StringComparison.Ordinal);
+        Assert.EndsWith("Strategy: range-partitioned sort.", plan.Summary, StringComparison.Ordinal);
     }
 
     private async Task CheckAsync(string[] rows, string orders, string where)
