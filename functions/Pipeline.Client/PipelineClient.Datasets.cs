@@ -12,13 +12,13 @@ public partial class PipelineClient
     // Below what any host takes in one request.
     private const int PartBytes = 64 << 20;
 
-    /// <summary>Makes a dataset of a file, or adds the file to it, and waits until its rows are there.</summary>
+    /// <summary>Creates a dataset from a file, or appends the file to it, and waits until its rows are available.</summary>
     /// <param name="dataset">The dataset's name.</param>
     /// <param name="file">A Parquet, CSV, TSV, JSON, Excel or Arrow file.</param>
-    /// <param name="text">What a text file does not say by itself; null to have it found out.</param>
-    /// <param name="replace">Whether the file takes the place of all others.</param>
-    /// <param name="cancellationToken">Gives up; the app keeps no partial file.</param>
-    /// <exception cref="PipelineException">The app refuses the file, with the reason.</exception>
+    /// <param name="text">Options for parsing a text file; null to detect them.</param>
+    /// <param name="replace">Whether the file replaces all existing files.</param>
+    /// <param name="cancellationToken">Cancels the upload; no partial file is stored.</param>
+    /// <exception cref="PipelineException">The app rejected the file; the message gives the reason.</exception>
     public async Task<DatasetView> UploadAsync(string dataset, string file, TextOptions? text = null, bool replace = false, CancellationToken cancellationToken = default)
     {
         await SendFileAsync(dataset, Path.GetFileName(file), file, replace, text ?? TextOptions.None, _ => { }, cancellationToken).ConfigureAwait(false);
@@ -27,7 +27,7 @@ public partial class PipelineClient
             return view!;
         var ended = await WaitAsync(job.Id, cancellationToken: cancellationToken).ConfigureAwait(false);
         return ended.Status == JobStatus.Completed ? await GetDatasetAsync(dataset, cancellationToken).ConfigureAwait(false)
-            : throw new PipelineException(ended.Error?.Message ?? $"The job {ended.Id}, which reads the file, is {ended.Status}.");
+            : throw new PipelineException(ended.Error?.Message ?? $"The import job {ended.Id} is {ended.Status}.");
     }
 
     /// <summary>Writes one file of a dataset, a large one in parts: an attempt goes on where an earlier one has ended.</summary>
@@ -60,7 +60,7 @@ public partial class PipelineClient
         return await UploadFileAsync(dataset, path, null, sha256, waits, text, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>All datasets.</summary>
+    /// <summary>Lists all datasets.</summary>
     public Task<DatasetView[]> ListDatasetsAsync(CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Get, "api/datasets", null, ClientJson.Default.DatasetViewArray, cancellationToken);
 
@@ -90,21 +90,21 @@ public partial class PipelineClient
     internal Task UploadPartAsync(string dataset, string sha256, long offset, HttpContent part, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Put, string.Create(CultureInfo.InvariantCulture, $"{DatasetPath(dataset)}/parts/{sha256}/{offset}"), part, cancellationToken);
 
-    /// <summary>Closes an upload: its data may be used from now on.</summary>
-    /// <returns>The dataset, or the job that makes rows of the files.</returns>
+    /// <summary>Completes an upload, which makes its data available.</summary>
+    /// <returns>The dataset, or the job that imports the files.</returns>
     public Task<(DatasetView? Dataset, JobAccepted? Job)> CompleteUploadAsync(string dataset, bool replace = false, CancellationToken cancellationToken = default) =>
         ExchangeAsync<(DatasetView?, JobAccepted?)>(HttpMethod.Post, $"{DatasetPath(dataset)}/complete{(replace ? "?replace=1" : "")}", null, async (response, token) =>
             response.StatusCode == HttpStatusCode.Accepted ? (null, await ReadAsync(response, ClientJson.Default.JobAccepted, token).ConfigureAwait(false)) : (await ReadAsync(response, ClientJson.Default.DatasetView, token).ConfigureAwait(false), null), cancellationToken);
 
-    /// <summary>One dataset with its columns.</summary>
+    /// <summary>Gets a dataset, including its columns.</summary>
     public Task<DatasetView> GetDatasetAsync(string dataset, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Get, DatasetPath(dataset), null, ClientJson.Default.DatasetView, cancellationToken);
 
-    /// <summary>The files of a dataset.</summary>
+    /// <summary>Lists the files of a dataset.</summary>
     public Task<DatasetFileView[]> GetDatasetFilesAsync(string dataset, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Get, $"{DatasetPath(dataset)}/files?top=100000", null, ClientJson.Default.DatasetFileViewArray, cancellationToken);
 
-    /// <summary>The versions of a dataset, newest first.</summary>
+    /// <summary>Lists the versions of a dataset, newest first.</summary>
     public Task<DatasetVersionView[]> GetDatasetHistoryAsync(string dataset, int top = 50, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Get, string.Create(CultureInfo.InvariantCulture, $"{DatasetPath(dataset)}/history?top={top}"), null, ClientJson.Default.DatasetVersionViewArray, cancellationToken);
 

@@ -8,19 +8,19 @@ namespace Pipeline.Client;
 public partial class PipelineClient
 {
     /// <summary>Starts a job.</summary>
-    /// <param name="spec">Its spec, JSON in UTF-8.</param>
-    /// <param name="cancellationToken">Gives up; the job may have been started.</param>
+    /// <param name="spec">The job spec, as UTF-8 JSON.</param>
+    /// <param name="cancellationToken">Cancels the request; the job may already have started.</param>
     public Task<JobAccepted> SubmitAsync(ReadOnlyMemory<byte> spec, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Post, "api/jobs", Json(spec), ClientJson.Default.JobAccepted, cancellationToken);
 
     /// <summary>Starts a job.</summary>
-    /// <param name="spec">Its spec, JSON.</param>
-    /// <param name="cancellationToken">Gives up; the job may have been started.</param>
+    /// <param name="spec">The job spec, as JSON.</param>
+    /// <param name="cancellationToken">Cancels the request; the job may already have started.</param>
     public Task<JobAccepted> SubmitAsync(string spec, CancellationToken cancellationToken = default) => SubmitAsync(Encoding.UTF8.GetBytes(spec).AsMemory(), cancellationToken);
 
     /// <summary>Starts a job.</summary>
-    /// <param name="spec">Its spec.</param>
-    /// <param name="cancellationToken">Gives up; the job may have been started.</param>
+    /// <param name="spec">The job spec.</param>
+    /// <param name="cancellationToken">Cancels the request; the job may already have started.</param>
     public Task<JobAccepted> SubmitAsync(JobSpec spec, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(spec);
@@ -31,7 +31,7 @@ public partial class PipelineClient
     public Task<JobPlan> PlanAsync(ReadOnlyMemory<byte> spec, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Post, "api/jobs/plan", Json(spec), ClientJson.Default.JobPlan, cancellationToken);
 
-    /// <summary>One page of jobs, newest first.</summary>
+    /// <summary>Gets one page of jobs, newest first.</summary>
     public Task<JobPage> ListJobsAsync(string? kind = null, string? status = null, int top = 50, string? continuationToken = null, CancellationToken cancellationToken = default)
     {
         var query = string.Create(CultureInfo.InvariantCulture, $"api/jobs?top={top}");
@@ -44,7 +44,7 @@ public partial class PipelineClient
         return SendAsync(HttpMethod.Get, query, null, ClientJson.Default.JobPage, cancellationToken);
     }
 
-    /// <summary>One job.</summary>
+    /// <summary>Gets a job.</summary>
     public Task<JobView> GetJobAsync(string id, CancellationToken cancellationToken = default) => GetNextAsync(id, 0, cancellationToken);
 
     /// <summary>One job at its next change of status or progress, or when <paramref name="waitSeconds"/> are over.</summary>
@@ -54,14 +54,14 @@ public partial class PipelineClient
     /// <summary>Whether an exception of this client says that the app is away.</summary>
     internal bool IsUnreachable(Exception exception) => _faults.IsUnreachable(exception);
 
-    /// <summary>Waits until a job has ended, however it did: see its <see cref="JobView.Status"/>.</summary>
+    /// <summary>Waits until a job has finished, whether or not it succeeded: check its <see cref="JobView.Status"/>.</summary>
     /// <param name="id">The job's id.</param>
-    /// <param name="progress">Is told every change that is seen, the last one too.</param>
-    /// <param name="cancellationToken">Stops waiting; the job goes on.</param>
+    /// <param name="progress">Receives every observed change, including the final one.</param>
+    /// <param name="cancellationToken">Stops waiting; the job keeps running.</param>
     public Task<JobView> WaitAsync(string id, IProgress<JobView>? progress = null, CancellationToken cancellationToken = default) =>
         new JobWatcher(this, TimeProvider.System, TimeSpan.FromSeconds(1)).WatchAsync(id, job => progress?.Report(job), cancellationToken);
 
-    /// <summary>A page of rows of a completed job.</summary>
+    /// <summary>Gets one page of a completed job's rows.</summary>
     public Task<JobResult> GetResultAsync(string id, int top = 1_000, string? continuationToken = null, CancellationToken cancellationToken = default)
     {
         var next = continuationToken is null ? "" : $"&continuationToken={Uri.EscapeDataString(continuationToken)}";
@@ -72,14 +72,14 @@ public partial class PipelineClient
     public Task SaveResultAsync(string id, ResultFormat format, Stream target, bool forExcel = false, int? top = null, CancellationToken cancellationToken = default) =>
         ExchangeAsync(HttpMethod.Get, $"{JobPath(id)}/result?{FormatQuery(format, forExcel, top)}", null, (response, token) => CopyAsync(response, target, token), cancellationToken);
 
-    /// <summary>Asks for the rows of a query.</summary>
-    /// <returns>The rows, or the job that finds them.</returns>
+    /// <summary>Runs a query.</summary>
+    /// <returns>The rows, or the job that computes them.</returns>
     public Task<(JobResult? Rows, JobAccepted? Job)> QueryAsync(ReadOnlyMemory<byte> query, int top, CancellationToken cancellationToken = default) =>
         ExchangeAsync<(JobResult?, JobAccepted?)>(HttpMethod.Post, string.Create(CultureInfo.InvariantCulture, $"api/query?top={top}"), Json(query), async (response, token) =>
             response.StatusCode == HttpStatusCode.Accepted ? (null, await ReadAsync(response, ClientJson.Default.JobAccepted, token).ConfigureAwait(false)) : (await ReadAsync(response, ClientJson.Default.JobResult, token).ConfigureAwait(false), null), cancellationToken);
 
     /// <summary>Writes the rows of a query to a stream.</summary>
-    /// <returns>The job that finds them; null where they are written.</returns>
+    /// <returns>The job that computes the rows; null if they have already been written.</returns>
     public Task<JobAccepted?> SaveQueryAsync(ReadOnlyMemory<byte> query, ResultFormat format, Stream target, bool forExcel = false, int? top = null, CancellationToken cancellationToken = default) =>
         ExchangeAsync(HttpMethod.Post, $"api/query?{FormatQuery(format, forExcel, top)}", Json(query), async (response, token) =>
         {
@@ -88,19 +88,19 @@ public partial class PipelineClient
             return null;
         }, cancellationToken);
 
-    /// <summary>Writes another file that a job made to a stream, for instance <c>confusion.png</c>.</summary>
+    /// <summary>Writes a job's artifact to a stream, for example <c>confusion.png</c>.</summary>
     public Task SaveArtifactAsync(string id, string file, Stream target, CancellationToken cancellationToken = default) =>
         SaveAsync($"{JobPath(id)}/artifacts/{Segment(file, "file name")}", target, cancellationToken);
 
-    /// <summary>Asks a job to stop.</summary>
+    /// <summary>Requests cancellation of a job.</summary>
     public Task CancelJobAsync(string id, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Delete, JobPath(id), null, cancellationToken);
 
-    /// <summary>Deletes a job that has ended, with its result.</summary>
+    /// <summary>Deletes a finished job and its result.</summary>
     public Task DeleteJobAsync(string id, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Delete, $"{JobPath(id)}?purge=1", null, cancellationToken);
 
-    /// <summary>Starts another job with the spec of one.</summary>
+    /// <summary>Starts a new job with the spec of an existing one.</summary>
     public Task<JobAccepted> RestartAsync(string id, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Post, $"{JobPath(id)}/restart", null, ClientJson.Default.JobAccepted, cancellationToken);
 

@@ -11,12 +11,12 @@ public partial class PipelineClient
 
     private static readonly JsonSerializerOptions s_rows = new(JsonSerializerDefaults.Web);
 
-    /// <summary>All rows of a completed job, however many, as objects. They are fetched page by page, as they are read.</summary>
-    /// <typeparam name="T">Has a property for each column that is wanted, by name without regard to case.</typeparam>
+    /// <summary>Reads all rows of a completed job as objects. Pages are fetched as the rows are enumerated.</summary>
+    /// <typeparam name="T">A type with a property for each column to read, matched by name, ignoring case.</typeparam>
     /// <param name="id">The job's id.</param>
-    /// <param name="options">How values are read, for instance with a naming policy; null for the usual way.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="PipelineException">The job has no rows, because it has not ended or has failed.</exception>
+    /// <param name="options">Deserialisation options, for example a naming policy; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="PipelineException">The job has no result because it has not finished or has failed.</exception>
     public async IAsyncEnumerable<T> GetRowsAsync<T>(string id, JsonSerializerOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         string? next = null;
@@ -30,12 +30,12 @@ public partial class PipelineClient
         while (next is not null);
     }
 
-    /// <summary>The rows of a query over datasets, by their names. A large one becomes a job, which is waited for.</summary>
-    /// <typeparam name="T">Has a property for each column that is wanted, by name without regard to case.</typeparam>
+    /// <summary>Runs a query that refers to datasets by name and returns its rows. A large query runs as a job, which is awaited.</summary>
+    /// <typeparam name="T">A type with a property for each column to read, matched by name, ignoring case.</typeparam>
     /// <param name="sql">One DuckDB SELECT.</param>
-    /// <param name="parameters">Values for its parameters: <c>day</c> here is <c>$day</c> there.</param>
-    /// <param name="options">How values are read; null for the usual way.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="parameters">Values for the query's parameters: the key <c>day</c> binds <c>$day</c>.</param>
+    /// <param name="options">Deserialisation options; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
     public async IAsyncEnumerable<T> QueryAsync<T>(
         string sql, IReadOnlyDictionary<string, object?>? parameters = null, JsonSerializerOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -52,7 +52,7 @@ public partial class PipelineClient
             yield break;
         }
         if (job is null)
-            throw new PipelineException($"The query has {page!.RowCount} rows. Submit it as a batch job to read them all.");
+            throw new PipelineException($"The query returns {page!.RowCount} rows. Submit it as a batch job to read them all.");
         await WaitAsync(job.Id, cancellationToken: cancellationToken).ConfigureAwait(false);
         await foreach (var row in GetRowsAsync<T>(job.Id, options, cancellationToken).ConfigureAwait(false))
             yield return row;

@@ -4,29 +4,29 @@ namespace Pipeline.Client;
 
 public partial class PipelineClient
 {
-    /// <summary>Makes a schedule of a spec that has one, or changes it.</summary>
+    /// <summary>Creates or updates a schedule from a spec that has a <c>schedule</c> field.</summary>
     public Task<ScheduleView> ScheduleAsync(ReadOnlyMemory<byte> spec, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Post, "api/jobs", Json(spec), ClientJson.Default.ScheduleView, cancellationToken);
 
-    /// <summary>All schedules.</summary>
+    /// <summary>Lists all schedules.</summary>
     public Task<ScheduleList> ListSchedulesAsync(CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Get, "api/schedules", null, ClientJson.Default.ScheduleList, cancellationToken);
 
-    /// <summary>One schedule, with its spec.</summary>
+    /// <summary>Gets a schedule, including its spec.</summary>
     public Task<ScheduleView> GetScheduleAsync(string name, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Get, SchedulePath(name), null, ClientJson.Default.ScheduleView, cancellationToken);
 
     /// <summary>Pauses a schedule.</summary>
     public Task PauseScheduleAsync(string name, CancellationToken cancellationToken = default) => SendAsync(HttpMethod.Post, $"{SchedulePath(name)}/pause", null, cancellationToken);
 
-    /// <summary>Lets a schedule go on.</summary>
+    /// <summary>Resumes a schedule.</summary>
     public Task ResumeScheduleAsync(string name, CancellationToken cancellationToken = default) => SendAsync(HttpMethod.Post, $"{SchedulePath(name)}/resume", null, cancellationToken);
 
-    /// <summary>Starts a job of a schedule now.</summary>
+    /// <summary>Runs a schedule's job immediately.</summary>
     public Task<JobAccepted> RunScheduleAsync(string name, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Post, $"{SchedulePath(name)}/run", null, ClientJson.Default.JobAccepted, cancellationToken);
 
-    /// <summary>Deletes a schedule. Its jobs stay.</summary>
+    /// <summary>Deletes a schedule. Its jobs are retained.</summary>
     public Task DeleteScheduleAsync(string name, CancellationToken cancellationToken = default) => SendAsync(HttpMethod.Delete, SchedulePath(name), null, cancellationToken);
 
     private string SchedulePath(string name) => $"api/schedules/{Segment(name, "schedule name")}";

@@ -6,8 +6,9 @@ using Azure.Core;
 
 namespace Pipeline.Client;
 
-/// <summary>A Pipeline app, over its HTTP API. One client serves any number of calls at the same time.</summary>
-/// <remarks>What goes wrong is a <see cref="PipelineException"/>. Calls that may be repeated are, while the app is away for a moment.</remarks>
+/// <summary>A client for the HTTP API of a Pipeline app. One instance can be used for any number of concurrent calls.</summary>
+/// <remarks>Failures throw <see cref="PipelineException"/>. Calls that are safe to repeat are retried while the app is briefly
+/// unavailable.</remarks>
 public partial class PipelineClient : IDisposable
 {
     // Enough for the slowest answer of a healthy app (a plan over many footers); files have no limit.
@@ -16,26 +17,26 @@ public partial class PipelineClient : IDisposable
     private readonly HttpClient _http;
     private readonly IClientFaults _faults;
 
-    /// <summary>Talks to an app with a key.</summary>
-    /// <param name="address">Where the app is, for instance <c>https://NAME.azurewebsites.net</c>.</param>
-    /// <param name="key">A function key; its role says what it opens. Null for an app that is open to all.</param>
+    /// <summary>Creates a client that authenticates with a key.</summary>
+    /// <param name="address">The app's URL, for example <c>https://NAME.azurewebsites.net</c>.</param>
+    /// <param name="key">A function key, whose role determines what is allowed. Null for an app that allows anonymous access.</param>
     public PipelineClient(Uri address, string? key)
         : this(CreateHttp(address, key, new Retries()), PipelineFaults.Instance)
     {
     }
 
-    /// <summary>Talks to an app on Azure as an account of Microsoft Entra ID.</summary>
-    /// <param name="address">Where the app is.</param>
-    /// <param name="credential">The account, for instance <c>new DefaultAzureCredential()</c>.</param>
-    /// <param name="scope">What its token is for: <c>api://CLIENT-ID/.default</c>, with the client id that App Service authentication has.</param>
-    /// <param name="key">A function key, where the app wants one besides.</param>
+    /// <summary>Creates a client that authenticates to an app on Azure with a Microsoft Entra ID account.</summary>
+    /// <param name="address">The app's URL.</param>
+    /// <param name="credential">The credential, for example <c>new DefaultAzureCredential()</c>.</param>
+    /// <param name="scope">The token scope: <c>api://CLIENT-ID/.default</c>, using the client id of App Service authentication.</param>
+    /// <param name="key">A function key, if the app also requires one.</param>
     public PipelineClient(Uri address, TokenCredential credential, string scope, string? key = null)
         : this(CreateHttp(address, key, new Retries { InnerHandler = new Tokens(credential, scope) }), PipelineFaults.Instance)
     {
     }
 
-    /// <summary>Talks to an app over HTTP as it is given.</summary>
-    /// <param name="http">Its base address is the app's and ends with a slash; it carries the key.</param>
+    /// <summary>Creates a client that uses an existing HTTP client.</summary>
+    /// <param name="http">An HTTP client that sends the key, and whose base address is the app's URL with a trailing slash.</param>
     public PipelineClient(HttpClient http)
         : this(http, PipelineFaults.Instance)
     {
@@ -47,7 +48,7 @@ public partial class PipelineClient : IDisposable
         (_http, _faults) = (http, faults);
     }
 
-    /// <summary>Where the app is.</summary>
+    /// <summary>The app's URL.</summary>
     public Uri Address => _http.BaseAddress!;
 
     /// <summary>The way to the app at <paramref name="address"/>, without a time limit.</summary>
@@ -60,14 +61,14 @@ public partial class PipelineClient : IDisposable
         return http;
     }
 
-    /// <summary>Lets go of the connections.</summary>
+    /// <summary>Releases the connections.</summary>
     public void Dispose()
     {
         Dispose(true);
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Lets go of the connections.</summary>
+    /// <summary>Releases the connections.</summary>
     protected virtual void Dispose(bool disposing)
     {
         if (disposing)
@@ -119,7 +120,7 @@ public partial class PipelineClient : IDisposable
         {
             var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
             await using var _ = stream.ConfigureAwait(false);
-            return await JsonSerializer.DeserializeAsync(stream, type, cancellationToken).ConfigureAwait(false) ?? throw new JsonException("The answer is null.");
+            return await JsonSerializer.DeserializeAsync(stream, type, cancellationToken).ConfigureAwait(false) ?? throw new JsonException("Null response.");
         }
         catch (JsonException e)
         {

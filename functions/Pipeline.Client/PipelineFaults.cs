@@ -13,19 +13,23 @@ internal sealed class PipelineFaults : IClientFaults
         if (await ProblemAsync(response, cancellationToken).ConfigureAwait(false) is { } problem)
             return new PipelineException(problem.Detail, response.StatusCode, problem);
         return response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
-            ? new PipelineException($"The app at {app} does not accept this key or account.", response.StatusCode)
+            ? new PipelineException($"The app at {app} rejected this key or account.", response.StatusCode)
             : NotPipeline(app, response, null);
     }
 
     public Exception Unreachable(Uri app, Exception cause) => new PipelineException($"The app at {app} cannot be reached: {(cause.InnerException ?? cause).Message}", inner: cause);
 
-    public Exception Late(Uri app, TimeSpan limit, Exception cause) => new PipelineException($"The app at {app} did not answer within {limit.TotalMinutes:0} minutes.", inner: cause);
+    public Exception Late(Uri app, TimeSpan limit, Exception cause) => new PipelineException(
+        $"The app at {app} did not respond within {limit.TotalMinutes:0} minutes.", inner: cause);
 
     public Exception NotPipeline(Uri app, HttpResponseMessage response, Exception? cause) => new PipelineException(
-        $"{app} answered {response.RequestMessage?.Method} {response.RequestMessage?.RequestUri?.AbsolutePath} with {(int)response.StatusCode} {response.Content.Headers.ContentType?.MediaType ?? response.ReasonPhrase}, which is no answer of this API. Check the address and the app's log.",
+        $"{app} responded to {response.RequestMessage?.Method} {response.RequestMessage?.RequestUri?.AbsolutePath} with "
+        + $"{(int)response.StatusCode} {response.Content.Headers.ContentType?.MediaType ?? response.ReasonPhrase}, which is not a valid "
+        + "API response. Check the URL and the app's log.",
         response.StatusCode, inner: cause);
 
-    public Exception TooOld(Uri app) => new PipelineException($"The app at {app} is older than this client and cannot do this. Deploy it again.");
+    public Exception TooOld(Uri app) => new PipelineException(
+        $"The app at {app} is older than this client and does not support this operation. Redeploy it.");
 
     public Exception Invalid(string message) => new ArgumentException(message);
 

@@ -1,11 +1,11 @@
 namespace Pipeline.Api;
 
-/// <summary>An error of the HTTP API: RFC 9457, <c>application/problem+json</c>.</summary>
-/// <param name="Type">Which kind of problem, as the address of its description on the app.</param>
-/// <param name="Title">The kind in words.</param>
+/// <summary>An HTTP API error response: RFC 9457, <c>application/problem+json</c>.</summary>
+/// <param name="Type">The problem type: the URL of its description on the app.</param>
+/// <param name="Title">A short summary of the problem type.</param>
 /// <param name="Status">The HTTP status code.</param>
-/// <param name="Detail">What went wrong this time, and what to do.</param>
-/// <param name="Errors">Every fault of the input at once; null where the input is not what is wrong.</param>
+/// <param name="Detail">What went wrong in this request, and how to fix it.</param>
+/// <param name="Errors">All validation errors in the input; null if the problem is not caused by the input.</param>
 public sealed record Problem(
     string Type,
     string Title,

@@ -1,8 +1,8 @@
 namespace Pipeline.Api;
 
-/// <summary>One thing wrong with a document that somebody sent.</summary>
-/// <param name="Pointer">Where: a JSON pointer (RFC 6901), empty for the whole document.</param>
-/// <param name="Detail">What is wrong and what to do.</param>
+/// <summary>A validation error in a submitted document.</summary>
+/// <param name="Pointer">The location of the error: a JSON pointer (RFC 6901), empty for the whole document.</param>
+/// <param name="Detail">What is wrong and how to fix it.</param>
 public sealed record SpecFault(string Pointer, string Detail)
 {
     /// <summary>Whether the document's JSON Schema tells it too, because a field is missing, unknown or not what it must be by itself.</summary>

@@ -1,6 +1,6 @@
 namespace Pipeline.Api;
 
-/// <summary>What a list cannot show: its file is damaged, or a policy keeps it from this app.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Reason">Why, and what to do.</param>
+/// <summary>An item that cannot be listed because its file is corrupt or a policy denies this app access to it.</summary>
+/// <param name="Name">The item's name.</param>
+/// <param name="Reason">The cause, and how to fix it.</param>
 public sealed record Unreadable(string Name, string Reason);

@@ -1,6 +1,6 @@
 namespace Pipeline.Sql;
 
-/// <summary>How a column is read from files that name it otherwise.</summary>
-/// <param name="Column">Its name there.</param>
-/// <param name="Sql">The SQL that gives its values.</param>
+/// <summary>How a column is read from files that store it under a different name.</summary>
+/// <param name="Column">The column's name in the files.</param>
+/// <param name="Sql">The SQL expression that produces its values.</param>
 public sealed record ColumnSource(string Column, string Sql);

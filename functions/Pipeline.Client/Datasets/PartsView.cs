@@ -1,5 +1,5 @@
 namespace Pipeline.Uploads;
 
-/// <summary>How much of a file has arrived.</summary>
-/// <param name="Length">Bytes from its beginning; the next part begins there.</param>
+/// <summary>The progress of a multipart upload.</summary>
+/// <param name="Length">The number of bytes received, which is the offset of the next part.</param>
 public sealed record PartsView(long Length);

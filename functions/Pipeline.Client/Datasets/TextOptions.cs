@@ -4,29 +4,29 @@ using System.Text.RegularExpressions;
 
 namespace Pipeline.Storage;
 
-/// <summary>What a text file does not say by itself, where it can be read in two ways. Null: it is told from the values of all rows.</summary>
-/// <param name="Decimal">What stands before the fraction of a number.</param>
-/// <param name="DateOrder">What comes first in a date such as 01/02/2026.</param>
-/// <param name="Sheet">Which sheet of a workbook is meant.</param>
+/// <summary>Options for parsing a text file that is ambiguous. Options that are null are inferred from the values of all rows.</summary>
+/// <param name="Decimal">The decimal separator.</param>
+/// <param name="DateOrder">The order of day and month in a date such as 01/02/2026.</param>
+/// <param name="Sheet">The workbook sheet to read.</param>
 public sealed partial record TextOptions(DecimalMark? Decimal = null, DateOrder? DateOrder = null, string? Sheet = null)
 {
-    /// <summary>All is told from the values.</summary>
+    /// <summary>No options: everything is inferred from the values.</summary>
     public static TextOptions None { get; } = new();
 
-    /// <summary>The encoding, by its usual name.</summary>
+    /// <summary>The name of the character encoding.</summary>
     public string? Encoding { get; init; }
 
-    /// <summary>What is between two values.</summary>
+    /// <summary>The field delimiter.</summary>
     public char? Separator { get; init; }
 
-    /// <summary>The line that has the columns' names; 0 where there is none.</summary>
+    /// <summary>The line number of the header row; 0 if there is none.</summary>
     public int? Header { get; init; }
 
-    /// <summary>SQL types of some columns, by their names.</summary>
+    /// <summary>SQL types for specific columns, by column name.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Types { get; init; } = [];
 
-    /// <summary>Reads types as people write them: <c>amount=DECIMAL(12,2),id=VARCHAR</c>.</summary>
-    /// <exception cref="FormatException">There is none, or it is no type.</exception>
+    /// <summary>Parses a list of column types such as <c>amount=DECIMAL(12,2),id=VARCHAR</c>.</summary>
+    /// <exception cref="FormatException">A type is missing or invalid.</exception>
     public static IReadOnlyList<KeyValuePair<string, string>> ReadTypes(string text)
     {
         // A comma may also stand within a type.
@@ -34,7 +34,8 @@ public sealed partial record TextOptions(DecimalMark? Decimal = null, DateOrder?
         foreach (var part in Between().Split(text).Where(p => !string.IsNullOrWhiteSpace(p)))
         {
             var at = part.LastIndexOf('=');
-            if (at < 1 || !Type().IsMatch(part[(at + 1)..])) throw new FormatException($"'{part.Trim()}' is no column with its type. Write it as amount=DECIMAL(12,2).");
+            if (at < 1 || !Type().IsMatch(part[(at + 1)..]))
+                throw new FormatException($"'{part.Trim()}' is not a column name and type. Use the form amount=DECIMAL(12,2).");
             types.Add(KeyValuePair.Create(part[..at].Trim(), part[(at + 1)..].Trim()));
         }
 
@@ -63,7 +64,7 @@ public sealed partial record TextOptions(DecimalMark? Decimal = null, DateOrder?
     internal string? TypeOf(string column) => Types.FirstOrDefault(t => string.Equals(t.Key, column, StringComparison.OrdinalIgnoreCase)).Value;
 }
 
-/// <summary>What stands before the fraction of a number.</summary>
+/// <summary>The decimal separator.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<DecimalMark>))]
 public enum DecimalMark
 {
@@ -74,7 +75,7 @@ public enum DecimalMark
     Comma,
 }
 
-/// <summary>What comes first in a date of numbers.</summary>
+/// <summary>The order of day and month in a numeric date.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<DateOrder>))]
 public enum DateOrder
 {

@@ -1,20 +1,20 @@
 namespace Pipeline.Uploads;
 
 /// <summary>One file of a dataset (<c>GET /api/datasets/{name}/files</c>).</summary>
-/// <param name="Path">Its path in the dataset.</param>
-/// <param name="Partition">The values of the partition columns, by name; null for null.</param>
-/// <param name="Rows">How many rows it has.</param>
-/// <param name="Bytes">How many bytes it has.</param>
-/// <param name="RowGroups">Into how many row groups its rows are cut.</param>
-/// <param name="ModifiedAt">When it was written.</param>
+/// <param name="Path">The path within the dataset.</param>
+/// <param name="Partition">The values of the partition columns, by name; null for a NULL value.</param>
+/// <param name="Rows">The number of rows.</param>
+/// <param name="Bytes">The size in bytes.</param>
+/// <param name="RowGroups">The number of row groups.</param>
+/// <param name="ModifiedAt">When the file was last written.</param>
 public sealed record DatasetFileView(
     string Path, IReadOnlyDictionary<string, string?> Partition, long Rows, long Bytes, int RowGroups, DateTimeOffset ModifiedAt);
 
-/// <summary>A file that was uploaded.</summary>
-/// <param name="Container">The container that holds it.</param>
-/// <param name="Path">Its path in the container.</param>
-/// <param name="Length">Its length in bytes.</param>
-/// <param name="ETag">A name of this version, another after every write. Only equality means anything.</param>
-/// <param name="LastModified">When it was written.</param>
-/// <param name="Hint">What should be looked at, as it may not be meant so: a text that is nearly a number, for one.</param>
+/// <summary>An uploaded file.</summary>
+/// <param name="Container">The container that stores the file.</param>
+/// <param name="Path">The path within the container.</param>
+/// <param name="Length">The size in bytes.</param>
+/// <param name="ETag">An opaque version identifier that changes with every write. Compare it for equality only.</param>
+/// <param name="LastModified">When the file was last written.</param>
+/// <param name="Hint">A warning about something that may be unintended, such as a string that is almost a number.</param>
 public sealed record UploadedFile(string Container, string Path, long Length, string ETag, DateTimeOffset LastModified, string? Hint);

@@ -1,15 +1,15 @@
 namespace Pipeline.Jobs;
 
-/// <summary>The body of the answer to a job that was accepted (<c>POST /api/jobs</c>, 202). The addresses of the Durable
-/// HTTP API hold a key that opens all of it, so that only operators are given them.</summary>
+/// <summary>The response to an accepted job (<c>POST /api/jobs</c>, 202). The Durable HTTP API URLs contain a key that grants full access
+/// to that API, so they are returned only to operators.</summary>
 /// <param name="Id">The job's id.</param>
 /// <param name="Kind">The job's kind.</param>
-/// <param name="StatusQueryGetUri">The Durable HTTP API's status of the orchestration.</param>
-/// <param name="SendEventPostUri">The Durable HTTP API's address to raise an event at.</param>
-/// <param name="TerminatePostUri">The Durable HTTP API's address to terminate at.</param>
-/// <param name="SuspendPostUri">The Durable HTTP API's address to suspend at.</param>
-/// <param name="ResumePostUri">The Durable HTTP API's address to resume at.</param>
-/// <param name="PurgeHistoryDeleteUri">The Durable HTTP API's address to purge the history at.</param>
+/// <param name="StatusQueryGetUri">The Durable HTTP API URL for the orchestration's status.</param>
+/// <param name="SendEventPostUri">The Durable HTTP API URL for raising an event.</param>
+/// <param name="TerminatePostUri">The Durable HTTP API URL for terminating the orchestration.</param>
+/// <param name="SuspendPostUri">The Durable HTTP API URL for suspending the orchestration.</param>
+/// <param name="ResumePostUri">The Durable HTTP API URL for resuming the orchestration.</param>
+/// <param name="PurgeHistoryDeleteUri">The Durable HTTP API URL for purging the history.</param>
 public sealed record JobAccepted(
     string Id,
     string Kind,
@@ -20,7 +20,7 @@ public sealed record JobAccepted(
     string? ResumePostUri,
     string? PurgeHistoryDeleteUri);
 
-/// <summary>The answer to a cancellation.</summary>
-/// <param name="Id">The job.</param>
-/// <param name="Status">What it is about to be.</param>
+/// <summary>The response to a cancellation request.</summary>
+/// <param name="Id">The job's id.</param>
+/// <param name="Status">The status the job is about to have.</param>
 public sealed record JobCanceled(string Id, JobStatus Status);

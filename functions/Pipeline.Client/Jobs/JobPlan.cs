@@ -2,13 +2,13 @@ using System.Text.Json.Serialization;
 
 namespace Pipeline.Jobs;
 
-/// <summary>How a job would run (<c>POST /api/jobs/plan</c>): a DAG of stages.</summary>
+/// <summary>A job's execution plan (<c>POST /api/jobs/plan</c>): a DAG of stages.</summary>
 /// <param name="Kind">The job's kind.</param>
 /// <param name="Name">The job's name.</param>
-/// <param name="Summary">The plan in one sentence.</param>
-/// <param name="Stages">The stages, each after those that it depends on.</param>
-/// <param name="Tables">The tables and what of them is read.</param>
-/// <param name="Notes">What else a person should know, for instance why a query is not split.</param>
+/// <param name="Summary">A one-sentence summary of the plan.</param>
+/// <param name="Stages">The stages, in dependency order.</param>
+/// <param name="Tables">The input tables, and how much of each is read.</param>
+/// <param name="Notes">Additional notes, for example why a query is not split.</param>
 public sealed record JobPlan(
     string Kind,
     string Name,
@@ -17,19 +17,19 @@ public sealed record JobPlan(
     IReadOnlyList<PlanTable> Tables,
     IReadOnlyList<string> Notes)
 {
-    /// <summary>What a run costs on Azure; null for kinds of jobs that it is not estimated for.</summary>
+    /// <summary>The estimated cost of a run on Azure; null for job kinds that have no estimate.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlanCost? Cost { get; init; }
 }
 
-/// <summary>One stage of a plan: tasks that may run at the same time.</summary>
-/// <param name="Name">Its name, unique in the plan.</param>
+/// <summary>A stage of a plan: a set of tasks that can run in parallel.</summary>
+/// <param name="Name">The stage name, unique within the plan.</param>
 /// <param name="DependsOn">Names of the stages whose output it reads.</param>
-/// <param name="Tasks">How many tasks it has.</param>
+/// <param name="Tasks">The number of tasks.</param>
 /// <param name="Bytes">Bytes that its tasks read from datasets.</param>
 /// <param name="Rows">Rows that its tasks read from datasets, before filters.</param>
 /// <param name="RowGroups">Row groups that its tasks read.</param>
-/// <param name="Details">What the stage does, a line each.</param>
+/// <param name="Details">What the stage does, one line per step.</param>
 public sealed record PlanStage(
     string Name,
     IReadOnlyList<string> DependsOn,
@@ -39,19 +39,19 @@ public sealed record PlanStage(
     int RowGroups,
     IReadOnlyList<string> Details);
 
-/// <summary>One table of a plan and what of it is read.</summary>
+/// <summary>An input table of a plan, and how much of it is read.</summary>
 /// <param name="Name">The table's name in the query.</param>
-/// <param name="Dataset">The dataset behind it.</param>
-/// <param name="Role"><c>partitioned</c> (its rows are shared out among the tasks), <c>broadcast</c> (every task reads it) or
-/// <c>whole</c> (the one task reads it).</param>
-/// <param name="Columns">Columns that are read.</param>
-/// <param name="ColumnsTotal">Columns that the dataset has.</param>
-/// <param name="Files">Files that are read.</param>
-/// <param name="FilesTotal">Files that the dataset has.</param>
-/// <param name="RowGroups">Row groups that are read.</param>
-/// <param name="RowGroupsTotal">Row groups that the dataset has.</param>
-/// <param name="Bytes">Bytes that are read, once.</param>
-/// <param name="BytesTotal">Bytes that the dataset has.</param>
+/// <param name="Dataset">The underlying dataset.</param>
+/// <param name="Role"><c>partitioned</c> (its rows are split among the tasks), <c>broadcast</c> (every task reads it) or <c>whole</c> (a
+/// single task reads it).</param>
+/// <param name="Columns">Columns read.</param>
+/// <param name="ColumnsTotal">Total columns in the dataset.</param>
+/// <param name="Files">Files read.</param>
+/// <param name="FilesTotal">Total files in the dataset.</param>
+/// <param name="RowGroups">Row groups read.</param>
+/// <param name="RowGroupsTotal">Total row groups in the dataset.</param>
+/// <param name="Bytes">Bytes read, counted once.</param>
+/// <param name="BytesTotal">Total size of the dataset in bytes.</param>
 public sealed record PlanTable(
     string Name,
     string Dataset,

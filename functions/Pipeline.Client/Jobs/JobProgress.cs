@@ -1,14 +1,14 @@
 namespace Pipeline.Jobs;
 
-/// <summary>How far a job is.</summary>
-/// <param name="Stage">The stage at work, for instance <c>scan</c>.</param>
-/// <param name="StageNumber">Which stage that is, counted from 1.</param>
-/// <param name="Stages">How many stages the job has; 0 while it is being planned.</param>
-/// <param name="TasksDone">Tasks that have ended, over all stages.</param>
-/// <param name="TasksTotal">Tasks of all stages.</param>
-/// <param name="RowsRead">Rows read by the tasks that have ended.</param>
-/// <param name="BytesRead">Bytes of storage read by the tasks that have ended.</param>
-/// <param name="Note">What a person wants to know besides, in a few words, for instance how good a network is by now; null for nothing.</param>
+/// <summary>The progress of a job.</summary>
+/// <param name="Stage">The current stage, for example <c>scan</c>.</param>
+/// <param name="StageNumber">The number of the current stage, starting at 1.</param>
+/// <param name="Stages">The number of stages; 0 while the job is being planned.</param>
+/// <param name="TasksDone">Finished tasks, across all stages.</param>
+/// <param name="TasksTotal">Total tasks, across all stages.</param>
+/// <param name="RowsRead">Rows read by finished tasks.</param>
+/// <param name="BytesRead">Bytes read from storage by finished tasks.</param>
+/// <param name="Note">A short status note, for example the current quality of a model in training; null if there is none.</param>
 public sealed record JobProgress(
     string Stage,
     int StageNumber = 0,
@@ -19,33 +19,33 @@ public sealed record JobProgress(
     long BytesRead = 0,
     string? Note = null);
 
-/// <summary>What is known of a job's tasks, for those who watch it.</summary>
-/// <param name="Stages">The stages of its plan, each after those that it depends on.</param>
-/// <param name="Slowest">The tasks that took longest so far, slowest first.</param>
+/// <summary>Task-level details for monitoring a job.</summary>
+/// <param name="Stages">The stages of the plan, in dependency order.</param>
+/// <param name="Slowest">The slowest tasks so far, slowest first.</param>
 public sealed record JobTasks(IReadOnlyList<StageProgress> Stages, IReadOnlyList<TaskTiming> Slowest);
 
-/// <summary>How far one stage of a job's plan is.</summary>
-/// <param name="Name">Its name, unique in the plan.</param>
+/// <summary>The progress of one stage of a job's plan.</summary>
+/// <param name="Name">The stage name, unique within the plan.</param>
 /// <param name="DependsOn">Names of the stages whose output it reads.</param>
-/// <param name="TasksDone">Tasks of it that have ended.</param>
-/// <param name="TasksTotal">Tasks that it has.</param>
-/// <param name="Figures">What those tasks did that have ended; null before the first has, and in plans of very many stages.</param>
+/// <param name="TasksDone">Finished tasks in the stage.</param>
+/// <param name="TasksTotal">Total tasks in the stage.</param>
+/// <param name="Figures">Metrics of the finished tasks; null until the first task finishes, and in plans with very many stages.</param>
 public sealed record StageProgress(string Name, IReadOnlyList<string> DependsOn, int TasksDone, int TasksTotal, StageFigures? Figures = null);
 
-/// <summary>What the tasks of a stage did, together.</summary>
-/// <param name="RowsRead">Rows that they read, of datasets and of what earlier stages left.</param>
-/// <param name="BytesRead">Bytes of storage that they read.</param>
-/// <param name="RowsWritten">Rows that they wrote.</param>
-/// <param name="BytesWritten">Bytes that they wrote.</param>
-/// <param name="Milliseconds">The time of all of them, added up.</param>
-/// <param name="SlowestMilliseconds">The time of the slowest.</param>
-/// <param name="BytesSpilled">Bytes that they moved from memory to disk and back: the most that each had there at once, added up.</param>
+/// <summary>Aggregated metrics of the tasks of a stage.</summary>
+/// <param name="RowsRead">Rows read from datasets and from the output of earlier stages.</param>
+/// <param name="BytesRead">Bytes read from storage.</param>
+/// <param name="RowsWritten">Rows written.</param>
+/// <param name="BytesWritten">Bytes written.</param>
+/// <param name="Milliseconds">The total duration of all tasks.</param>
+/// <param name="SlowestMilliseconds">The duration of the slowest task.</param>
+/// <param name="BytesSpilled">Bytes spilled to disk: the sum of each task's peak.</param>
 public sealed record StageFigures(long RowsRead, long BytesRead, long RowsWritten, long BytesWritten, long Milliseconds, long SlowestMilliseconds, long BytesSpilled = 0);
 
-/// <summary>How long one task of a job took.</summary>
-/// <param name="Task">The task, for instance <c>scan 1/3</c>.</param>
-/// <param name="Milliseconds">From its first read to its last write.</param>
-/// <param name="RowsRead">Rows that it read, of datasets and of what earlier stages left.</param>
-/// <param name="BytesRead">Bytes of storage that it read.</param>
-/// <param name="Reason">Why it took so long, in a few words; null where its figures do not tell.</param>
+/// <summary>The duration of one task of a job.</summary>
+/// <param name="Task">The task, for example <c>scan 1/3</c>.</param>
+/// <param name="Milliseconds">The time from its first read to its last write.</param>
+/// <param name="RowsRead">Rows read from datasets and from the output of earlier stages.</param>
+/// <param name="BytesRead">Bytes read from storage.</param>
+/// <param name="Reason">A short explanation of why the task was slow; null if its metrics show no cause.</param>
 public sealed record TaskTiming(string Task, long Milliseconds, long RowsRead, long BytesRead, string? Reason = null);

@@ -2,17 +2,17 @@ using System.Text.Json.Serialization;
 
 namespace Pipeline.Jobs;
 
-/// <summary>One job as the HTTP API shows it (<c>GET /api/jobs/{id}</c>).</summary>
+/// <summary>A job (<c>GET /api/jobs/{id}</c>).</summary>
 /// <param name="Id">The job's id, which is its orchestration's instance id.</param>
-/// <param name="Kind">What kind of job it is, for instance <c>batch</c>.</param>
-/// <param name="Name">The name that its spec gives it.</param>
-/// <param name="Status">Where it stands.</param>
+/// <param name="Kind">The kind of job, for example <c>batch</c>.</param>
+/// <param name="Name">The name from the job's spec.</param>
+/// <param name="Status">The job's status.</param>
 /// <param name="CreatedAt">When it was accepted.</param>
 /// <param name="UpdatedAt">When its state last changed.</param>
-/// <param name="Progress">How far it is; null before its first step.</param>
-/// <param name="Output">What it made; null unless it has completed.</param>
-/// <param name="Error">Why it failed; null unless it has.</param>
-/// <param name="Tasks">Its stages and slowest tasks, for kinds of jobs that tell them; null in a list.</param>
+/// <param name="Progress">The job's progress; null before its first step.</param>
+/// <param name="Output">The job's output; null unless it has completed.</param>
+/// <param name="Error">Why the job failed; null unless it has failed.</param>
+/// <param name="Tasks">The stages and slowest tasks, for job kinds that report them; null in a list.</param>
 public sealed record JobView(
     string Id,
     string Kind,
@@ -25,30 +25,30 @@ public sealed record JobView(
     JobError? Error,
     JobTasks? Tasks = null);
 
-/// <summary>Where a job stands. In JSON: the names below.</summary>
+/// <summary>The status of a job, serialised by name in JSON.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<JobStatus>))]
 public enum JobStatus
 {
     /// <summary>Accepted, not yet started.</summary>
     Pending,
 
-    /// <summary>At work.</summary>
+    /// <summary>In progress.</summary>
     Running,
 
-    /// <summary>Held by an operator; it goes on when resumed.</summary>
+    /// <summary>Suspended by an operator; continues when resumed.</summary>
     Suspended,
 
-    /// <summary>Done; the result is there.</summary>
+    /// <summary>Finished; the result is available.</summary>
     Completed,
 
-    /// <summary>Given up; <see cref="JobView.Error"/> says why.</summary>
+    /// <summary>Failed; <see cref="JobView.Error"/> gives the reason.</summary>
     Failed,
 
-    /// <summary>Ended by <c>DELETE /api/jobs/{id}</c>.</summary>
+    /// <summary>Cancelled by <c>DELETE /api/jobs/{id}</c>.</summary>
     Canceled,
 }
 
 /// <summary>One page of jobs, newest first (<c>GET /api/jobs</c>).</summary>
-/// <param name="Jobs">The jobs of this page.</param>
-/// <param name="ContinuationToken">What to send as <c>continuationToken</c> for the next page; null at the end.</param>
+/// <param name="Jobs">The jobs on this page.</param>
+/// <param name="ContinuationToken">The <c>continuationToken</c> for the next page; null on the last page.</param>
 public sealed record JobPage(IReadOnlyList<JobView> Jobs, string? ContinuationToken);

@@ -1,15 +1,15 @@
 namespace Pipeline.Jobs;
 
-/// <summary>What a run of a job costs on Azure, about: an estimate from its plan.</summary>
-/// <param name="Instances">How many instances work at the same time at most.</param>
-/// <param name="Executions">How often functions run.</param>
-/// <param name="GigabyteSeconds">The memory of the instances times the seconds that they work.</param>
-/// <param name="Writes">Writes and listings in Blob storage.</param>
-/// <param name="Reads">Reads in Blob storage.</param>
+/// <summary>The approximate cost of running a job on Azure, estimated from its plan.</summary>
+/// <param name="Instances">The maximum number of concurrent instances.</param>
+/// <param name="Executions">The number of function executions.</param>
+/// <param name="GigabyteSeconds">Instance memory multiplied by execution time, in GB-seconds.</param>
+/// <param name="Writes">Write and list operations in Blob storage.</param>
+/// <param name="Reads">Read operations in Blob storage.</param>
 /// <param name="HubOperations">Operations on the queues and tables of the task hub.</param>
-/// <param name="BytesRead">Bytes that are read from Blob storage.</param>
-/// <param name="Dollars">All of it in US dollars.</param>
-/// <param name="Prices">Whose prices these are.</param>
+/// <param name="BytesRead">Bytes read from Blob storage.</param>
+/// <param name="Dollars">The total cost in US dollars.</param>
+/// <param name="Prices">The price list used.</param>
 public sealed record PlanCost(
     int Instances,
     long Executions,

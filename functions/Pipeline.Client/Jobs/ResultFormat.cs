@@ -1,12 +1,12 @@
 namespace Pipeline.Jobs;
 
-/// <summary>The formats in which a whole result is given as a file.</summary>
+/// <summary>The file formats in which a full result can be downloaded.</summary>
 public enum ResultFormat
 {
-    /// <summary>Comma-separated values with a header, as RFC 4180 has them.</summary>
+    /// <summary>Comma-separated values with a header row (RFC 4180).</summary>
     Csv,
 
-    /// <summary>JSON lines: an object a row.</summary>
+    /// <summary>JSON Lines: one object per row.</summary>
     Jsonl,
 
     /// <summary>Apache Parquet.</summary>

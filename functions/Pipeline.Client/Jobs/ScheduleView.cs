@@ -3,16 +3,16 @@ using System.Text.Json.Serialization;
 
 namespace Pipeline.Jobs;
 
-/// <summary>A schedule as the HTTP API shows it (<c>GET /api/schedules/{name}</c>).</summary>
-/// <param name="Name">Its name: the <c>id</c> of its spec, or else the <c>name</c>.</param>
+/// <summary>A schedule (<c>GET /api/schedules/{name}</c>).</summary>
+/// <param name="Name">The schedule name: the <c>id</c> in its spec, or the <c>name</c> if there is no id.</param>
 /// <param name="Kind">The kind of its jobs.</param>
 /// <param name="Schedule">The cron expression.</param>
-/// <param name="TimeZone">The time zone that it is meant in.</param>
-/// <param name="Status">Whether it starts jobs.</param>
-/// <param name="Next">When it starts the next one; null while it is paused.</param>
-/// <param name="Last">What came of the last time; null before the first.</param>
-/// <param name="Skipped">How many missed times were too many to be made up for, see <c>catchUp</c> in the spec.</param>
-/// <param name="CreatedAt">When it was made.</param>
+/// <param name="TimeZone">The time zone in which the cron expression is evaluated.</param>
+/// <param name="Status">Whether the schedule is active or paused.</param>
+/// <param name="Next">The time of the next run; null while paused.</param>
+/// <param name="Last">The outcome of the last run; null before the first run.</param>
+/// <param name="Skipped">The number of missed runs that were skipped because they exceeded <c>catchUp</c> in the spec.</param>
+/// <param name="CreatedAt">When the schedule was created.</param>
 /// <param name="UpdatedAt">When its spec or status last changed.</param>
 /// <param name="Spec">The spec of its jobs; null in a list.</param>
 public sealed record ScheduleView(
@@ -28,25 +28,25 @@ public sealed record ScheduleView(
     DateTimeOffset UpdatedAt,
     JsonElement? Spec = null);
 
-/// <summary>What came of one time of a schedule.</summary>
-/// <param name="Time">The time that it was scheduled for.</param>
-/// <param name="JobId">The job; null where none could be started.</param>
-/// <param name="Status">How the job stands; null where it has been deleted.</param>
-/// <param name="Error">Why it failed, or could not be started; null unless it has.</param>
+/// <summary>The outcome of one scheduled run.</summary>
+/// <param name="Time">The scheduled time.</param>
+/// <param name="JobId">The job's id; null if no job could be started.</param>
+/// <param name="Status">The job's status; null if the job has been deleted.</param>
+/// <param name="Error">Why the job failed or could not be started; otherwise null.</param>
 public sealed record ScheduledRun(DateTimeOffset Time, string? JobId, JobStatus? Status = null, string? Error = null);
 
-/// <summary>Whether a schedule starts jobs.</summary>
+/// <summary>Whether a schedule is active or paused.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<ScheduleState>))]
 public enum ScheduleState
 {
-    /// <summary>It starts a job whenever it is time.</summary>
+    /// <summary>Starts a job at each scheduled time.</summary>
     Active,
 
-    /// <summary>It starts none until it is resumed. The times meanwhile are not made up for.</summary>
+    /// <summary>Starts no jobs until resumed. Runs missed while paused are not caught up.</summary>
     Paused,
 }
 
-/// <summary>All schedules, by name (<c>GET /api/schedules</c>).</summary>
+/// <summary>All schedules, sorted by name (<c>GET /api/schedules</c>).</summary>
 /// <param name="Schedules">The schedules.</param>
-/// <param name="Unreadable">Those that cannot be shown; null where there are none.</param>
+/// <param name="Unreadable">Schedules that cannot be read; null if there are none.</param>
 public sealed record ScheduleList(IReadOnlyList<ScheduleView> Schedules, IReadOnlyList<Unreadable>? Unreadable = null);

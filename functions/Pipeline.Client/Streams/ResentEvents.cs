@@ -1,7 +1,7 @@
 namespace Pipeline.Streams;
 
-/// <summary>What was sent again (<c>POST /api/streams/{name}/quarantine/resend</c>).</summary>
+/// <summary>The result of resending dead letters (<c>POST /api/streams/{name}/quarantine/resend</c>).</summary>
 /// <param name="Name">The stream's name.</param>
-/// <param name="Hub">The hub that the events went to.</param>
-/// <param name="Events">How many.</param>
+/// <param name="Hub">The hub the events were sent to.</param>
+/// <param name="Events">The number of events resent.</param>
 public sealed record ResentEvents(string Name, string Hub, int Events);

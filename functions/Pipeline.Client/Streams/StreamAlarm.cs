@@ -1,35 +1,35 @@
 namespace Pipeline.Streams;
 
-/// <summary>Something about a stream that somebody should look at.</summary>
-/// <param name="Kind">What it is, in a word for programs.</param>
+/// <summary>A problem with a stream that needs attention.</summary>
+/// <param name="Kind">A machine-readable identifier of the kind of alarm.</param>
 /// <param name="Message">What happened and what to do.</param>
-/// <param name="Since">Since when.</param>
+/// <param name="Since">When the alarm was first raised.</param>
 public sealed record StreamAlarm(string Kind, string Message, DateTimeOffset Since)
 {
-    /// <summary>A partition holds more keys than it may.</summary>
+    /// <summary>A partition has exceeded its key limit.</summary>
     public const string StateFull = "state-full";
 
-    /// <summary>A sink does not take its output, which waits.</summary>
+    /// <summary>A sink is not accepting output, which remains pending.</summary>
     public const string SinkFailing = "sink-failing";
 
-    /// <summary>Something else keeps a partition from going on.</summary>
+    /// <summary>A partition cannot make progress for another reason.</summary>
     public const string Failing = "failing";
 
-    /// <summary>The memory does not suffice for a partition.</summary>
+    /// <summary>A partition has run out of memory.</summary>
     public const string OutOfMemory = "out-of-memory";
 
-    /// <summary>The hub had removed events before they were read.</summary>
+    /// <summary>The hub deleted events before they were read.</summary>
     public const string EventsLost = "events-lost";
 
-    /// <summary>The hub is another than the one that was read.</summary>
+    /// <summary>The hub is not the one that was read before.</summary>
     public const string OtherHub = "other-hub";
 
-    /// <summary>A reference table cannot be read again.</summary>
+    /// <summary>A reference table cannot be refreshed.</summary>
     public const string ReferenceStale = "reference-stale";
 
-    /// <summary>Events are late because others are ahead of their time.</summary>
+    /// <summary>Events are late because other events have timestamps in the future.</summary>
     public const string TimeAhead = "time-ahead";
 
-    /// <summary>The stream cannot be begun.</summary>
+    /// <summary>The stream cannot be started.</summary>
     public const string CannotRun = "cannot-run";
 }

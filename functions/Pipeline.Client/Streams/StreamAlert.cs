@@ -7,8 +7,8 @@ namespace Pipeline.Streams;
 /// <param name="When">Its condition.</param>
 /// <param name="WindowStart">The start of the row's window; null for a query without windows.</param>
 /// <param name="WindowEnd">The window's end; null for a query without windows.</param>
-/// <param name="Revision">Of the window: 0, and one more for each correction by late events.</param>
-/// <param name="EventTime">The latest event time that the partition had seen then.</param>
+/// <param name="Revision">The window's revision: starts at 0 and increases with each correction by late events.</param>
+/// <param name="EventTime">The latest event time the partition had seen at that point.</param>
 /// <param name="Partition">The partition that the row came from.</param>
 /// <param name="Row">The row.</param>
 public sealed record StreamAlert(

@@ -1,6 +1,6 @@
 namespace Pipeline.Streams;
 
-/// <summary>All streams, by name (<c>GET /api/streams</c>).</summary>
+/// <summary>All streams, sorted by name (<c>GET /api/streams</c>).</summary>
 /// <param name="Streams">The streams.</param>
-/// <param name="Unreadable">Those that cannot be shown; null where there are none.</param>
+/// <param name="Unreadable">Streams that cannot be read; null if there are none.</param>
 public sealed record StreamList(IReadOnlyList<StreamView> Streams, IReadOnlyList<Unreadable>? Unreadable = null);

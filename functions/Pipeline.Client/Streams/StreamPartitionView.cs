@@ -1,21 +1,22 @@
 namespace Pipeline.Streams;
 
-/// <summary>How a partition of a stream stands.</summary>
-/// <param name="Stage">Whether it is of the input or of the shuffle.</param>
-/// <param name="Partition">Its number.</param>
-/// <param name="Watermark">Windows that end here or earlier are closed; null before the first event.</param>
-/// <param name="LatestEvent">The latest time of an event.</param>
-/// <param name="SequenceNumber">The last event that is in its state; -1 for none.</param>
-/// <param name="Lag">How many events the hub has that are not in its state; null where that is not known.</param>
-/// <param name="EventsPerSecond">Events of the last seconds in which there were any.</param>
-/// <param name="Counters">What it has counted in this generation.</param>
-/// <param name="Keys">Open keys and windows.</param>
-/// <param name="Bytes">The bytes of memory that they take.</param>
-/// <param name="Pending">Outputs that are committed and not known to be taken by all sinks.</param>
-/// <param name="Commit">How often it has committed.</param>
-/// <param name="CommittedAt">When it did so last.</param>
-/// <param name="TimeUnit">In what numbers count the events' times since 1970, as their magnitude tells; null where they are texts.</param>
-/// <param name="Hub">The joined hub that it is of, whose partitions are numbered from 10,000 on; null for the others.</param>
+/// <summary>The status and metrics of one partition of a stream.</summary>
+/// <param name="Stage">The stage the partition belongs to: input or shuffle.</param>
+/// <param name="Partition">The partition number.</param>
+/// <param name="Watermark">Windows that end at or before this time are closed; null before the first event.</param>
+/// <param name="LatestEvent">The latest event time.</param>
+/// <param name="SequenceNumber">The sequence number of the last event included in the state; -1 if there is none.</param>
+/// <param name="Lag">The number of events in the hub that are not yet included in the state; null if unknown.</param>
+/// <param name="EventsPerSecond">Throughput over the most recent seconds that had events.</param>
+/// <param name="Counters">Event counts for the current generation.</param>
+/// <param name="Keys">The number of open keys and windows.</param>
+/// <param name="Bytes">The memory they use, in bytes.</param>
+/// <param name="Pending">Committed outputs that have not yet been acknowledged by all sinks.</param>
+/// <param name="Commit">The number of commits.</param>
+/// <param name="CommittedAt">The time of the last commit.</param>
+/// <param name="TimeUnit">The unit of numeric event times (Unix timestamps), inferred from their magnitude; null if they are
+/// strings.</param>
+/// <param name="Hub">The joined hub the partition belongs to, whose partitions are numbered from 10,000; null for other partitions.</param>
 public sealed record StreamPartitionView(
     StreamStage Stage, int Partition, DateTimeOffset? Watermark, DateTimeOffset? LatestEvent, long SequenceNumber, long? Lag, double EventsPerSecond,
     StreamCounters Counters, long Keys, long Bytes, int Pending, long Commit, DateTimeOffset CommittedAt, EpochUnit? TimeUnit = null, string? Hub = null);

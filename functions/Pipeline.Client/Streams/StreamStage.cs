@@ -6,9 +6,9 @@ namespace Pipeline.Streams;
 [JsonConverter(typeof(JsonStringEnumConverter<StreamStage>))]
 public enum StreamStage
 {
-    /// <summary>Works on a partition of the stream's hub.</summary>
+    /// <summary>Processes a partition of the stream's hub.</summary>
     Input,
 
-    /// <summary>Works on a partition of the shuffle hub, where the stream's groups come together.</summary>
+    /// <summary>Processes a partition of the shuffle hub, where the stream's groups are merged.</summary>
     Shuffle,
 }

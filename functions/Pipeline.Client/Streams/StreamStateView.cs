@@ -1,17 +1,17 @@
 namespace Pipeline.Streams;
 
-/// <summary>How a stream stands (<c>GET /api/streams/{name}/state</c>).</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Status">Whether it works.</param>
-/// <param name="Generation">Which run through the log.</param>
-/// <param name="Watermark">The least watermark of the partitions whose windows it closes; null before the first event.</param>
-/// <param name="Lag">How many events the hub has that are in no state yet; null where that is not known.</param>
-/// <param name="EventsPerSecond">Of all input partitions.</param>
-/// <param name="Counters">Of all partitions.</param>
-/// <param name="Keys">Open keys and windows of all partitions.</param>
-/// <param name="Bytes">The bytes of memory that they take.</param>
-/// <param name="Alarms">What somebody should look at; empty where all is well.</param>
-/// <param name="Partitions">Each partition.</param>
+/// <summary>The status and metrics of a stream (<c>GET /api/streams/{name}/state</c>).</summary>
+/// <param name="Name">The stream's name.</param>
+/// <param name="Status">Whether the stream is running or paused.</param>
+/// <param name="Generation">The generation, which identifies the current pass over the event log.</param>
+/// <param name="Watermark">The minimum watermark of the partitions that close windows; null before the first event.</param>
+/// <param name="Lag">The number of events in the hub that are not yet included in any state; null if unknown.</param>
+/// <param name="EventsPerSecond">Total throughput of all input partitions.</param>
+/// <param name="Counters">Total event counts of all partitions.</param>
+/// <param name="Keys">The number of open keys and windows in all partitions.</param>
+/// <param name="Bytes">The memory they use, in bytes.</param>
+/// <param name="Alarms">Problems that need attention; empty if the stream is healthy.</param>
+/// <param name="Partitions">Details for each partition.</param>
 public sealed record StreamStateView(
     string Name, StreamStatus Status, int Generation, DateTimeOffset? Watermark, long? Lag, double EventsPerSecond, StreamCounters Counters,
     long Keys, long Bytes, IReadOnlyList<StreamAlarm> Alarms, IReadOnlyList<StreamPartitionView> Partitions);

@@ -2,13 +2,13 @@ using System.Text.Json.Serialization;
 
 namespace Pipeline.Streams;
 
-/// <summary>Whether a stream works.</summary>
+/// <summary>Whether a stream is running or paused.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<StreamStatus>))]
 public enum StreamStatus
 {
-    /// <summary>It takes events as they come.</summary>
+    /// <summary>Processes events as they arrive.</summary>
     Running,
 
-    /// <summary>It takes no events; when it is resumed it goes on where it was, from the hub's log.</summary>
+    /// <summary>Processes no events; when resumed, it continues from its previous position in the hub's log.</summary>
     Paused,
 }
