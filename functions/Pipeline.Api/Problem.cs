@@ -1,13 +1,13 @@
 namespace Pipeline.Api;
 
-/// <summary>A kind of problem that the HTTP API answers with, for those who meet it.</summary>
-/// <param name="Type">A problem's <c>type</c>: where this is told, on the app itself.</param>
-/// <param name="Statuses">The HTTP status codes that it comes with.</param>
-/// <param name="Title">The kind in words: a problem's <c>title</c>.</param>
-/// <param name="Meaning">When it comes.</param>
-/// <param name="Advice">What to do about it.</param>
+/// <summary>A problem type that the HTTP API can return.</summary>
+/// <param name="Type">The problem's <c>type</c>: the URL of this description on the app.</param>
+/// <param name="Statuses">The HTTP status codes it is returned with.</param>
+/// <param name="Title">A short summary: the problem's <c>title</c>.</param>
+/// <param name="Meaning">When it occurs.</param>
+/// <param name="Advice">How to fix it.</param>
 public sealed record ProblemType(string Type, IReadOnlyList<int> Statuses, string Title, string Meaning, string Advice)
 {
-    /// <summary>Its name, for instance <c>not-found</c>.</summary>
+    /// <summary>The name of the problem type, for example <c>not-found</c>.</summary>
     public string Name => Type[ProblemTypes.Place.Length..];
 }

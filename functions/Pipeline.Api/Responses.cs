@@ -65,7 +65,7 @@ public static class Responses
                 ProblemTypes.Policy => StatusCodes.Status403Forbidden,
                 _ => StatusCodes.Status400BadRequest,
             };
-            var detail = e.Faults.Count == 1 ? e.Faults[0].Detail : string.Create(CultureInfo.InvariantCulture, $"The document has {e.Faults.Count} faults.");
+            var detail = e.Faults.Count == 1 ? e.Faults[0].Detail : string.Create(CultureInfo.InvariantCulture, $"The document has {e.Faults.Count} errors.");
             return Problem(e.Type, status, detail, [.. e.Faults.Take(MostFaults)]);
         }
         catch (ConflictException e)
@@ -130,8 +130,8 @@ public static class Responses
             return null;
         if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= least && number <= most)
             return number;
-        var bounds = most < long.MaxValue ? $" from {least} to {most}" : least > long.MinValue ? $", {least} or more" : "";
-        throw new SpecException("", $"'{name}' must be a whole number{bounds}; this is '{text}'.", ProblemTypes.InvalidRequest);
+        var bounds = most < long.MaxValue ? $" between {least} and {most}" : least > long.MinValue ? $" of at least {least}" : "";
+        throw new SpecException("", $"'{name}' must be an integer{bounds}; got '{text}'.", ProblemTypes.InvalidRequest);
     }
 
     /// <summary>One of some words in a query, without regard to case; null where it is absent.</summary>
@@ -143,14 +143,15 @@ public static class Responses
             return null;
         return Enum.TryParse<T>(text, ignoreCase: true, out var word) && Enum.IsDefined(word) && !char.IsAsciiDigit(text[0])
             ? word
-            : throw new SpecException("", $"'{name}' must be one of {string.Join(", ", Enum.GetNames<T>().Select(w => w.ToLowerInvariant()))}; this is '{text}'.", ProblemTypes.InvalidRequest);
+            : throw new SpecException("", $"'{name}' must be one of {string.Join(", ", Enum.GetNames<T>().Select(w => w.ToLowerInvariant()))}; got '{text}'.", ProblemTypes.InvalidRequest);
     }
 
     private static string Text(string type, int status, string detail, IReadOnlyList<SpecFault>? errors) =>
         JsonSerializer.Serialize(new Problem(type, ProblemTypes.Find(type).Title, status, detail, errors), Json);
 
     private static SpecException TooLarge(int limit) =>
-        new("", $"The document has more than {ByteSize.Format(limit)}, the limit. Put data into a dataset and name it.", ProblemTypes.TooLarge);
+        new("", $"The document exceeds the limit of {ByteSize.Format(limit)}. Put the data in a dataset and reference it.",
+            ProblemTypes.TooLarge);
 
     // A problem that may be over in a moment.
     private sealed class Later : ContentResult

@@ -7,7 +7,7 @@ namespace Pipeline.Governance;
 /// <summary>The HTTP API of policies and of the audit log.</summary>
 public sealed class GovernanceFunctions(DatasetPolicies policies, AuditLog audit)
 {
-    /// <summary>Shows where a dataset may be processed.</summary>
+    /// <summary>Returns the regions where a dataset may be processed.</summary>
     [Function("GetDatasetPolicy")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(PolicyView))]
@@ -17,16 +17,17 @@ public sealed class GovernanceFunctions(DatasetPolicies policies, AuditLog audit
         string name,
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
     {
-        var policy = await policies.FindAsync(name, cancellationToken) ?? throw new NotFoundException($"The dataset '{name}' has no policy: it may be processed anywhere.");
+        var policy = await policies.FindAsync(name, cancellationToken) ?? throw new NotFoundException($"Dataset '{name}' has no policy, so it may be processed anywhere.");
         return Responses.Ok(new PolicyView(policy.Regions));
     });
 
-    /// <summary>Says where a dataset may be processed: <c>{"regions": ["westeurope"]}</c>. What was made of it before follows.</summary>
+    /// <summary>Sets the regions where a dataset may be processed: <c>{"regions": ["westeurope"]}</c>. Existing derived data inherits the
+    /// change.</summary>
     [Function("PutDatasetPolicy")]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(PolicyView))]
-    [Query("dryRun", "1: says what would change, and changes nothing.", 0, 1, 0)]
-    [Query("unknownRegions", "1: takes regions as they are written, though they look misspelt.", 0, 1, 0)]
+    [Query("dryRun", "1: reports what would change without changing anything.", 0, 1, 0)]
+    [Query("unknownRegions", "1: accepts region names as written, even if they look misspelt.", 0, 1, 0)]
     [Answers(200, typeof(PolicyChangeView))]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.StorageFull)]
     public Task<IActionResult> PutPolicyAsync(
@@ -38,10 +39,10 @@ public sealed class GovernanceFunctions(DatasetPolicies policies, AuditLog audit
         return Responses.Ok(await policies.SetAsync(name, policy, IsSet(request, "unknownRegions"), IsSet(request, "dryRun"), cancellationToken));
     });
 
-    /// <summary>Takes a dataset's policy away. What had inherited it loses it too.</summary>
+    /// <summary>Removes a dataset's policy, including from data that inherited it.</summary>
     [Function("DeleteDatasetPolicy")]
     [RequiresRole(Role.Operator)]
-    [Query("dryRun", "1: says what would change, and changes nothing.", 0, 1, 0)]
+    [Query("dryRun", "1: reports what would change without changing anything.", 0, 1, 0)]
     [Answers(200, typeof(PolicyChangeView))]
     [MayFail(ProblemTypes.InvalidRequest)]
     public Task<IActionResult> DeletePolicyAsync(
@@ -50,11 +51,11 @@ public sealed class GovernanceFunctions(DatasetPolicies policies, AuditLog audit
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(await policies.SetAsync(name, null, takesUnknown: false, IsSet(request, "dryRun"), cancellationToken)));
 
-    /// <summary>Shows decisions, newest first, and whether the log hangs together.</summary>
+    /// <summary>Lists audit records, newest first, and verifies the log's hash chain.</summary>
     [Function("GetAudit")]
     [RequiresRole(Role.Operator)]
-    [Query("top", "Maximum number of decisions.", 1, 1_000, 100)]
-    [Query("before", "Only decisions before this one.", 1, long.MaxValue)]
+    [Query("top", "Maximum number of records.", 1, 1_000, 100)]
+    [Query("before", "Only records before this record number.", 1, long.MaxValue)]
     [Answers(200, typeof(AuditPage))]
     public Task<IActionResult> AuditAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/audit")] HttpRequest request,

@@ -43,6 +43,6 @@ public sealed partial class HistoryPurge(IConfiguration configuration, JobFileRe
         await files.SweepAsync(client, cancellationToken);
     }
 
-    [LoggerMessage(1, LogLevel.Information, "{Count} orchestrations that ended before {Before:u} were taken out of the task hub")]
+    [LoggerMessage(1, LogLevel.Information, "Purged {Count} orchestrations that ended before {Before:u} from the task hub")]
     private partial void LogPurged(int count, DateTimeOffset before);
 }

@@ -37,13 +37,13 @@ public sealed class InboxFunctions(JobService jobs, ScheduleService schedules, J
         }
         catch (DataPolicyException e)
         {
-            logger.LogWarning("The spec {Spec} is refused: {Reason}", source, e.Message);
+            logger.LogWarning("Spec {Spec} was rejected: {Reason}", source, e.Message);
             await receipts.WriteAsync(source, null, [new SpecFault("", e.Message)], cancellationToken);
             return;
         }
         catch (SpecException e)
         {
-            logger.LogWarning("The spec {Spec} is refused: {Faults}", source, e.Message);
+            logger.LogWarning("Spec {Spec} was rejected: {Faults}", source, e.Message);
             await receipts.WriteAsync(source, null, e.Faults, cancellationToken);
             return;
         }

@@ -15,7 +15,7 @@ public static class JobFaults
         SqlException e => new JobError(e.Message, task, Advice: "Correct the query and submit it again."),
         SqlMemoryException { MayHeal: false } e => new JobError(e.Message, task, Advice: "Raise options.memoryPerTask, lower options.taskSize, or filter earlier."),
         SqlTimeoutException e => new JobError(e.Message, task, Advice: "Raise options.taskTimeoutSeconds, or lower options.taskSize."),
-        SqlExecutionException { MayHeal: false } e => new JobError(e.Message, task, Advice: "Correct the query or the data that it names, and submit it again."),
+        SqlExecutionException { MayHeal: false } e => new JobError(e.Message, task, Advice: "Correct the query or the data it reads, and submit it again."),
         StorageException { MayHeal: true } => null,
         StorageException e => new JobError(e.Message, task),
         _ => null,

@@ -48,6 +48,6 @@ public sealed partial class JobFileRetention(IObjectStore store, IConfiguration 
         }
     }
 
-    [LoggerMessage(1, LogLevel.Information, "The files of {Count} jobs that ended before {Before:u} were deleted")]
+    [LoggerMessage(1, LogLevel.Information, "Deleted the files of {Count} jobs that ended before {Before:u}")]
     private partial void LogRemoved(int count, DateTimeOffset before);
 }

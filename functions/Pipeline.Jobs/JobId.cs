@@ -17,9 +17,9 @@ public static class JobId
     public static string? Fault(string id)
     {
         if (id.Length is 0 or > MaxLength)
-            return $"An id has 1 to {MaxLength} characters.";
+            return $"An id must be 1 to {MaxLength} characters long.";
         if (!id.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_') || !char.IsAsciiLetterOrDigit(id[0]))
-            return "An id holds letters, digits, '-' and '_' only, and starts with a letter or a digit.";
+            return "An id may contain only letters, digits, '-' and '_', and must start with a letter or digit.";
         return null;
     }
 }

@@ -24,6 +24,6 @@ internal static class JobOrchestration
     /// <param name="failure">The last failure.</param>
     /// <param name="task">The task.</param>
     /// <param name="advice">What to do.</param>
-    public static JobError ErrorOf(TaskFailedException failure, string task, string advice = "It was tried five times. If the cause is resolved, submit the job again.") =>
+    public static JobError ErrorOf(TaskFailedException failure, string task, string advice = "Failed after five attempts. Fix the cause, then submit the job again.") =>
         new(failure.FailureDetails?.ErrorMessage is { Length: > 0 } message ? message : failure.Message, task, Advice: advice);
 }

@@ -159,7 +159,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         if (job.Status is JobStatus.Completed or JobStatus.Failed or JobStatus.Canceled)
             throw new ConflictException($"Job '{id}' has ended: {job.Status}.");
         if (job.Status == JobStatus.Pending && !await PatientlyAsync(token => client.WaitForInstanceStartAsync(id, token), cancellationToken))
-            throw new ConflictException($"Job '{id}' has not started yet. Ask again when it is Running.");
+            throw new ConflictException($"Job '{id}' has not started yet. Try again when it is Running.");
         await client.RaiseEventAsync(id, eventName, payload, cancellationToken);
     }
 
@@ -190,7 +190,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     {
         var job = await GetAsync(client, id, cancellationToken);
         if (job.Status is not (JobStatus.Completed or JobStatus.Failed or JobStatus.Canceled))
-            throw new ConflictException($"Job '{id}' is {job.Status}. Cancel it first; then it can be deleted.");
+            throw new ConflictException($"Job '{id}' is {job.Status}. Cancel it before deleting it.");
         // What a cancellation cleans up, it finds by the spec.
         var cleanup = OrchestrationId.Of("cleanup", id);
         if (await client.GetInstanceAsync(cleanup, getInputsAndOutputs: false, cancellationToken) is { IsCompleted: false }
@@ -295,10 +295,10 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     private static NotFoundException Unknown(string id) => new("job", id, "/api/jobs");
 
     private static ConflictException Ended(JobView job) =>
-        new($"Job '{job.Id}' has ended already: {job.Status}. Only running jobs can be cancelled.");
+        new($"Job '{job.Id}' has already ended: {job.Status}. Only running jobs can be cancelled.");
 
     private static ConflictException Exists(string id) =>
-        new($"A job with the id '{id}' exists already. Choose another id, or omit it to have one generated.");
+        new($"A job with the id '{id}' already exists. Choose another id, or omit it to generate one.");
 
     private static DateTimeOffset SubmittedAt(OrchestrationMetadata metadata) =>
         metadata.ReadInputAs<JobInput>()?.SubmittedAt is { } at && at < metadata.CreatedAt ? at : metadata.CreatedAt;

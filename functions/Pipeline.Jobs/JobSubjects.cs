@@ -61,11 +61,11 @@ internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, IC
     public async Task<IReadOnlyList<SubjectRest>> OthersAsync(DataSubject subject, CancellationToken cancellationToken)
     {
         var kept = configuration[HistoryPurge.RetentionSetting] is { Length: > 0 } set ? set : UsualHistory;
-        var others = new List<SubjectRest> { new("the task hub's history, where errors of failed jobs may quote values", $"until {kept} after each job's end ({HistoryPurge.RetentionSetting})") };
+        var others = new List<SubjectRest> { new("the task hub's history, where errors of failed jobs may quote values", $"until {kept} after each job ends ({HistoryPurge.RetentionSetting})") };
         await foreach (var schedule in store.ListAsync(ScheduleStore.Container, "", cancellationToken))
         {
             if (schedule.Path.EndsWith(".json", StringComparison.Ordinal) && await objects.FindAsync(schedule, subject, null, cancellationToken) > 0)
-                others.Add(new SubjectRest($"the spec of schedule '{Path.GetFileNameWithoutExtension(schedule.Path)}'", "until somebody changes or deletes it, as it is in use"));
+                others.Add(new SubjectRest($"the spec of schedule '{Path.GetFileNameWithoutExtension(schedule.Path)}'", "until it is changed or deleted, because it is in use"));
         }
 
         return others;

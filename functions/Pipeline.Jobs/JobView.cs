@@ -22,6 +22,7 @@ internal sealed record JobCursor(DateTimeOffset CreatedAt, string Id)
         var dash = token.IndexOf('-', StringComparison.Ordinal);
         if (dash > 0 && long.TryParse(token.AsSpan(0, dash), NumberStyles.None, CultureInfo.InvariantCulture, out var ticks) && ticks <= DateTime.MaxValue.Ticks)
             return new JobCursor(new DateTimeOffset(ticks, TimeSpan.Zero), token[(dash + 1)..]);
-        throw new SpecException("", "The continuationToken is not valid. Pass the one of the previous page.", ProblemTypes.InvalidRequest);
+        throw new SpecException("",
+            "The continuationToken is not valid. Pass the token from the previous page.", ProblemTypes.InvalidRequest);
     }
 }

@@ -95,12 +95,12 @@ public sealed partial class JobWatch(IEnumerable<IJobKind> kinds, IConfiguration
             : throw new StorageException($"The setting {StuckAfterSetting} is '{text}'; it must be a duration such as 6h.");
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "The orchestration {Orchestrator} '{InstanceId}' has not moved since {LastUpdatedAt:u}")]
+    [LoggerMessage(1, LogLevel.Warning, "Orchestration {Orchestrator} '{InstanceId}' has made no progress since {LastUpdatedAt:u}")]
     private partial void LogStuck(string orchestrator, string instanceId, DateTimeOffset lastUpdatedAt);
 
-    [LoggerMessage(2, LogLevel.Warning, "The {Kind} job '{InstanceId}' has failed at {At:u}")]
+    [LoggerMessage(2, LogLevel.Warning, "The {Kind} job '{InstanceId}' failed at {At:u}")]
     private partial void LogFailed(string kind, string instanceId, DateTimeOffset at);
 
-    [LoggerMessage(3, LogLevel.Warning, "More than {Count} orchestrations are {Status}: only so many are looked at")]
+    [LoggerMessage(3, LogLevel.Warning, "More than {Count} orchestrations are {Status}; the rest are not checked")]
     private partial void LogTooMany(int count, string status);
 }

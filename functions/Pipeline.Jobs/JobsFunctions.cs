@@ -10,17 +10,18 @@ namespace Pipeline.Jobs;
 public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, JobResultReader results, IObjectStore store)
 {
     /// <summary>Why what starts jobs has no record of its own in the audit log.</summary>
-    internal const string AuditedByUse = "The rules about data record it, with what is read and written.";
+    internal const string AuditedByUse = "Recorded by the data policy checks, with its inputs and outputs.";
 
-    /// <summary>Checks a spec and starts its job: 202. One with a schedule makes or changes that: 201 or 200.</summary>
+    /// <summary>Validates a spec and starts its job: 202. A spec with a schedule creates or updates the schedule instead: 201 or
+    /// 200.</summary>
     [Function("SubmitJob")]
     [RequiresRole(Role.Submitter)]
     [NotAudited(AuditedByUse)]
     [Takes(Spec = "job")]
-    [Query("id", "The job's id, where the spec has none.")]
-    [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's address."])]
-    [Answers(201, typeof(ScheduleView), Headers = ["Location: The schedule's address."])]
-    [Answers(200, typeof(ScheduleView), Headers = ["Location: The schedule's address."])]
+    [Query("id", "The job's id, if the spec has none.")]
+    [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
+    [Answers(201, typeof(ScheduleView), Headers = ["Location: The schedule's URL."])]
+    [Answers(200, typeof(ScheduleView), Headers = ["Location: The schedule's URL."])]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
     public Task<IActionResult> SubmitAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/jobs")] HttpRequest request,
@@ -38,11 +39,11 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         return Accepted(request, client, id, kind);
     });
 
-    /// <summary>Starts a job anew, as another one with the same spec: 202.</summary>
+    /// <summary>Starts a new job with the same spec as an existing one: 202.</summary>
     [Function("RestartJob")]
     [RequiresRole(Role.Submitter)]
     [NotAudited(AuditedByUse)]
-    [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's address."])]
+    [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull, ProblemTypes.InvalidSpec)]
     public Task<IActionResult> RestartAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/jobs/{id}/restart")] HttpRequest request,
@@ -54,7 +55,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         return Accepted(request, client, started, kind);
     });
 
-    /// <summary>Gives the spec of a job as it was accepted: with dates in the place of <c>{today}</c> and the like.</summary>
+    /// <summary>Returns a job's spec as it was accepted, with placeholders such as <c>{today}</c> replaced by dates.</summary>
     [Function("GetJobSpec")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Read)]
@@ -65,7 +66,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             new FileContentResult(await jobs.GetSpecAsync(id, cancellationToken), "application/json"));
 
-    /// <summary>Tells how a job would run, without running it.</summary>
+    /// <summary>Returns a job's execution plan without running it.</summary>
     [Function("PlanJob")]
     [RequiresRole(Role.Submitter)]
     [NotAudited(AuditedByUse)]
@@ -83,7 +84,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     [Query("kind", "Only jobs of this kind.")]
     [Query("status", "Only jobs with this status.", Words = typeof(JobStatus))]
     [Query("top", "Maximum number of jobs.", 1, 1_000, 50)]
-    [Query("continuationToken", "The continuationToken of the previous page.")]
+    [Query("continuationToken", "The continuationToken from the previous page.")]
     [Answers(200, typeof(JobPage))]
     public Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/jobs")] HttpRequest request,
@@ -97,16 +98,19 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         {
             status = Enum.TryParse<JobStatus>(word, ignoreCase: true, out var parsed) && Enum.IsDefined(parsed)
                 ? parsed
-                : throw new SpecException("", $"'{word}' is not a status. Statuses are: {string.Join(", ", Enum.GetNames<JobStatus>())}.", ProblemTypes.InvalidRequest);
+                : throw new SpecException("",
+                    $"'{word}' is not a status. Valid statuses: {string.Join(", ", Enum.GetNames<JobStatus>())}.",
+                    ProblemTypes.InvalidRequest);
         }
         var page = await jobs.ListAsync(client, NullIfEmpty(query["kind"]), status, top, NullIfEmpty(query["continuationToken"]), cancellationToken);
         return Responses.Ok(page);
     });
 
-    /// <summary>Shows one job. With <c>waitSeconds</c>, the answer comes when the job's status or progress has changed, or the time is over.</summary>
+    /// <summary>Returns a job. With <c>waitSeconds</c>, responds when the job's status or progress changes or the timeout
+    /// expires.</summary>
     [Function("GetJob")]
     [RequiresRole(Role.Reader)]
-    [Query("waitSeconds", "How long the answer may wait for a change of a job that has not ended.", 0, JobWait.MaxSeconds, 0)]
+    [Query("waitSeconds", "Long polling: the maximum time to wait for an unfinished job to change.", 0, JobWait.MaxSeconds, 0)]
     [Answers(200, typeof(JobView))]
     public Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/jobs/{id}")] HttpRequest request,
@@ -118,12 +122,12 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         return Responses.Ok(await jobs.GetNextAsync(client, id, wait, cancellationToken));
     });
 
-    /// <summary>Gives the rows of a completed job, page by page, or all of them as a file.</summary>
+    /// <summary>Returns the rows of a completed job, page by page or as a single file.</summary>
     [Function("GetJobResult")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Read)]
     [Query("top", "Maximum number of rows.", 1, 100_000, 1_000)]
-    [Query("continuationToken", "The continuationToken of the previous page.")]
+    [Query("continuationToken", "The continuationToken from the previous page.")]
     [Query("format", ResultFile.AboutFormat, Words = typeof(ResultFormat))]
     [Query("excel", ResultFile.AboutExcel, 0, 1, 0)]
     [Answers(200, typeof(JobResult))]
@@ -136,13 +140,13 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     {
         var job = await jobs.GetAsync(client, id, cancellationToken);
         if (job.Output is null)
-            throw new ConflictException($"Job '{id}' has no result: it is {job.Status}.{(job.Error is null ? " Ask again when it is Completed." : $" {job.Error.Message}")}");
+            throw new ConflictException($"Job '{id}' has no result: it is {job.Status}.{(job.Error is null ? " Try again when it is Completed." : $" {job.Error.Message}")}");
         return ResultFile.FormatOf(request) is { } format
             ? ResultFile.Answer(await results.ExportAsync(job.Output, format, ResultFile.IsForExcel(request), Responses.Number(request.Query, "top", 1), cancellationToken), format, job.Name)
             : Responses.Ok(await results.ReadAsync(job.Output, Responses.Top(request.Query, 1_000, 100_000), cancellationToken, NullIfEmpty(request.Query["continuationToken"])));
     });
 
-    /// <summary>Gives a file that a completed job made besides its rows, for instance a picture.</summary>
+    /// <summary>Returns an artifact of a completed job, for example an image.</summary>
     [Function("GetJobArtifact")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Export)]
@@ -166,10 +170,10 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         return new FileStreamResult(await store.OpenReadAsync(found[..slash], found[(slash + 1)..], cancellationToken), type);
     });
 
-    /// <summary>Cancels a job: 202. With <c>purge=1</c>, deletes one that has ended, with its result.</summary>
+    /// <summary>Cancels a job: 202. With <c>purge=1</c>, deletes a finished job and its result.</summary>
     [Function("CancelJob")]
     [RequiresRole(Role.Submitter)]
-    [Query("purge", "1: delete a job that has ended, with its result. Datasets and models that it made stay.", 0, 1, 0)]
+    [Query("purge", "1: deletes a finished job and its result. Datasets and models that it created are retained.", 0, 1, 0)]
     [Answers(202, typeof(JobCanceled))]
     [Answers(204)]
     [MayFail(ProblemTypes.Conflict)]

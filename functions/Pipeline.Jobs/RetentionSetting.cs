@@ -16,6 +16,6 @@ internal static class RetentionSetting
             return null;
         return Duration.TryParse(text, out var retention) && retention >= TimeSpan.FromDays(1) && retention <= s_longest
             ? retention
-            : throw new StorageException($"The setting {setting} is '{text}'; it must be a duration of a day or more, such as 90d.");
+            : throw new StorageException($"The setting {setting} is '{text}'; it must be a duration of at least one day, such as 90d.");
     }
 }

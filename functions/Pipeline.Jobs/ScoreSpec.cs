@@ -13,7 +13,7 @@ public sealed record ScoreSpec(string Model, int? Version, string As)
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<string?> Model = Table.Text("model", "The model.", required: true, maxLength: 200);
-        public static readonly SpecField<int?> Version = Table.Integer("version", 1, int.MaxValue, "The model's version; by default the one in use when the stream is applied or the job starts.");
+        public static readonly SpecField<int?> Version = Table.Integer("version", 1, int.MaxValue, "The model version. Default: the version in use when the stream is applied or the job starts.");
         public static readonly SpecField<string?> As = Table.Text("as", $"The column for the prediction; '{UsualAs}' by default.", maxLength: 100);
     }
 
@@ -29,7 +29,7 @@ public sealed record ScoreSpec(string Model, int? Version, string As)
             return null;
         var (model, version, name) = (score.Read(Fields.Model), score.Read(Fields.Version), score.Read(Fields.As) ?? UsualAs);
         if (name.Any(char.IsControl))
-            score.Fault("as", "A column's name has no control characters.");
+            score.Fault("as", "A column name must not contain control characters.");
         score.End();
         return model is null ? null : new ScoreSpec(model, version, name);
     }

@@ -73,7 +73,7 @@ public sealed class HubFunctions
     {
         var json = context.BindingContext.BindingData.TryGetValue("PartitionContext", out var value) && value is string text
             ? text
-            : throw new InvalidOperationException("The host did not say which partition the events are of (PartitionContext).");
+            : throw new InvalidOperationException("The host did not provide the events' partition (PartitionContext).");
         using var document = JsonDocument.Parse(json);
         return (
             document.RootElement.GetProperty("EventHubName").GetString()!,

@@ -16,11 +16,11 @@ public sealed class StreamFunctions
     public StreamFunctions(StreamService streams, StreamWindows windows, Quarantine quarantine, StreamRuntime runtime) =>
         (_streams, _windows, _quarantine, _runtime) = (streams, windows, quarantine, runtime);
 
-    /// <summary>Makes or changes a stream: 201 or 200.</summary>
+    /// <summary>Creates or updates a stream: 201 or 200.</summary>
     [Function("PutStream")]
     [RequiresRole(Role.Operator)]
     [Takes(Spec = "stream")]
-    [Query("dryRun", "1: says what would happen, and changes nothing.", 0, 1, 0)]
+    [Query("dryRun", "1: reports what would happen without changing anything.", 0, 1, 0)]
     [Answers(201, typeof(StreamView))]
     [Answers(200, typeof(StreamView))]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
@@ -42,7 +42,7 @@ public sealed class StreamFunctions
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/streams")] HttpRequest request,
         CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await _streams.ListAsync(cancellationToken)));
 
-    /// <summary>Shows one stream.</summary>
+    /// <summary>Returns a stream.</summary>
     [Function("GetStream")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(StreamView))]
@@ -51,7 +51,7 @@ public sealed class StreamFunctions
         string name,
         CancellationToken cancellationToken) => ShowAsync(name, () => _streams.FindAsync(name, cancellationToken));
 
-    /// <summary>Removes a stream and its state.</summary>
+    /// <summary>Deletes a stream and its state.</summary>
     [Function("DeleteStream")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
@@ -61,7 +61,7 @@ public sealed class StreamFunctions
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             await _streams.DeleteAsync(name, cancellationToken) ? new NoContentResult() : throw Unknown(name));
 
-    /// <summary>Lets a stream wait.</summary>
+    /// <summary>Pauses a stream.</summary>
     [Function("PauseStream")]
     [RequiresRole(Role.Operator)]
     [Answers(200, typeof(StreamView))]
@@ -71,7 +71,7 @@ public sealed class StreamFunctions
         string name,
         CancellationToken cancellationToken) => ShowAsync(name, () => _streams.SetStatusAsync(name, StreamStatus.Paused, cancellationToken));
 
-    /// <summary>Lets a stream go on.</summary>
+    /// <summary>Resumes a stream.</summary>
     [Function("ResumeStream")]
     [RequiresRole(Role.Operator)]
     [Answers(200, typeof(StreamView))]
@@ -81,7 +81,7 @@ public sealed class StreamFunctions
         string name,
         CancellationToken cancellationToken) => ShowAsync(name, () => _streams.SetStatusAsync(name, StreamStatus.Running, cancellationToken));
 
-    /// <summary>Lets a stream make its results again from an earlier place in the log.</summary>
+    /// <summary>Rewinds a stream to recompute its results from an earlier position in the log.</summary>
     [Function("RewindStream")]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(RewindRequest))]
@@ -93,7 +93,7 @@ public sealed class StreamFunctions
         CancellationToken cancellationToken) =>
         ShowAsync(name, async () => await _streams.RewindAsync(name, await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), cancellationToken));
 
-    /// <summary>Gives out all open windows of a stream, as at the end of its input. Events that still come correct them.</summary>
+    /// <summary>Emits all open windows of a stream, as if its input had ended. Events that arrive later correct them.</summary>
     [Function("FlushStream")]
     [RequiresRole(Role.Operator)]
     [Answers(200, typeof(StreamView))]
@@ -104,7 +104,7 @@ public sealed class StreamFunctions
         CancellationToken cancellationToken) =>
         ShowAsync(name, async () => await _runtime.FlushAsync(name, cancellationToken) ? await _streams.FindAsync(name, cancellationToken) : null);
 
-    /// <summary>The latest results of a stream.</summary>
+    /// <summary>Returns the latest results of a stream.</summary>
     [Function("GetStreamWindows")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Read)]
@@ -116,7 +116,7 @@ public sealed class StreamFunctions
         string name,
         CancellationToken cancellationToken) => ShowAsync(name, () => _windows.ReadAsync(name, Responses.Top(request.Query, 10, 1_000), cancellationToken));
 
-    /// <summary>How a stream stands.</summary>
+    /// <summary>Returns a stream's status and metrics.</summary>
     [Function("GetStreamState")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(StreamStateView))]
@@ -125,7 +125,7 @@ public sealed class StreamFunctions
         string name,
         CancellationToken cancellationToken) => ShowAsync(name, () => _streams.StateAsync(name, cancellationToken));
 
-    /// <summary>The latest events of a stream that could not be read.</summary>
+    /// <summary>Returns a stream's latest dead letters: events that could not be read.</summary>
     [Function("GetStreamQuarantine")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Read)]
@@ -137,7 +137,7 @@ public sealed class StreamFunctions
         CancellationToken cancellationToken) => ShowAsync(name, async () =>
             await _streams.FindAsync(name, cancellationToken) is null ? null : await _quarantine.LatestAsync(name, Responses.Top(request.Query, 100, 1_000), cancellationToken));
 
-    /// <summary>Sends the events that could not be read to the stream's hub again, once their sender or the stream was mended.</summary>
+    /// <summary>Resends dead letters to the stream's hub, after their sender or the stream has been fixed.</summary>
     [Function("ResendStreamQuarantine")]
     [RequiresRole(Role.Operator)]
     [Answers(200, typeof(ResentEvents))]

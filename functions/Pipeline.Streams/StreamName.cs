@@ -7,7 +7,8 @@ internal static partial class StreamName
 {
     /// <summary>What is wrong with a name; null where nothing is.</summary>
     public static string? Fault(string name) => Allowed().IsMatch(name) ? null
-        : $"'{(name.Length > 80 ? name[..80] + "…" : name)}' cannot name a stream: use 1 to 64 letters, digits, '-' and '_', with a letter or digit first.";
+        : $"'{(name.Length > 80 ? name[..80] + "…" : name)}' is not a valid stream name: "
+            + "use 1 to 64 letters, digits, '-' or '_', starting with a letter or digit.";
 
     [GeneratedRegex("^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$", RegexOptions.CultureInvariant)]
     private static partial Regex Allowed();

@@ -158,15 +158,16 @@ public sealed class StreamService
     private async Task EnsureIsThereAsync(StreamDefinition definition, StreamStart to, DateTimeOffset now, CancellationToken cancellationToken)
     {
         if (to.Time > now)
-            throw new SpecException("/to", $"{to.Time:u} is yet to come. Name a time that has passed, or 'now'.");
+            throw new SpecException("/to", $"{to.Time:u} is in the future. Specify a past time, or 'now'.");
         var partitions = to.After is null ? [] : await HubPartition.AllAsync(_log, definition.Hubs, cancellationToken);
         foreach (var (number, last) in to.After ?? new Dictionary<int, long>())
         {
             if (!partitions.Contains(number))
-                throw new SpecException($"/to/{number}", $"There is no partition {number}. The stream reads the partitions {string.Join(", ", partitions)}.");
+                throw new SpecException($"/to/{number}", $"There is no partition {number}. The stream reads partitions {string.Join(", ", partitions)}.");
             var (source, partition) = HubPartition.Of(number);
             if (await _log.RangeAsync(definition.Hubs[source], partition, cancellationToken) is var range && last > Math.Max(range.Last, -1))
-                throw new SpecException($"/to/{number}", $"Partition {number} has no event {last + 1} yet. Its last one is {range.Last}.");
+                throw new SpecException($"/to/{number}",
+                    $"Partition {number} has no event {last + 1} yet. Its last event is {range.Last}.");
         }
     }
 
@@ -224,7 +225,7 @@ public sealed class StreamService
         }
         catch (ConditionFailedException)
         {
-            throw new ConflictException($"Stream '{definition.Name}' was changed by somebody else at the same time. Reload it and try again.");
+            throw new ConflictException($"Stream '{definition.Name}' was modified concurrently. Reload it and try again.");
         }
         _catalog.Invalidate();
         if (before is not null)
@@ -275,9 +276,9 @@ public sealed class StreamService
     private static StreamView View(StreamDefinition definition, CompiledStream? compiled) => new(
         definition.Name, definition.Status, definition.Generation, definition.Hubs[0], definition.CreatedAt, definition.UpdatedAt,
         compiled is null ? null : [.. compiled.Result.Select(c => new ResultColumn(c.Name, c.Type))],
-        compiled is null ? null : [.. compiled.Query.Description, .. compiled.Model is { } model ? [$"scores rows by version {model.Version} of the model {model.Model}, as {compiled.Spec.Score!.As}"] : Array.Empty<string>(), compiled.IsShuffled
+        compiled is null ? null : [.. compiled.Query.Description, .. compiled.Model is { } model ? [$"scores rows with version {model.Version} of model {model.Model}, as {compiled.Spec.Score!.As}"] : Array.Empty<string>(), compiled.IsShuffled
             ? string.Create(CultureInfo.InvariantCulture, $"shuffles {(compiled.GathersEvents ? "events" : "groups")} over {definition.ShufflePartitions} partitions")
-            : "processes each partition by itself"]);
+            : "processes each partition independently"]);
 
     private static void CheckName(string name)
     {

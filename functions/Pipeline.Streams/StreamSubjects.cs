@@ -33,9 +33,9 @@ internal sealed class StreamSubjects(IObjectStore store, SubjectObjects objects,
         var others = new List<SubjectRest>();
         foreach (var stream in (await definitions.ReadAllAsync(cancellationToken)).Definitions)
         {
-            others.AddRange(stream.Hubs.Select(hub => new SubjectRest($"the log of event hub '{hub}'", "until the hub's own retention is over; a stream that is rewound before reads it again")));
-            others.Add(new SubjectRest($"keys by which stream '{stream.Name}' knows repeated events, books of its orders, and output that is just being sent", "until newer ones take their place; erase again after output has arrived"));
-            if (SubjectNames(stream)) others.Add(new SubjectRest($"the spec of stream '{stream.Name}'", "until somebody changes it, as it is in use"));
+            others.AddRange(stream.Hubs.Select(hub => new SubjectRest($"the log of event hub '{hub}'", "until the hub's retention period ends; a stream rewound before then reads it again")));
+            others.Add(new SubjectRest($"the deduplication keys, order books and in-flight output of stream '{stream.Name}'", "until newer ones replace them; erase again after the output is delivered"));
+            if (SubjectNames(stream)) others.Add(new SubjectRest($"the spec of stream '{stream.Name}'", "until it is changed, because it is in use"));
         }
 
         return [.. others.Distinct()];

@@ -35,6 +35,6 @@ public sealed partial class StreamWatchFunctions(StreamService streams, ILogger<
         PipelineMeter.StreamAlarms.Record(state.Alarms.Count, tag);
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "How stream '{Stream}' stands could not be seen")]
+    [LoggerMessage(1, LogLevel.Warning, "Could not read the status of stream '{Stream}'")]
     private partial void LogUnseen(Exception error, string stream);
 }

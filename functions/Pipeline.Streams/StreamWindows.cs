@@ -28,7 +28,7 @@ public sealed class StreamWindows
             return null;
         var stream = (await _catalog.StreamsAsync(cancellationToken)).FirstOrDefault(s => s.Name == name);
         if (stream is null)
-            throw new ConflictException($"Stream '{name}' cannot run: {_catalog.FaultOf(name) ?? "it was changed just now"}.");
+            throw new ConflictException($"Stream '{name}' cannot run: {_catalog.FaultOf(name) ?? "it was just changed"}.");
         var columns = stream.Compiled.Result;
         var found = new List<Found>();
         foreach (var place in await _states.PlacesAsync(name, definition.Generation, cancellationToken))

@@ -24,7 +24,7 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
         {
             await RefuseAsync(
                 http, context, null, StatusCodes.Status403Forbidden,
-                $"The function {context.FunctionDefinition.Name} declares no role. Give its method [RequiresRole(…)] or [OpenToAll].");
+                $"Function {context.FunctionDefinition.Name} does not declare a role. Add [RequiresRole(…)] or [OpenToAll] to its method.");
             return;
         }
         if (await TryFindAsync(http, role, rule.HostChecksKeys) is not { } found)
@@ -39,7 +39,7 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
         }
         else if (!caller.Has(role))
         {
-            await RefuseAsync(http, context, caller, StatusCodes.Status403Forbidden, $"This requires the role {role}; you have {caller.Role}. Ask the app's operator for a key or an app role that has it.");
+            await RefuseAsync(http, context, caller, StatusCodes.Status403Forbidden, $"This requires the role {role}; you have {caller.Role}. Ask the app's operator for a key or app role that grants it.");
         }
         else
         {
@@ -57,7 +57,7 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
         }
         catch (StorageException e)
         {
-            logger.LogWarning("It cannot be found out who makes a request, and it is refused: {Reason}", e.Message);
+            logger.LogWarning("Request rejected: could not authenticate the caller: {Reason}", e.Message);
             await Responses.WriteProblemAsync(http.Response, ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable, e.Message);
             return null;
         }
@@ -73,7 +73,7 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
         }
         catch (StorageException e)
         {
-            logger.LogWarning("A request cannot be recorded in the audit log, and is refused: {Reason}", e.Message);
+            logger.LogWarning("Request rejected: could not record it in the audit log: {Reason}", e.Message);
             await Responses.WriteProblemAsync(http.Response, ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable, e.Message);
             return false;
         }
@@ -81,7 +81,8 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
 
     private Task RefuseAsync(HttpContext http, FunctionContext context, Caller? caller, int status, string detail)
     {
-        logger.LogWarning("{Function} is refused to {Caller}: {Status}", context.FunctionDefinition.Name, caller?.Name ?? "a stranger", status);
+        logger.LogWarning(
+            "Access to {Function} denied for {Caller}: {Status}", context.FunctionDefinition.Name, caller?.Name ?? "anonymous", status);
         return Responses.WriteProblemAsync(http.Response, status == StatusCodes.Status401Unauthorized ? ProblemTypes.Unauthenticated : ProblemTypes.Forbidden, status, detail);
     }
 }

@@ -41,7 +41,8 @@ internal sealed record AccessSettings(IReadOnlyList<(byte[] Hash, Role Role, str
             }
         }
         if (keys.GroupBy(key => Convert.ToHexStringLower(key.Hash)).FirstOrDefault(group => group.Select(key => key.Role).Distinct().Count() > 1) is { } twice)
-            throw new InvalidOperationException($"The key with the hash {twice.Key[..8]}… has several roles in the settings {RoleKeys}__…. Keep only one.");
+            throw new InvalidOperationException(
+                $"The key with hash {twice.Key[..8]}… is assigned several roles in the settings {RoleKeys}__…. Keep only one.");
         var appSignsIn = AppSignsInOf(configuration);
         return new AccessSettings(keys, DefaultOf(configuration), Flag(configuration, "WEBSITE_AUTH_ENABLED", false), Flag(configuration, "PipelineEntraRequired", !appSignsIn), appSignsIn)
         {
@@ -53,7 +54,9 @@ internal sealed record AccessSettings(IReadOnlyList<(byte[] Hash, Role Role, str
     /// takes.</summary>
     public static string? Advice(IConfiguration configuration) =>
         !IsOnAzure(configuration) || AppSignsInOf(configuration) || !string.IsNullOrWhiteSpace(configuration[DefaultRoleSetting]) ? null
-        : $"Every valid function key that no setting {RoleKeys}__… lists is an operator's. List the operators' keys in {RoleKeys}__operator and set {DefaultRoleSetting} to reader, or set it to operator to keep it so.";
+        : $"Any valid function key not listed in a {RoleKeys}__… setting has the operator role. "
+            + $"List the operator keys in {RoleKeys}__operator and set {DefaultRoleSetting} to reader, or set it to operator to keep "
+            + "this behaviour.";
 
     private static bool IsOnAzure(IConfiguration configuration) => !string.IsNullOrEmpty(configuration["WEBSITE_SITE_NAME"]);
 
@@ -88,7 +91,7 @@ internal sealed record AccessSettings(IReadOnlyList<(byte[] Hash, Role Role, str
 
     private static string Name(string text, string setting) => IsName(text)
         ? text
-        : throw new InvalidOperationException($"The setting {setting.Replace(":", "__", StringComparison.Ordinal)} has a name of a key that has other characters than letters, digits, '.', '-', '_' and '@', or more than {LongestName}.");
+        : throw new InvalidOperationException($"The setting {setting.Replace(":", "__", StringComparison.Ordinal)} contains an invalid key name. Use only letters, digits, '.', '-', '_' and '@', and at most {LongestName} characters.");
 
     private static byte[] Hash(string text, string setting)
     {
@@ -103,8 +106,8 @@ internal sealed record AccessSettings(IReadOnlyList<(byte[] Hash, Role Role, str
         }
         // The text may be a key that somebody has put there as it is, so it is not repeated.
         throw new InvalidOperationException(
-            $"The setting {setting.Replace(":", "__", StringComparison.Ordinal)} must hold SHA-256 hashes of keys, each 64 hexadecimal digits, separated by commas; one has {text.Length} characters. " +
-            "printf %s KEY | sha256sum makes one.");
+            $"The setting {setting.Replace(":", "__", StringComparison.Ordinal)} must contain comma-separated SHA-256 hashes of keys, 64 hexadecimal digits each; one has {text.Length} characters. " +
+            "To compute a hash: printf %s KEY | sha256sum");
     }
 
     /// <summary>The role of a person that settings write so; null for another word.</summary>

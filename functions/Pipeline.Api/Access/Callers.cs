@@ -39,9 +39,9 @@ internal sealed class Callers
         if (user is null && !_settings.EntraIsRequired && byKey.Caller is not null)
             return byKey;
         if (user is null)
-            return new KeyFinding(null, header.Length > 0 ? "Your account has no role in this app. Ask for one of the app roles Pipeline.Reader, Pipeline.Submitter and Pipeline.Operator in Microsoft Entra." : byKey.Why ?? (key is null ? "Sign in with a Microsoft account of the organisation, or a key." : Advice(key)));
+            return new KeyFinding(null, header.Length > 0 ? "Your account has no role in this app. Ask for one of the app roles Pipeline.Reader, Pipeline.Submitter and Pipeline.Operator in Microsoft Entra." : byKey.Why ?? (key is null ? "Sign in with your organisation's Microsoft account, or a key." : Advice(key)));
         if (_settings.AppSignsIn && key is null)
-            return IsFromElsewhere(http.Request) ? new KeyFinding(null, "A page of another site has sent this request, and you have not.") : new KeyFinding(user, null);
+            return IsFromElsewhere(http.Request) ? new KeyFinding(null, "This request was sent by a page on another site, not by you.") : new KeyFinding(user, null);
         // Both must let the caller in, and neither gives more than the other.
         return byKey.Caller is { } other ? new KeyFinding(user with { Role = (Role)Math.Min((int)user.Role, (int)other.Role) }, null) : byKey with { Why = byKey.Why ?? Advice(key) };
     }
@@ -60,7 +60,7 @@ internal sealed class Callers
     /// <param name="key">The key that is not accepted; null for none.</param>
     public static string Advice(string? key) => key is null
         ? "Send a key as x-functions-key, and sign in if the app requires it."
-        : "This key is not known: it may have been renewed or removed. Ask an operator for a new one.";
+        : "Unknown key: it may have been renewed or removed. Ask an operator for a new one.";
 
     // Browsers send the cookie of a signed-in user along with what other sites' pages ask for; they also say that it is so.
     private static bool IsFromElsewhere(HttpRequest request) =>

@@ -8,10 +8,10 @@ namespace Pipeline.Api;
 /// <summary>Tells anybody what the API is: its operations and its problems, and nothing of what the app has.</summary>
 public sealed class ApiDocsFunctions(ApiDescription description)
 {
-    /// <summary>The OpenAPI document of all operations.</summary>
+    /// <summary>Returns the OpenAPI document for all operations.</summary>
     [Function("GetOpenApi")]
     [OpenToAll]
-    [Answers(200, "application/json", Headers = ["ETag: The version: a request with If-None-Match gets 304 if it is unchanged."])]
+    [Answers(200, "application/json", Headers = ["ETag: The version. A request with If-None-Match returns 304 if it is unchanged."])]
     [Answers(304)]
     public IActionResult OpenApi([HttpTrigger(AuthorizationLevel.Anonymous, "get", Route = "api/openapi.json")] HttpRequest request)
     {
@@ -20,7 +20,7 @@ public sealed class ApiDocsFunctions(ApiDescription description)
         return new FileContentResult(content, "application/json") { EntityTag = new EntityTagHeaderValue($"\"{version}\"") };
     }
 
-    /// <summary>The kinds of problem that the API answers with.</summary>
+    /// <summary>Lists the problem types that the API returns.</summary>
     [Function("ListProblems")]
     [OpenToAll]
     [Answers(200, typeof(IReadOnlyList<ProblemType>))]
@@ -30,7 +30,7 @@ public sealed class ApiDocsFunctions(ApiDescription description)
         return Responses.Ok(ProblemTypes.All);
     }
 
-    /// <summary>One kind of problem, whose type is this address: when it comes and what to do.</summary>
+    /// <summary>Describes the problem type identified by this URL: when it occurs and how to fix it.</summary>
     [Function("GetProblem")]
     [OpenToAll]
     [Answers(200, typeof(ProblemType))]
@@ -39,6 +39,6 @@ public sealed class ApiDocsFunctions(ApiDescription description)
         ArgumentNullException.ThrowIfNull(request);
         return ProblemTypes.All.FirstOrDefault(p => p.Name == name) is { } problem
             ? Responses.Ok(problem)
-            : Responses.NotFound($"There is no problem '{name}'.{NearestName.Hint(name, ProblemTypes.All.Select(p => p.Name))}");
+            : Responses.NotFound($"There is no problem type '{name}'.{NearestName.Hint(name, ProblemTypes.All.Select(p => p.Name))}");
     }
 }

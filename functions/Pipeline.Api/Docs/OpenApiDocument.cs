@@ -54,7 +54,7 @@ internal sealed class OpenApiDocument
             {
                 ["title"] = "Pipeline",
                 ["version"] = typeof(OpenApiDocument).Assembly.GetName().Version!.ToString(3),
-                ["description"] = "Distributed processing as one serverless app: jobs, streams, models, simulations and a grid of volunteers.",
+                ["description"] = "Distributed processing in one serverless app: jobs, streams, models, simulations and a volunteer grid.",
             },
             ["servers"] = new JsonArray(new JsonObject { ["url"] = "/" }),
             ["tags"] = new JsonArray([.. functions.Select(Tag).Distinct().Order(StringComparer.Ordinal).Select(tag => new JsonObject { ["name"] = tag })]),
@@ -105,7 +105,7 @@ internal sealed class OpenApiDocument
         {
             responses[$"{group.Key}"] = new JsonObject
             {
-                ["description"] = string.Join(" ", group.Select(p => p.Title)) + (group.Key == StatusCodes.Status401Unauthorized ? " The Functions host itself refuses a wrong key, without a body." : ""),
+                ["description"] = string.Join(" ", group.Select(p => p.Title)) + (group.Key == StatusCodes.Status401Unauthorized ? " The Functions host itself rejects a wrong key, without a body." : ""),
                 ["content"] = new JsonObject { ["application/problem+json"] = new JsonObject { ["schema"] = Reference(nameof(Problem)) } },
                 ["x-problems"] = SpecTypes.Array(group.Select(p => p.Name)),
             };
@@ -194,8 +194,8 @@ internal sealed class OpenApiDocument
 
     private string Describe(AnswersAttribute answer) => answer.Status switch
     {
-        StatusCodes.Status204NoContent => "It is done.",
-        StatusCodes.Status206PartialContent => "A part, where a range was asked for.",
+        StatusCodes.Status204NoContent => "Success; no content.",
+        StatusCodes.Status206PartialContent => "Partial content, in response to a range request.",
         StatusCodes.Status304NotModified => "Not modified.",
         _ => answer.Type is { IsGenericType: false } type && _docs.Of(type) is { } about ? about
             : answer.Type is { IsGenericType: true } list && _docs.Of(list.GetGenericArguments()[0]) is { } each ? $"An array. Each entry: {each}"
@@ -205,24 +205,24 @@ internal sealed class OpenApiDocument
     private static JsonObject ProblemSchema() => new()
     {
         ["type"] = "object",
-        ["description"] = "What went wrong, as RFC 9457 says it.",
+        ["description"] = "Problem details, as defined by RFC 9457.",
         ["properties"] = new JsonObject
         {
-            ["type"] = new JsonObject { ["description"] = "The kind of problem: the address of its description.", ["type"] = "string", ["examples"] = SpecTypes.Array(ProblemTypes.All.Select(p => p.Type)) },
-            ["title"] = new JsonObject { ["description"] = "The kind in words.", ["type"] = "string" },
+            ["type"] = new JsonObject { ["description"] = "The problem type: the URL of its description.", ["type"] = "string", ["examples"] = SpecTypes.Array(ProblemTypes.All.Select(p => p.Type)) },
+            ["title"] = new JsonObject { ["description"] = "A short summary of the problem type.", ["type"] = "string" },
             ["status"] = new JsonObject { ["description"] = "The HTTP status code.", ["type"] = "integer", ["format"] = "int32" },
-            ["detail"] = new JsonObject { ["description"] = "What went wrong this time, and what to do.", ["type"] = "string" },
+            ["detail"] = new JsonObject { ["description"] = "What went wrong in this request, and how to fix it.", ["type"] = "string" },
             ["errors"] = new JsonObject
             {
-                ["description"] = "Every fault of the input at once.",
+                ["description"] = "All validation errors in the input.",
                 ["type"] = "array",
                 ["items"] = new JsonObject
                 {
                     ["type"] = "object",
                     ["properties"] = new JsonObject
                     {
-                        ["pointer"] = new JsonObject { ["description"] = "Where: a JSON pointer, empty for the whole document.", ["type"] = "string" },
-                        ["detail"] = new JsonObject { ["description"] = "What is wrong and what to do.", ["type"] = "string" },
+                        ["pointer"] = new JsonObject { ["description"] = "A JSON pointer, empty for the whole document.", ["type"] = "string" },
+                        ["detail"] = new JsonObject { ["description"] = "What is wrong and how to fix it.", ["type"] = "string" },
                     },
                     ["required"] = new JsonArray("pointer", "detail"),
                 },
@@ -233,10 +233,10 @@ internal sealed class OpenApiDocument
 
     private static JsonObject SecuritySchemes() => new()
     {
-        ["key"] = new JsonObject { ["type"] = "apiKey", ["in"] = "header", ["name"] = "x-functions-key", ["description"] = "A function key; its role says what it opens." },
-        ["code"] = new JsonObject { ["type"] = "apiKey", ["in"] = "query", ["name"] = "code", ["description"] = "The same key in the query, where a header cannot be sent. Queries are logged: prefer the header." },
-        ["entra"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer", ["bearerFormat"] = "JWT", ["description"] = "On Azure, where App Service authentication is on: a token of Microsoft Entra ID with an app role, besides a key. The lesser role counts." },
-        ["volunteer"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer", ["description"] = "A volunteer's token, or a host's, as its registration answered." },
+        ["key"] = new JsonObject { ["type"] = "apiKey", ["in"] = "header", ["name"] = "x-functions-key", ["description"] = "A function key; its role determines access." },
+        ["code"] = new JsonObject { ["type"] = "apiKey", ["in"] = "query", ["name"] = "code", ["description"] = "The same key in the query, if a header cannot be sent. URLs are logged: prefer the header." },
+        ["entra"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer", ["bearerFormat"] = "JWT", ["description"] = "On Azure with App Service authentication: a Microsoft Entra ID token with an app role, in addition to a key. The lower role applies." },
+        ["volunteer"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer", ["description"] = "A volunteer or host token, as returned on registration." },
     };
 
     private static JsonArray Security(Role? role)

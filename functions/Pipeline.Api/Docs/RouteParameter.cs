@@ -12,25 +12,25 @@ internal sealed partial record RouteParameter(string Name, string About, JsonObj
     private static readonly Dictionary<string, string> Meanings = new(StringComparer.Ordinal)
     {
         ["jobs/{id}"] = "The job's id.",
-        ["artifacts/{file}"] = "The name of a file that the job made, for instance confusion.png.",
-        ["frames/{file}"] = "The number of an image, from 0, and .png.",
+        ["artifacts/{file}"] = "The name of a file that the job produced, for example confusion.png.",
+        ["frames/{file}"] = "The zero-based frame number, followed by .png.",
         ["datasets/{name}"] = "The dataset.",
-        ["files/{file}"] = "The name of a file of the model, for instance model.onnx.",
-        ["files/{path}"] = "The path of a file; it may have slashes.",
+        ["files/{file}"] = "The name of a model file, for example model.onnx.",
+        ["files/{path}"] = "The path of a file; may contain slashes.",
         ["parts/{sha256}"] = "The SHA-256 of the whole file, in lower-case hexadecimal.",
-        ["{sha256}/{offset}"] = "Where in the file the part begins, in bytes.",
+        ["{sha256}/{offset}"] = "The byte offset of the part within the file.",
         ["models/{name}"] = "The model.",
-        ["{name}/{version}"] = "The model's version, from 1.",
+        ["{name}/{version}"] = "The model version, starting at 1.",
         ["streams/{name}"] = "The stream.",
         ["schedules/{name}"] = "The schedule.",
         ["users/{name}"] = "The user.",
         ["releases/{name}"] = "The release.",
         ["hosts/{id}"] = "The volunteer's host.",
         ["results/{id}"] = "The result that the host computes.",
-        ["subjects/{id}"] = "The job that has collected the rows.",
+        ["subjects/{id}"] = "The job that exported the rows.",
         ["schemas/{kind}"] = "The kind of spec.",
-        ["problems/{name}"] = "The kind of problem, for instance not-found.",
-        ["/{path}"] = "The path of a file of the dashboard; it may have slashes, and the empty one is the page.",
+        ["problems/{name}"] = "The problem type, for example not-found.",
+        ["/{path}"] = "The path of a dashboard file; may contain slashes. An empty path returns the page.",
     };
 
     /// <summary>The parameters of a route, in its order.</summary>
@@ -43,7 +43,7 @@ internal sealed partial record RouteParameter(string Name, string About, JsonObj
             var place = $"{(index == 0 ? "" : segments[index - 1])}/{segment}";
             var schema = IsOf("int") ? Number("int32") : IsOf("long") ? Number("int64") : new JsonObject { ["type"] = "string" };
             bool IsOf(string constraint) => route.Contains($"{segment.TrimEnd('}')}:{constraint}}}", StringComparison.Ordinal);
-            yield return new RouteParameter(segment.Trim('{', '}'), Meanings.GetValueOrDefault(place) ?? throw new InvalidOperationException($"Say in {nameof(RouteParameter)} what '{place}' means."), schema);
+            yield return new RouteParameter(segment.Trim('{', '}'), Meanings.GetValueOrDefault(place) ?? throw new InvalidOperationException($"Describe '{place}' in {nameof(RouteParameter)}."), schema);
         }
     }
 

@@ -22,7 +22,7 @@ internal static class SpecComponents
         yield return (Job, ClientSchemas.Of(new JsonObject
         {
             ["type"] = "object",
-            ["description"] = "The spec of a job. Its kind says what else it has.",
+            ["description"] = "A job spec. Its kind determines the remaining fields.",
             ["properties"] = new JsonObject([KeyValuePair.Create("kind", (JsonNode?)new JsonObject { ["type"] = "string", ["description"] = "The kind of job." }), .. shared.Select(name => KeyValuePair.Create(name, first[name]?.DeepClone()))]),
             ["required"] = SpecTypes.Array(["kind", .. Required(jobs[0].Schema).Intersect(shared)]),
             ["discriminator"] = new JsonObject
@@ -38,7 +38,7 @@ internal static class SpecComponents
             var schema = Moved(spec, spec.Schema);
             foreach (var word in (string[])["$schema", "$defs", "title"])
                 schema.Remove(word);
-            schema["externalDocs"] = new JsonObject { ["description"] = "The same with all that a validator can check.", ["url"] = $"/api/schemas/{spec.Kind}" };
+            schema["externalDocs"] = new JsonObject { ["description"] = "The schema with all validation rules.", ["url"] = $"/api/schemas/{spec.Kind}" };
             if (jobs.Contains(spec))
                 Inherit(schema, shared);
             yield return (NameOf(spec), schema);

@@ -8,7 +8,7 @@ namespace Pipeline.Api;
 /// <summary>Gives the JSON Schemas of specs to anybody: they tell what the app can do, and nothing of what it has.</summary>
 public sealed class SchemaFunctions(SpecSchemas schemas)
 {
-    /// <summary>The kinds of spec, and where their schemas are.</summary>
+    /// <summary>Lists the kinds of spec and the URLs of their schemas.</summary>
     [Function("ListSchemas")]
     [OpenToAll]
     [Answers(200, typeof(SchemaList))]
@@ -18,10 +18,10 @@ public sealed class SchemaFunctions(SpecSchemas schemas)
         return Responses.Ok(new SchemaList([.. schemas.All.Select(s => new SchemaLink(s.Kind, s.Description ?? "", $"/api/schemas/{s.Kind}"))]));
     }
 
-    /// <summary>The JSON Schema of one kind of spec.</summary>
+    /// <summary>Returns the JSON Schema for one kind of spec.</summary>
     [Function("GetSchema")]
     [OpenToAll]
-    [Answers(200, "application/schema+json", Headers = ["ETag: The version: a request with If-None-Match gets 304 if it is unchanged."])]
+    [Answers(200, "application/schema+json", Headers = ["ETag: The version. A request with If-None-Match returns 304 if it is unchanged."])]
     [Answers(304)]
     public IActionResult Get(
         [HttpTrigger(AuthorizationLevel.Anonymous, "get", Route = "api/schemas/{kind}")] HttpRequest request, string kind)
@@ -34,12 +34,12 @@ public sealed class SchemaFunctions(SpecSchemas schemas)
     }
 }
 
-/// <summary>The kinds of spec that the app takes.</summary>
-/// <param name="Schemas">Each with the place of its JSON Schema.</param>
+/// <summary>The kinds of spec that the app accepts.</summary>
+/// <param name="Schemas">Each kind with the URL of its JSON Schema.</param>
 public sealed record SchemaList(IReadOnlyList<SchemaLink> Schemas);
 
-/// <summary>Where the JSON Schema of a kind of spec is.</summary>
-/// <param name="Kind">The kind, for instance <c>batch</c>.</param>
-/// <param name="Description">What such a spec is.</param>
-/// <param name="Url">The schema's address on this app.</param>
+/// <summary>A link to the JSON Schema for one kind of spec.</summary>
+/// <param name="Kind">The kind, for example <c>batch</c>.</param>
+/// <param name="Description">A description of this kind of spec.</param>
+/// <param name="Url">The schema's URL on this app.</param>
 public sealed record SchemaLink(string Kind, string Description, string Url);

@@ -26,7 +26,9 @@ public static class SpecJson
     public static JsonElement Parse(ReadOnlyMemory<byte> json, int limit = MaxBytes)
     {
         if (json.Length > limit)
-            throw new SpecException("", $"The document has {ByteSize.Format(json.Length)}; at most {ByteSize.Format(limit)} are read. Put data into a dataset and name it.", ProblemTypes.TooLarge);
+            throw new SpecException("",
+                $"The document is {ByteSize.Format(json.Length)}; the limit is {ByteSize.Format(limit)}. "
+                + "Put the data in a dataset and reference it.", ProblemTypes.TooLarge);
         json = ToUtf8(json);
         if (!Utf8.IsValid(json.Span))
             throw new SpecException("", WrongByte(json.Span), ProblemTypes.MalformedJson);
@@ -36,7 +38,7 @@ public static class SpecJson
             using var document = JsonDocument.Parse(json[start..], Strictly);
             // The parser lets escapes through that are no characters; only a text with escapes can have them.
             if (json.Span.IndexOf("\\u"u8) >= 0 && !IsText(document.RootElement))
-                throw new SpecException("", "The document is not well-formed JSON: it holds half of a surrogate pair (\\ud800 to \\udfff), which is not a character.", ProblemTypes.MalformedJson);
+                throw new SpecException("", "The document is not well-formed JSON: it contains an unpaired surrogate (\\ud800 to \\udfff), which is not a character.", ProblemTypes.MalformedJson);
             return document.RootElement.Clone();
         }
         catch (JsonException e)
@@ -65,7 +67,7 @@ public static class SpecJson
         var before = json[..at];
         var column = Encoding.UTF8.GetCharCount(before[(before.LastIndexOf((byte)'\n') + 1)..]) + 1;
         var meant = json[at] >= 0xA0 ? $", which is '{(char)json[at]}' in Windows-1252" : "";
-        return $"The document is not UTF-8: at line {before.Count((byte)'\n') + 1}, column {column} is the byte 0x{json[at]:X2}{meant}. Save it as UTF-8.";
+        return $"The document is not UTF-8: line {before.Count((byte)'\n') + 1}, column {column} has byte 0x{json[at]:X2}{meant}. Save it as UTF-8.";
     }
 
     private static bool IsText(JsonElement element)

@@ -22,7 +22,7 @@ public sealed class SpecReader
     public static SpecReader Open(JsonElement root, List<SpecFault> faults)
     {
         if (root.ValueKind != JsonValueKind.Object)
-            throw new SpecException("", $"A spec is a JSON object; this is {SpecValue.Kind(root)}.");
+            throw new SpecException("", $"A spec must be a JSON object; got {SpecValue.Kind(root)}.");
         var reader = new SpecReader(root, "", faults);
         reader.Text("$schema"); // Editors want it; it says nothing to us.
         return reader;
@@ -140,7 +140,7 @@ public sealed class SpecReader
     public void End()
     {
         foreach (var property in _element.EnumerateObject().Where(p => !_known.Contains(p.Name)))
-            Refuse(property.Name, $"There is no field '{property.Name}' here.{NearestName.Hint(property.Name, _known.Where(k => k[0] != '$'))}");
+            Refuse(property.Name, $"Unknown field '{property.Name}'.{NearestName.Hint(property.Name, _known.Where(k => k[0] != '$'))}");
     }
 
     internal SpecReader? ReadObject(string name, bool required, string? shorthand) =>
@@ -157,7 +157,7 @@ public sealed class SpecReader
             return new SpecValue(this, name, value).Wrong<IReadOnlyList<SpecReader>>("an array of objects") ?? [];
         if (value.GetArrayLength() > maxCount)
         {
-            Refuse(name, $"It has {value.GetArrayLength()} entries; {maxCount} are allowed.");
+            Refuse(name, $"Must have at most {maxCount} entries; got {value.GetArrayLength()}.");
             return [];
         }
         var sections = new List<SpecReader>();
@@ -167,7 +167,7 @@ public sealed class SpecReader
             if (Open(entry, $"{_pointer}/{place}", shorthand) is { } section)
                 sections.Add(section);
             else
-                Refuse(place, $"It must be an object; this is {SpecValue.Kind(entry)}.", escaped: true);
+                Refuse(place, $"Must be an object; got {SpecValue.Kind(entry)}.", escaped: true);
         }
         return sections;
     }

@@ -38,7 +38,7 @@ public sealed class SpecTable(string? about = null)
     public static SpecTable OfDocument(string about)
     {
         var table = new SpecTable(about);
-        table.Text("$schema", "The address of this schema, for editors.");
+        table.Text("$schema", "The URL of this schema, for editors.");
         return table;
     }
 

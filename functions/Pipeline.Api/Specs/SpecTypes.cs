@@ -35,9 +35,9 @@ internal static partial class SpecTypes
     {
         var text = value.Json.GetString()!;
         if (text.Length == 0)
-            return value.Refuse<string>("It must not be empty.");
+            return value.Refuse<string>("Must not be empty.");
         return text.Length <= maxLength || text.EnumerateRunes().Count() <= maxLength ? text
-            : value.Refuse<string>($"It has {text.Length:N0} characters; {maxLength:N0} are allowed.");
+            : value.Refuse<string>($"Must be at most {maxLength:N0} characters; got {text.Length:N0}.");
     }
 
     /// <summary>A cron expression, as far as its form tells one: several fields, or a word such as <c>@daily</c>.</summary>
@@ -63,11 +63,12 @@ internal static partial class SpecTypes
             if (value.Json.ValueKind == JsonValueKind.String)
                 return ReadText(value, maxLength);
             if (value.Json.ValueKind != JsonValueKind.Array || value.Json.EnumerateArray().Any(line => line.ValueKind != JsonValueKind.String))
-                return value.Wrong<string>("a text or an array of texts, its lines");
+                return value.Wrong<string>("a string or an array of strings, one per line");
             var text = string.Join('\n', value.Json.EnumerateArray().Select(line => line.GetString()));
             if (string.IsNullOrWhiteSpace(text))
-                return value.Refuse<string>("It must not be empty.");
-            return text.Length <= maxLength ? text : value.Fault<string>($"It has {text.Length:N0} characters; {maxLength:N0} are allowed.");
+                return value.Refuse<string>("Must not be empty.");
+            return text.Length <= maxLength ? text
+                : value.Fault<string>($"Must be at most {maxLength:N0} characters; got {text.Length:N0}.");
         });
 
     /// <summary>One of a few words.</summary>
@@ -89,9 +90,9 @@ internal static partial class SpecTypes
         value =>
         {
             if (!IsInteger(value.Json, out var number))
-                return value.Wrong<T?>("a whole number");
+                return value.Wrong<T?>("an integer");
             return number >= long.CreateChecked(min) && number <= long.CreateChecked(max) ? T.CreateChecked(number)
-                : value.Refuse<T?>(string.Create(CultureInfo.InvariantCulture, $"{number} is outside {min} to {max}."));
+                : value.Refuse<T?>(string.Create(CultureInfo.InvariantCulture, $"Must be between {min} and {max}; got {number}."));
         });
 
     /// <summary>A finite number from <paramref name="min"/> to <paramref name="max"/>.</summary>
@@ -102,7 +103,7 @@ internal static partial class SpecTypes
             if (value.Json.ValueKind != JsonValueKind.Number || !value.Json.TryGetDouble(out var number) || !double.IsFinite(number))
                 return value.Wrong<double?>("a number");
             return number >= min && number <= max ? number
-                : value.Refuse<double?>(string.Create(CultureInfo.InvariantCulture, $"{number} is outside {min} to {max}."));
+                : value.Refuse<double?>(string.Create(CultureInfo.InvariantCulture, $"Must be between {min} and {max}; got {number}."));
         });
 
     /// <summary>A size such as <c>"64MB"</c>, or a number of bytes.</summary>
@@ -123,7 +124,7 @@ internal static partial class SpecTypes
                 return value.Wrong<long?>("a size such as \"64MB\"");
             if (bytes >= min && bytes <= max)
                 return bytes;
-            var detail = $"{ByteSize.Format(bytes)} is outside {ByteSize.Format(min)} to {ByteSize.Format(max)}.";
+            var detail = $"Must be between {ByteSize.Format(min)} and {ByteSize.Format(max)}; got {ByteSize.Format(bytes)}.";
             return isText ? value.Fault<long?>(detail) : value.Refuse<long?>(detail);
         });
 
@@ -142,14 +143,15 @@ internal static partial class SpecTypes
         {
             ["type"] = "string",
             ["pattern"] = TimePattern,
-            [Note] = $"A whole number and ms, s, m, h or d: {Duration.Format(min)} to {Duration.Format(max)}.",
+            [Note] = $"An integer followed by ms, s, m, h or d: {Duration.Format(min)} to {Duration.Format(max)}.",
         },
         value =>
         {
             if (value.Json.ValueKind != JsonValueKind.String || !Duration.TryParse(value.Json.GetString()!, out var time))
                 return value.Wrong<TimeSpan?>("a duration such as \"500ms\", \"30s\", \"5m\", \"2h\" or \"1d\"");
             return time >= min && time <= max ? time
-                : value.Fault<TimeSpan?>($"{Duration.Format(time)} is outside {Duration.Format(min)} to {Duration.Format(max)}.");
+                : value.Fault<TimeSpan?>(
+                    $"Must be between {Duration.Format(min)} and {Duration.Format(max)}; got {Duration.Format(time)}.");
         });
 
     /// <summary>True or false.</summary>
@@ -169,12 +171,12 @@ internal static partial class SpecTypes
         value =>
         {
             if (value.Json.ValueKind != JsonValueKind.Array || value.Json.EnumerateArray().Any(e => e.ValueKind != JsonValueKind.String))
-                return value.Wrong<IReadOnlyList<string>>("an array of texts");
+                return value.Wrong<IReadOnlyList<string>>("an array of strings");
             var texts = value.Json.EnumerateArray().Select(e => e.GetString()!).ToList();
             if (texts.Count > maxCount)
-                return value.Refuse<IReadOnlyList<string>>($"It has {texts.Count} entries; {maxCount} are allowed.");
+                return value.Refuse<IReadOnlyList<string>>($"Must have at most {maxCount} entries; got {texts.Count}.");
             return texts.GroupBy(t => t, StringComparer.OrdinalIgnoreCase).FirstOrDefault(g => g.Count() > 1) is { } twice
-                ? value.Fault<IReadOnlyList<string>>($"'{twice.Key}' is there twice.") : texts;
+                ? value.Fault<IReadOnlyList<string>>($"'{twice.Key}' is listed twice.") : texts;
         });
 
     /// <summary>An array of numbers from <paramref name="min"/> to <paramref name="max"/>, or a word, which gives an empty one.</summary>
@@ -190,14 +192,16 @@ internal static partial class SpecTypes
         value =>
         {
             if (value.Json.ValueKind == JsonValueKind.String)
-                return value.Json.GetString() == word ? [] : value.Refuse<IReadOnlyList<double>>($"'{SpecValue.Shorten(value.Json.GetString()!)}' is not '{word}', nor an array of numbers.");
+                return value.Json.GetString() == word ? [] : value.Refuse<IReadOnlyList<double>>(
+                    $"Must be '{word}' or an array of numbers; got '{SpecValue.Shorten(value.Json.GetString()!)}'.");
             if (value.Json.ValueKind != JsonValueKind.Array || value.Json.GetArrayLength() == 0 || value.Json.EnumerateArray().Any(e => e.ValueKind != JsonValueKind.Number))
                 return value.Wrong<IReadOnlyList<double>>($"'{word}' or an array of numbers");
             if (value.Json.GetArrayLength() > maxCount)
-                return value.Refuse<IReadOnlyList<double>>($"It has {value.Json.GetArrayLength()} entries; {maxCount} are allowed.");
+                return value.Refuse<IReadOnlyList<double>>($"Must have at most {maxCount} entries; got {value.Json.GetArrayLength()}.");
             var numbers = value.Json.EnumerateArray().Select(e => e.TryGetDouble(out var number) ? number : double.NaN).ToList();
             return numbers.TrueForAll(n => n >= min && n <= max) ? numbers
-                : value.Refuse<IReadOnlyList<double>>(string.Create(CultureInfo.InvariantCulture, $"{numbers.Find(n => !(n >= min && n <= max))} is outside {min} to {max}."));
+                : value.Refuse<IReadOnlyList<double>>(string.Create(CultureInfo.InvariantCulture,
+                    $"Must be between {min} and {max}; got {numbers.Find(n => !(n >= min && n <= max))}."));
         });
 
     /// <summary>An object whose values are texts, in its own order.</summary>
@@ -226,12 +230,12 @@ internal static partial class SpecTypes
                 if (property.Value.ValueKind == JsonValueKind.String && property.Value.GetString() is { Length: > 0 } text)
                     map.Add(new(property.Name, text));
                 else
-                    value.RefuseEntry(property.Name, $"It must be a text that is not empty; this is {SpecValue.Kind(property.Value)}.");
+                    value.RefuseEntry(property.Name, $"Must be a non-empty string; got {SpecValue.Kind(property.Value)}.");
             }
             if (entries < minCount)
-                value.Refuse<string>("It must have at least one entry.");
+                value.Refuse<string>("Must have at least one entry.");
             if (map.Count > maxCount)
-                value.Refuse<string>($"It has {map.Count} entries; {maxCount} are allowed.");
+                value.Refuse<string>($"Must have at most {maxCount} entries; got {map.Count}.");
             return map;
         });
 
@@ -248,10 +252,10 @@ internal static partial class SpecTypes
             if (value.Json.ValueKind != JsonValueKind.Object)
                 return value.Wrong<IReadOnlyList<KeyValuePair<string, JsonElement>>>("an object");
             foreach (var property in value.Json.EnumerateObject().Where(p => p.Value.ValueKind == JsonValueKind.Object))
-                value.RefuseEntry(property.Name, "It must be a text, a number, true, false, null, or a list of these; this is an object.");
+                value.RefuseEntry(property.Name, "Must be a string, a number, true, false, null, or an array of these; got an object.");
             var map = value.Json.EnumerateObject().Where(p => p.Value.ValueKind != JsonValueKind.Object).Select(p => KeyValuePair.Create(p.Name, p.Value)).ToList();
             return map.Count <= maxCount ? map
-                : value.Refuse<IReadOnlyList<KeyValuePair<string, JsonElement>>>($"It has {map.Count} entries; {maxCount} are allowed.");
+                : value.Refuse<IReadOnlyList<KeyValuePair<string, JsonElement>>>($"Must have at most {maxCount} entries; got {map.Count}.");
         });
 
     /// <summary>An object whose values are datasets, in its own order: their names, or objects that also say which version is meant.</summary>
@@ -266,8 +270,8 @@ internal static partial class SpecTypes
                 ["properties"] = new JsonObject
                 {
                     ["dataset"] = new JsonObject { ["type"] = "string", ["minLength"] = 1, ["description"] = "The dataset's name." },
-                    ["version"] = new JsonObject { ["type"] = "integer", ["minimum"] = 0, ["description"] = "One of its versions; by default the latest." },
-                    ["asOf"] = new JsonObject { ["type"] = "string", ["description"] = "A date or time (ISO 8601, UTC): the version that was the latest then." },
+                    ["version"] = new JsonObject { ["type"] = "integer", ["minimum"] = 0, ["description"] = "The dataset version. Default: the latest." },
+                    ["asOf"] = new JsonObject { ["type"] = "string", ["description"] = "A date or time (ISO 8601, UTC): the latest version as of that time." },
                 },
                 ["required"] = new JsonArray("dataset"),
                 ["additionalProperties"] = false,
@@ -287,7 +291,7 @@ internal static partial class SpecTypes
                     value.RefuseEntry(property.Name, fault);
             }
             if (map.Count > maxCount)
-                value.Refuse<string>($"It has {map.Count} entries; {maxCount} are allowed.");
+                value.Refuse<string>($"Must have at most {maxCount} entries; got {map.Count}.");
             return map;
         });
 
@@ -296,20 +300,20 @@ internal static partial class SpecTypes
         if (json.ValueKind == JsonValueKind.String && json.GetString() is { Length: > 0 } name)
             return (new DatasetVersion(name), "");
         if (json.ValueKind != JsonValueKind.Object)
-            return (null, $"It must be a text that is not empty, or an object with 'dataset'; this is {SpecValue.Kind(json)}.");
+            return (null, $"Must be a non-empty string, or an object with 'dataset'; got {SpecValue.Kind(json)}.");
         if (json.EnumerateObject().FirstOrDefault(p => p.Name is not ("dataset" or "version" or "asOf")) is { Value.ValueKind: not JsonValueKind.Undefined } other)
-            return (null, $"There is no field '{SpecValue.Shorten(other.Name)}'; a table has dataset, version and asOf.");
+            return (null, $"Unknown field '{SpecValue.Shorten(other.Name)}'; a table has the fields dataset, version and asOf.");
         if (!json.TryGetProperty("dataset", out var dataset) || dataset.ValueKind != JsonValueKind.String || dataset.GetString()!.Length == 0)
             return (null, "The field 'dataset' must name a dataset.");
         long number = 0;
         if (json.TryGetProperty("version", out var version) && (!IsInteger(version, out number) || number < 0))
-            return (null, "The field 'version' must be a whole number from 0.");
+            return (null, "The field 'version' must be a non-negative integer.");
         DateTimeOffset at = default;
         if (json.TryGetProperty("asOf", out var asOf)
             && !(asOf.ValueKind == JsonValueKind.String && DateTimeOffset.TryParse(asOf.GetString(), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out at) && asOf.GetString() is [_, _, _, _, '-', ..]))
             return (null, "The field 'asOf' must be a date or time such as \"2026-12-01\" or \"2026-12-01T08:00:00Z\".");
         return version.ValueKind != JsonValueKind.Undefined && asOf.ValueKind != JsonValueKind.Undefined
-            ? (null, "It has 'version' and 'asOf'; use one of them.")
+            ? (null, "Specify either 'version' or 'asOf', not both.")
             : (new DatasetVersion(dataset.GetString()!, version.ValueKind == JsonValueKind.Undefined ? null : number, asOf.ValueKind == JsonValueKind.Undefined ? null : at), "");
     }
 

@@ -14,7 +14,7 @@ internal readonly record struct SpecValue(SpecReader Reader, string Name, JsonEl
 
     /// <summary>Tells of a value of another type.</summary>
     /// <param name="wanted">The type, with its article.</param>
-    public T? Wrong<T>(string wanted) => Refuse<T>($"It must be {wanted}; this is {Kind(Json)}.");
+    public T? Wrong<T>(string wanted) => Refuse<T>($"Must be {wanted}; got {Kind(Json)}.");
 
     /// <summary>Tells of a value that a JSON Schema cannot find wrong.</summary>
     public T? Fault<T>(string detail)
@@ -31,7 +31,7 @@ internal readonly record struct SpecValue(SpecReader Reader, string Name, JsonEl
     {
         JsonValueKind.Object => "an object",
         JsonValueKind.Array => "an array",
-        JsonValueKind.String => "a text",
+        JsonValueKind.String => "a string",
         JsonValueKind.Number => $"the number {Shorten(value.GetRawText())}",
         JsonValueKind.True => "true",
         JsonValueKind.False => "false",

@@ -55,7 +55,8 @@ internal sealed class OrderSink(int index, TimeSpan? expires, IReadOnlyList<IStr
         }
         catch (ConditionFailedException e)
         {
-            throw new StreamFencedException($"Another host has executed the orders of {last.Place} of stream '{last.Stream}' up to a later commit.", e);
+            throw new StreamFencedException(
+                $"Another host has already executed the orders of {last.Place} of stream '{last.Stream}' up to a later commit.", e);
         }
     }
 

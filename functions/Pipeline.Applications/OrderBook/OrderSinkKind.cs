@@ -6,7 +6,7 @@ internal sealed class OrderSinkKind(BookStore books, DatasetSinkKind datasets, H
 {
     private static readonly SpecTable Table = new();
     private static readonly SpecTable OrderTable = new();
-    private static readonly SpecField<SpecReader?> Orders = Table.Section("orders", OrderTable, "Executes limit orders against the ticks among the rows.");
+    private static readonly SpecField<SpecReader?> Orders = Table.Section("orders", OrderTable, "Executes limit orders against the rows that are ticks.");
     private static readonly SpecField<TimeSpan?> Expire = OrderTable.Time("expire", TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30), "Lifetime of an order.");
 
     static OrderSinkKind()
@@ -23,20 +23,21 @@ internal sealed class OrderSinkKind(BookStore books, DatasetSinkKind datasets, H
     {
         if (reader.Read(Orders) is not { } orders)
         {
-            reader.Fault(Field, "It is an object with 'dataset' or 'hub', where executions go.");
+            reader.Fault(Field, "Must be an object with 'dataset' or 'hub', the destination for executions.");
             return null;
         }
 
         var sound = true;
         if (context.IsWindowed) Fault("Orders are executed row by row: the query must have no windows.");
         else if (context.Result is { } result && OrderRows.Columns.Where(c => !result.Any(r => r.Name.Equals(c, StringComparison.OrdinalIgnoreCase))).ToList() is { Count: > 0 } missing)
-            Fault($"The query's result lacks {string.Join(", ", missing)}. It needs {string.Join(", ", OrderRows.Columns)}; a row whose side is null is a tick.");
+            Fault($"The query's result is missing {string.Join(", ", missing)}. It needs {string.Join(", ", OrderRows.Columns)}; "
+                + "a row whose side is null is a tick.");
         var expires = orders.Read(Expire);
         var inner = context with { IsWindowed = false, Result = ExecutionFile.Columns };
         var targets = new List<IStreamSink?>();
         if (orders.Has(datasets.Field)) targets.Add(datasets.Read(orders, inner));
         if (orders.Has(hubs.Field)) targets.Add(hubs.Read(orders, inner));
-        if (targets.Count == 0) orders.Fault(null, "Say where executions go: 'dataset', 'hub' or both.");
+        if (targets.Count == 0) orders.Fault(null, "Specify a destination for executions: 'dataset', 'hub' or both.");
         orders.End();
         return sound && targets.Count > 0 && targets.TrueForAll(t => t is not null) ? new OrderSink(context.Index, expires, [.. targets.OfType<IStreamSink>()], books) : null;
 

@@ -1,8 +1,8 @@
 namespace Pipeline.Governance;
 
-/// <summary>Records of the log, newest first.</summary>
+/// <summary>A page of audit log records, newest first.</summary>
 /// <param name="Records">The records.</param>
-/// <param name="Broken">The first of them, from the newest, that is missing, unreadable, or does not follow from the one before it; null
-/// where the chain holds.</param>
-/// <param name="Before">What to ask for to have the records before these; null where there are none.</param>
+/// <param name="Broken">The newest record that is missing, unreadable or does not match the previous record's hash; null if the chain is
+/// intact.</param>
+/// <param name="Before">The value of <c>before</c> for the next page of older records; null if there are none.</param>
 public sealed record AuditPage(IReadOnlyList<AuditRecord> Records, long? Broken, long? Before);

@@ -21,7 +21,7 @@ internal sealed class PrivacyBudgets(IObjectStore store, TimeProvider time)
         {
             former = budget?.Terms is { } has && has != terms ? has : null;
             if (former is not null && !replaces)
-                throw new ConflictException($"The dataset '{dataset}' has a budget of {former}, which all its releases share. Leave 'budget' out to keep it, or change it for all with --change-budget (changeBudget=1 in the address).");
+                throw new ConflictException($"Dataset '{dataset}' has a privacy budget of {former}, shared by all its releases. Omit 'budget' to keep it, or change it for all with --change-budget (changeBudget=1 in the URL).");
             return budget is null ? new PrivacyBudget(terms.Epsilon, Duration.Format(terms.Period), time.GetUtcNow(), [])
                 : budget.Terms == terms ? null
                 : budget with { Epsilon = terms.Epsilon, Period = Duration.Format(terms.Period) };
@@ -38,12 +38,12 @@ internal sealed class PrivacyBudgets(IObjectStore store, TimeProvider time)
     public Task ChargeAsync(string dataset, string name, double epsilon, CancellationToken cancellationToken) => ChangeAsync(dataset, budget =>
     {
         if (budget is null)
-            throw new ConflictException($"The dataset '{dataset}' has no budget any more. Approve the release again.");
+            throw new ConflictException($"Dataset '{dataset}' no longer has a privacy budget. Approve the release again.");
         if (budget.Charges.Any(c => c.Name == name))
             return null;
         return budget.Has(epsilon) ? budget with { Charges = [.. budget.Charges, new BudgetCharge(name, epsilon, time.GetUtcNow())] }
             : throw new ConflictException(FormattableString.Invariant(
-                $"The budget of this data is spent: {budget.Spent:0.###} of {budget.Epsilon:0.###}, and an answer takes {epsilon:0.###}. There is enough again from {budget.AvailableFrom(epsilon):yyyy-MM-dd HH:mm} UTC. Answers that were given stay."));
+                $"Privacy budget exhausted: {budget.Spent:0.###} of {budget.Epsilon:0.###} spent, and a result costs {epsilon:0.###}. Enough is available from {budget.AvailableFrom(epsilon):yyyy-MM-dd HH:mm} UTC. Earlier results are retained."));
     }, cancellationToken);
 
     private async Task ChangeAsync(string dataset, Func<PrivacyBudget?, PrivacyBudget?> change, CancellationToken cancellationToken)

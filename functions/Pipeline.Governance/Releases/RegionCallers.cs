@@ -21,7 +21,8 @@ internal sealed record RegionCallers(IReadOnlyList<(byte[] Hash, string Region)>
     /// <summary>The region of a setting's last part.</summary>
     /// <exception cref="InvalidOperationException">It is none.</exception>
     public static string RegionOf(string text, string setting) =>
-        Region.Normalise(text) ?? throw new InvalidOperationException($"The setting {setting}__{text} ends with no region. Call it {setting}__westeurope, for instance.");
+        Region.Normalise(text) ?? throw new InvalidOperationException(
+            $"The setting {setting}__{text} does not end in a region name. Use a name such as {setting}__westeurope.");
 
     /// <summary>The region whose key an Authorization header has; null where it has none that is known.</summary>
     public string? Find(string authorization)
@@ -40,5 +41,7 @@ internal sealed record RegionCallers(IReadOnlyList<(byte[] Hash, string Region)>
     }
 
     private static byte[] Hash(string text, string region) => text.Length == 64 && text.All(char.IsAsciiHexDigit) ? Convert.FromHexString(text)
-        : throw new InvalidOperationException($"The setting {Setting}__{region} must hold SHA-256 hashes of keys, each 64 hexadecimal digits, separated by commas. printf %s KEY | sha256sum makes one.");
+        : throw new InvalidOperationException(
+            $"The setting {Setting}__{region} must contain comma-separated SHA-256 key hashes, 64 hexadecimal digits each. "
+            + "To compute a hash: printf %s KEY | sha256sum");
 }

@@ -3,25 +3,25 @@ using System.Text.Json.Serialization;
 
 namespace Pipeline.Governance;
 
-/// <summary>The totals of one region: all that leaves it.</summary>
+/// <summary>The totals of one region: the only data that leaves it.</summary>
 /// <param name="Release">The release.</param>
-/// <param name="Region">Where the totals are from.</param>
-/// <param name="From">When the time began for which this answer stays the same.</param>
-/// <param name="Until">When it ends.</param>
+/// <param name="Region">The region the totals come from.</param>
+/// <param name="From">The start of the period for which this result is cached.</param>
+/// <param name="Until">The end of that period.</param>
 /// <param name="Columns">The columns of the release's query.</param>
-/// <param name="Others">Whether groups that are too small are added up in a row, if that is large enough.</param>
-/// <param name="Rows">A row a group.</param>
+/// <param name="Others">Whether suppressed groups are combined into one row, provided that row is large enough.</param>
+/// <param name="Rows">One row per group.</param>
 public sealed record ReleaseAnswer(string Release, string Region, DateTimeOffset From, DateTimeOffset Until, IReadOnlyList<ReleasedColumn> Columns, bool Others, IReadOnlyList<ReleasedRow> Rows);
 
 /// <summary>A column of released totals.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Type">The SQL type of what is grouped by; <c>BIGINT</c> or <c>DOUBLE</c> for totals.</param>
-/// <param name="Kind">What it is.</param>
-/// <param name="Noise">How far the noise in each number of it is from zero on average: two numbers for an average, one for other totals.</param>
-/// <param name="Middle">For an average: what was taken from each value.</param>
+/// <param name="Name">The column name.</param>
+/// <param name="Type">The SQL type of a grouping column; <c>BIGINT</c> or <c>DOUBLE</c> for totals.</param>
+/// <param name="Kind">The kind of column.</param>
+/// <param name="Noise">The mean absolute noise in each of its numbers: two numbers for an average, one for other totals.</param>
+/// <param name="Middle">For an average: the offset that was subtracted from each value.</param>
 public sealed record ReleasedColumn(string Name, string Type, ReleasedKind Kind, IReadOnlyList<double> Noise, double Middle);
 
-/// <summary>What a released column is.</summary>
+/// <summary>The kind of a released column.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<ReleasedKind>))]
 public enum ReleasedKind
 {
@@ -39,7 +39,7 @@ public enum ReleasedKind
 }
 
 /// <summary>The totals of a group.</summary>
-/// <param name="Others">Whether the row stands for all groups that are not shown.</param>
-/// <param name="Group">The values that are grouped by; nulls for the others.</param>
-/// <param name="Totals">The numbers of all totals, one after another.</param>
+/// <param name="Others">Whether the row combines all suppressed groups.</param>
+/// <param name="Group">The grouping values; nulls in the row of suppressed groups.</param>
+/// <param name="Totals">The numbers of all totals, in column order.</param>
 public sealed record ReleasedRow(bool Others, IReadOnlyList<JsonElement> Group, IReadOnlyList<double> Totals);

@@ -43,15 +43,15 @@ public sealed class ReleaseApprovals
         CheckColumns(spec, query);
         await _jobs.CheckAsync(BatchSpec(name, null, query, spec), $"release {name}", cancellationToken);
         if (spec.Budget is null && await _budgets.FindAsync(dataset, cancellationToken) is null)
-            throw new SpecException("/budget", $"The dataset '{dataset}' has no budget yet. Say what all its releases may take together: {{\"epsilon\": 4, \"period\": \"30d\"}}.");
+            throw new SpecException("/budget", $"Dataset '{dataset}' has no privacy budget yet. Specify the total for all its releases: {{\"epsilon\": 4, \"period\": \"30d\"}}.");
 
         var noise = new ReleaseNoise(query, spec, DiscreteLaplace.Secure);
         var release = new Release(
             name, RandomNumberGenerator.GetString("0123456789abcdefghjkmnpqrstvwxyz", 6), dataset, _time.GetUtcNow(), Caller.Current?.Name ?? "the app",
             (int)noise.Threshold, noise.Margins, SpecJson.Parse(json, ReleaseSpec.MaxBytes));
-        await _rules.RecordAsync("release", [DataUse.Dataset(dataset)], $"release {name} is approved: totals to {string.Join(", ", spec.To)}", cancellationToken);
+        await _rules.RecordAsync("release", [DataUse.Dataset(dataset)], $"release {name} approved: totals to {string.Join(", ", spec.To)}", cancellationToken);
         if (spec.Budget is { } terms && await _budgets.SetAsync(dataset, terms, changesBudget, cancellationToken) is { } former)
-            await _rules.RecordAsync("release", [DataUse.Dataset(dataset)], $"the budget changes from {former} to {terms}", cancellationToken);
+            await _rules.RecordAsync("release", [DataUse.Dataset(dataset)], $"budget changed from {former} to {terms}", cancellationToken);
         await _releases.WriteAsync(release, cancellationToken);
         return await ViewAsync(release, cancellationToken);
     }
@@ -78,7 +78,7 @@ public sealed class ReleaseApprovals
     internal async Task DeleteAsync(string name, CancellationToken cancellationToken)
     {
         var release = await _releases.FindAsync(name, cancellationToken) ?? throw Unknown(name);
-        await _rules.RecordAsync("release", [DataUse.Dataset(release.Dataset)], $"release {name} is taken back", cancellationToken);
+        await _rules.RecordAsync("release", [DataUse.Dataset(release.Dataset)], $"release {name} revoked", cancellationToken);
         await _releases.DeleteAsync(name, cancellationToken);
     }
 
@@ -99,7 +99,7 @@ public sealed class ReleaseApprovals
             throw new SpecException("/query", e.Message);
         }
         if (!table.Columns.Any(c => string.Equals(c.Name, spec.Member, StringComparison.OrdinalIgnoreCase)))
-            throw new SpecException("/member", $"The dataset '{dataset}' has no column '{spec.Member}'. It has {string.Join(", ", table.Columns.Take(20).Select(c => c.Name))}.");
+            throw new SpecException("/member", $"Dataset '{dataset}' has no column '{spec.Member}'. Columns: {string.Join(", ", table.Columns.Take(20).Select(c => c.Name))}.");
         try
         {
             return await MemberQueryReader.ReadAsync(spec.Query, spec.Member, table, cancellationToken);
@@ -137,16 +137,17 @@ public sealed class ReleaseApprovals
     {
         var bounded = query.Totals.Where(t => t.Kind is MemberColumnKind.Sum or MemberColumnKind.Average).Select(t => t.Name).ToList();
         var faults = bounded.Where(name => !spec.Bounds.ContainsKey(name))
-            .Select(name => new SpecFault("/bounds", $"Say what one member contributes to '{name}' at least and at most: \"bounds\": {{\"{name}\": [0, 1000]}}. What is beyond counts as the bound."))
-            .Concat(spec.Bounds.Keys.Except(bounded, StringComparer.OrdinalIgnoreCase).Select(name => new SpecFault("/bounds", $"'{name}' is no sum or average of the query.")))
+            .Select(name => new SpecFault("/bounds", $"Specify the minimum and maximum that one member contributes to '{name}': \"bounds\": {{\"{name}\": [0, 1000]}}. Values outside are clamped."))
+            .Concat(spec.Bounds.Keys.Except(bounded, StringComparer.OrdinalIgnoreCase).Select(name => new SpecFault("/bounds",
+                $"'{name}' is not a sum or average in the query.")))
             .Concat(query.Columns.Where(c => c.Name.EndsWith(Margin, StringComparison.OrdinalIgnoreCase) || c.Name.ToLowerInvariant() is Regions or Others)
-                .Select(c => new SpecFault("/query", $"The result has a column of its own that may be called '{c.Name}'. Give yours another name with AS.")))
+                .Select(c => new SpecFault("/query", $"'{c.Name}' may clash with a column that the result adds. Rename your column with AS.")))
             .ToList();
         // A limit that nobody has chosen would distort the totals, and nobody would know.
         if (spec.MemberGroups is null && query.Groups.Any())
-            faults.Add(new SpecFault("/memberGroups", $"Say in how many groups one '{spec.Member}' counts: 1 if each is in one group alone. With a higher number, more is counted and there is more noise."));
+            faults.Add(new SpecFault("/memberGroups", $"Specify the maximum number of groups per '{spec.Member}': 1 if each is in only one group. A higher number counts more data but adds more noise."));
         if (spec.MemberRows is null && query.Totals.Any(t => t.Kind is MemberColumnKind.Rows or MemberColumnKind.Values or MemberColumnKind.Average))
-            faults.Add(new SpecFault("/memberRows", $"Say how many rows of one '{spec.Member}' count in a group. With a higher number, more is counted and there is more noise."));
+            faults.Add(new SpecFault("/memberRows", $"Specify the maximum number of rows per '{spec.Member}' in a group. A higher number counts more data but adds more noise."));
         if (faults.Count > 0)
             throw new SpecException(faults);
     }

@@ -17,7 +17,7 @@ public sealed class ReleaseFunctions(ReleaseApprovals releases, ReleaseTotals to
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/releases")] HttpRequest request,
         CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await releases.ListAsync(cancellationToken)));
 
-    /// <summary>Shows a release, with what the budget of its data has left.</summary>
+    /// <summary>Returns a release and its dataset's remaining privacy budget.</summary>
     [Function("GetRelease")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(ReleaseView))]
@@ -26,11 +26,11 @@ public sealed class ReleaseFunctions(ReleaseApprovals releases, ReleaseTotals to
         string name,
         CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await releases.GetAsync(name, cancellationToken)));
 
-    /// <summary>Approves that other regions get the totals of a query, in the place of what was approved under the name before.</summary>
+    /// <summary>Approves releasing a query's totals to other regions, replacing any earlier release with this name.</summary>
     [Function("PutRelease")]
     [RequiresRole(Role.Operator)]
     [Takes]
-    [Query("changeBudget", "1: changes the budget that the dataset's releases share.", 0, 1, 0)]
+    [Query("changeBudget", "1: changes the privacy budget shared by the dataset's releases.", 0, 1, 0)]
     [Answers(200, typeof(ReleaseView))]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
     public Task<IActionResult> PutAsync(
@@ -42,7 +42,7 @@ public sealed class ReleaseFunctions(ReleaseApprovals releases, ReleaseTotals to
         return Responses.Ok(await releases.ApproveAsync(name, json, Responses.Number(request.Query, "changeBudget", 0, 1) == 1, cancellationToken));
     });
 
-    /// <summary>Takes a release back: no region gets its totals any more.</summary>
+    /// <summary>Revokes a release, so that no region receives its totals any more.</summary>
     [Function("DeleteRelease")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
@@ -55,11 +55,11 @@ public sealed class ReleaseFunctions(ReleaseApprovals releases, ReleaseTotals to
         return new NoContentResult();
     });
 
-    /// <summary>Gives the app of another region the totals that are released to it: 200, or 202 while they are being made. It shows the key of its region as
-    /// <c>Authorization: Bearer KEY</c>.</summary>
+    /// <summary>Returns the released totals to another region's app: 200, or 202 while they are being computed. The caller sends its
+    /// region's key as <c>Authorization: Bearer KEY</c>.</summary>
     [Function("GetReleasedTotals")]
     [OpenToAll]
-    [NotAudited("Each answer has a record of its own, which names the region.")]
+    [NotAudited("Each response has its own audit record, which names the region.")]
     [Answers(200, typeof(ReleaseAnswer))]
     [Answers(202)]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy)]

@@ -48,7 +48,7 @@ internal sealed class ReleaseStore(IObjectStore store)
         }
         catch (ConditionFailedException)
         {
-            return await FindAnswerAsync(release, turn, cancellationToken) ?? throw new StorageException("The release was deleted at the same time.");
+            return await FindAnswerAsync(release, turn, cancellationToken) ?? throw new StorageException("The release was deleted concurrently.");
         }
     }
 

@@ -37,7 +37,7 @@ public sealed class ReleaseTotals
     /// <param name="authorization">The request's Authorization header.</param>
     /// <exception cref="DataPolicyException">It has no key of a region.</exception>
     internal string RegionOf(string authorization) => _callers.Find(authorization) ?? throw new DataPolicyException(
-        "release/caller", $"The request has no key of a region that may ask. Send it as Authorization: Bearer KEY; the setting {RegionCallers.Setting}__REGION of this app lists its hash.");
+        "release/caller", $"The request has no key for an authorised region. Send it as Authorization: Bearer KEY; its hash must be in this app's setting {RegionCallers.Setting}__REGION.");
 
     /// <summary>The totals for a region; null while they are being made.</summary>
     /// <exception cref="NotFoundException">There is no such release.</exception>
@@ -45,12 +45,13 @@ public sealed class ReleaseTotals
     /// <exception cref="ConflictException">The budget is spent, or the totals cannot be made.</exception>
     internal async Task<ReleaseAnswer?> AnswerAsync(HubJobs jobs, string name, string to, CancellationToken cancellationToken)
     {
-        var release = await _releases.FindAsync(name, cancellationToken) ?? throw new NotFoundException($"There is no release '{name}' here. An operator of this region approves one with 'pipeline release apply'.");
+        var release = await _releases.FindAsync(name, cancellationToken) ?? throw new NotFoundException(
+            $"There is no release '{name}' here. An operator in this region can approve one with 'pipeline release apply'.");
         var spec = release.Read();
         if (!spec.To.Contains(to, StringComparer.Ordinal))
         {
             await RecordAsync(release, to, "release/region", "refused", cancellationToken);
-            throw new DataPolicyException("release/region", $"{name} is released to {string.Join(", ", spec.To)}, and not to {to}.");
+            throw new DataPolicyException("release/region", $"{name} is released to {string.Join(", ", spec.To)}, but not to {to}.");
         }
         // What is kept was allowed when it was made; the policy may have changed since.
         if (await _judge.JudgeAsync(new DataUse($"release {name}", [DataUse.Dataset(release.Dataset)], []), cancellationToken) is { Rule: { } rule } verdict)
@@ -61,7 +62,7 @@ public sealed class ReleaseTotals
         var turn = ReleaseTurn.Of(release, spec.Keep, _time.GetUtcNow());
         if (await _releases.FindAnswerAsync(release, turn, cancellationToken) is { } kept)
         {
-            await RecordAsync(release, to, null, "the answer that is kept", cancellationToken);
+            await RecordAsync(release, to, null, "cached result", cancellationToken);
             return kept;
         }
         try
@@ -70,7 +71,7 @@ public sealed class ReleaseTotals
         }
         catch (ConflictException)
         {
-            await RecordAsync(release, to, "release/budget", "the budget is spent", cancellationToken);
+            await RecordAsync(release, to, "release/budget", "budget exhausted", cancellationToken);
             throw;
         }
         var query = await _approvals.ReadAsync(spec, release.Dataset, cancellationToken);
@@ -80,7 +81,8 @@ public sealed class ReleaseTotals
         var noise = new ReleaseNoise(query, spec, _noise);
         var answer = await _releases.KeepAnswerAsync(
             release, turn, new ReleaseAnswer(release.Name, _region.Name ?? "", turn.From, turn.Until, noise.Columns, ReleaseNoise.GathersOthers(query, spec), noise.Rows(exact)), cancellationToken);
-        await RecordAsync(release, to, null, FormattableString.Invariant($"{answer.Rows.Count} groups, for {spec.Epsilon} of the budget"), cancellationToken);
+        await RecordAsync(release, to, null, FormattableString.Invariant(
+            $"{answer.Rows.Count} groups, {spec.Epsilon} of the budget spent"), cancellationToken);
         await jobs.DeleteAsync(id, cancellationToken);
         return answer;
     }
@@ -98,7 +100,7 @@ public sealed class ReleaseTotals
             case JobStatus.Completed:
                 var result = await _results.ReadAsync(job.Output!, MostGroups + 1, cancellationToken);
                 return result.RowCount <= MostGroups ? [.. result.Rows.Select(row => Read(row, query.Groups.Count()))]
-                    : throw new ConflictException($"The release '{release.Name}' has more than {MostGroups:N0} groups. Its operator can approve one that groups more coarsely.");
+                    : throw new ConflictException($"Release '{release.Name}' has more than {MostGroups:N0} groups. Its operator can approve a query with coarser grouping.");
             case JobStatus.Failed or JobStatus.Canceled:
                 if (job.UpdatedAt < _time.GetUtcNow() - s_again)
                 {
@@ -106,7 +108,7 @@ public sealed class ReleaseTotals
                     return null;
                 }
                 // Its error may quote data.
-                throw new ConflictException($"The totals of '{release.Name}' cannot be made. Operators of the region {_region.Name} see why in the job {id}. It is tried again a minute later.");
+                throw new ConflictException($"Cannot compute the totals of '{release.Name}'. Operators in region {_region.Name} can see why in job {id}. It is retried after a minute.");
             default:
                 return null;
         }

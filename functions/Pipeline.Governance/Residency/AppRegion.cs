@@ -17,6 +17,7 @@ internal sealed record AppRegion(string? Name)
         var text = configuration[Setting] is { Length: > 0 } said ? said : configuration[Platform];
         if (string.IsNullOrWhiteSpace(text))
             return new AppRegion((string?)null);
-        return new AppRegion(Region.Normalise(text) ?? throw new InvalidOperationException($"The app's region is '{text}', which is not a region. Set {Setting} to a name such as westeurope."));
+        return new AppRegion(Region.Normalise(text) ?? throw new InvalidOperationException(
+            $"The app's region '{text}' is not a valid region name. Set {Setting} to a name such as westeurope."));
     }
 }

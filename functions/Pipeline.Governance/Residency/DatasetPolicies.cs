@@ -39,7 +39,7 @@ public sealed class DatasetPolicies
         var derived = await _derived.FindAsync(subject, found.Policy, policy, cancellationToken);
         if (!isTrial)
         {
-            var before = found.Policy?.ToString() ?? (found.Fault is null ? "anywhere" : "what could not be read");
+            var before = found.Policy?.ToString() ?? (found.Fault is null ? "anywhere" : "an unreadable policy");
             await _rules.RecordAsync("policy", [subject], $"from {before} to {policy?.ToString() ?? "anywhere"}", cancellationToken);
             await WriteAsync(dataset, policy, found.ETag, cancellationToken);
             await FollowAsync(subject, derived, cancellationToken);
@@ -51,7 +51,8 @@ public sealed class DatasetPolicies
     {
         // A record has a limited length.
         foreach (var some in derived.GroupBy(d => d.Policy?.ToString() ?? "anywhere").SelectMany(same => same.Chunk(MostShown).Select(chunk => (Policy: same.Key, Changes: chunk))))
-            await _rules.RecordAsync("inherit", [.. some.Changes.Select(c => c.Subject)], $"to {some.Policy}, like {subject}", cancellationToken);
+            await _rules.RecordAsync("inherit", [.. some.Changes.Select(c => c.Subject)],
+                $"to {some.Policy}, inherited from {subject}", cancellationToken);
         foreach (var change in derived)
         {
             if (change.Policy is { } policy)
@@ -72,7 +73,7 @@ public sealed class DatasetPolicies
         }
         catch (ConditionFailedException)
         {
-            throw new ConflictException($"The policy of dataset '{dataset}' was changed by somebody else at the same time. Reload it and try again.");
+            throw new ConflictException($"The policy of dataset '{dataset}' was modified concurrently. Reload it and try again.");
         }
     }
 

@@ -53,6 +53,6 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : 
     private static void KeepAudit(string container)
     {
         if (container == AuditLog.Container)
-            throw new InvalidOperationException("Only the audit log writes to its container.");
+            throw new InvalidOperationException("Only the audit log may write to its container.");
     }
 }

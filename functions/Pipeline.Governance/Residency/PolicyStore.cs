@@ -85,7 +85,7 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
         if (await LookAsync(container, path, cancellationToken) is not { } file)
             return PolicyFinding.None;
         if (file.Length > ResidencyPolicy.MaxBytes)
-            return new PolicyFinding(null, file.ETag, $"it has {ByteSize.Format(file.Length)}; at most {ByteSize.Format(ResidencyPolicy.MaxBytes)} are read");
+            return new PolicyFinding(null, file.ETag, $"it is {ByteSize.Format(file.Length)}; the limit is {ByteSize.Format(ResidencyPolicy.MaxBytes)}");
         try
         {
             return await store.TryReadAllAsync(container, path, cancellationToken) is { } json ? new PolicyFinding(ResidencyPolicy.Parse(json), file.ETag, null) : PolicyFinding.None;

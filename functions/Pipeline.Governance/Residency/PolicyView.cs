@@ -1,13 +1,13 @@
 namespace Pipeline.Governance;
 
-/// <summary>Where a dataset may be processed.</summary>
-/// <param name="Regions">Names of regions, such as <c>westeurope</c>.</param>
+/// <summary>The regions where a dataset may be processed.</summary>
+/// <param name="Regions">Region names, such as <c>westeurope</c>.</param>
 public sealed record PolicyView(IReadOnlyList<string> Regions);
 
-/// <summary>What a change of a policy does.</summary>
-/// <param name="Regions">Where the dataset may be processed now; empty for anywhere.</param>
-/// <param name="Derived">What was made of the dataset before and follows it: datasets, models, results, and what jobs and streams keep for
-/// themselves; at most the first 1,000. Null for nothing.</param>
-/// <param name="DerivedCount">How much that is.</param>
-/// <param name="Warning">What may not be as it was meant; null for nothing.</param>
+/// <summary>The effect of a policy change.</summary>
+/// <param name="Regions">The regions where the dataset may now be processed; empty means anywhere.</param>
+/// <param name="Derived">Existing derived data that inherits the change: datasets, models, results, and the internal data of jobs and
+/// streams; at most the first 1,000. Null if there is none.</param>
+/// <param name="DerivedCount">The total number of derived items.</param>
+/// <param name="Warning">A warning about something that may be unintended; null if there is none.</param>
 public sealed record PolicyChangeView(IReadOnlyList<string> Regions, IReadOnlyList<string>? Derived, int DerivedCount, string? Warning);

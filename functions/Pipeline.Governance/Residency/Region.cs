@@ -34,13 +34,15 @@ internal static partial class Region
         var known = here is null ? s_known : [.. s_known, here];
         var others = regions.Except(known).ToList();
         var faults = others.Select(region => (Name: region, Near: NearestName.Find(region, known))).Where(region => region.Near is not null)
-            .Select(region => new SpecFault("/regions", $"'{region.Name}' is no known region. Did you mean '{region.Near}'? If it is right as it is, add unknownRegions=1 to the query.")).ToList();
+            .Select(region => new SpecFault("/regions",
+                $"Unknown region '{region.Name}'. Did you mean '{region.Near}'? If the name is correct, add unknownRegions=1 to the "
+                + "query string.")).ToList();
         if (faults.Count > 0 && !takesUnknown)
             throw new SpecException(faults);
         var warnings = new[]
         {
-            others.Count == 0 ? null : $"{string.Join(", ", others)}: no region of Azure has this name. Only apps whose setting {AppRegion.Setting} says so are there.",
-            here is null ? $"This app does not know where it runs, and can no longer process the dataset. Set {AppRegion.Setting}."
+            others.Count == 0 ? null : $"{string.Join(", ", others)}: not an Azure region. It matches only apps whose setting {AppRegion.Setting} has this name.",
+            here is null ? $"This app's region is not set, so it can no longer process the dataset. Set {AppRegion.Setting}."
                 : regions.Contains(here) ? null : $"This app runs in {here}, where the dataset can no longer be processed.",
         };
         return string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } warning ? warning : null;

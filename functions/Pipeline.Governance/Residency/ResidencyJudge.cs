@@ -59,30 +59,36 @@ internal sealed class ResidencyJudge(PolicyStore policies, AppRegion region)
                 return unfit;
         }
         if (bound is not null && use.LeavesBy.Count > 0)
-            return Verdict.Forbidden(Leave, $"{Names(use.Inputs)} may be processed only in {Names(bound)}, and rows would leave by {string.Join(" and ", use.LeavesBy)}. Write a dataset instead.");
+            return Verdict.Forbidden(Leave,
+                $"{Names(use.Inputs)} may be processed only in {Names(bound)}, but rows would leave through "
+                + $"{string.Join(" and ", use.LeavesBy)}. Write to a dataset instead.");
         return new Verdict(null, concerned ? $"allowed in {region.Name}" : "no policy", concerned, bound is null ? null : ResidencyPolicy.Of(bound));
     }
 
     private static Verdict? Inherits(DataUse use, string output, PolicyFinding found, bool holdsData, HashSet<string> bound)
     {
         if (bound.Count == 0)
-            return Verdict.Forbidden(Inherit, $"{Names(use.Inputs)} have no region in common where rows made of them may be processed.");
+            return Verdict.Forbidden(Inherit, $"{Names(use.Inputs)} have no common region in which derived rows may be processed.");
         if (found.Policy is { } own)
         {
             var wider = own.Regions.Except(bound, StringComparer.Ordinal).ToList();
-            return wider.Count == 0 ? null : Verdict.Forbidden(Inherit, $"{output} may be processed in {Names(wider)}, where {Names(use.Inputs)} may not ({Names(bound)} only). Write another dataset, or narrow its policy.");
+            return wider.Count == 0 ? null : Verdict.Forbidden(Inherit,
+                $"{output} may be processed in {Names(wider)}, but {Names(use.Inputs)} may not ({Names(bound)} only). "
+                + "Write to another dataset, or narrow its policy.");
         }
         return holdsData
-            ? Verdict.Forbidden(Inherit, $"{output} holds data that may be processed anywhere, and {Names(use.Inputs)} may only be in {Names(bound)}. Write another dataset, or give this one a policy first.")
+            ? Verdict.Forbidden(Inherit,
+                $"{output} holds data that may be processed anywhere, but {Names(use.Inputs)} may only be in {Names(bound)}. "
+                + "Write to another dataset, or give this one a policy first.")
             : null;
     }
 
     private Verdict? Here(string subject, PolicyFinding found, string rule) =>
-        found.Fault is { } fault ? Verdict.Forbidden(Unreadable, $"the policy of {subject} ({ResidencyPolicy.FileName}) cannot be read: {fault}. Until it is corrected, nothing of {subject} is used.")
+        found.Fault is { } fault ? Verdict.Forbidden(Unreadable, $"the policy of {subject} ({ResidencyPolicy.FileName}) cannot be read: {fault}. Until it is fixed, {subject} cannot be used.")
         : found.Policy is not { } policy ? null
-        : region.Name is not { } here ? Verdict.Forbidden(UnknownRegion, $"{subject} may be processed only in {policy}, and this app does not know where it runs. Set {AppRegion.Setting}.")
+        : region.Name is not { } here ? Verdict.Forbidden(UnknownRegion, $"{subject} may be processed only in {policy}, but this app's region is not set. Set {AppRegion.Setting}.")
         : policy.Regions.Contains(here, StringComparer.Ordinal) ? null
-        : Verdict.Forbidden(rule, $"{subject} may be processed only in {policy}, and this app runs in {here}. Use an app in one of these regions.");
+        : Verdict.Forbidden(rule, $"{subject} may be processed only in {policy}, but this app runs in {here}. Use an app in one of those regions.");
 
     private static string Names(IEnumerable<string> names) => string.Join(", ", names.Order(StringComparer.Ordinal));
 }

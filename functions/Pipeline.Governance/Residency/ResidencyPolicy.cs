@@ -29,11 +29,11 @@ internal sealed record ResidencyPolicy(IReadOnlyList<string> Regions)
             if (Region.Normalise(text) is { } region)
                 regions.Add(region);
             else
-                reader.Fault("regions", index, "It must be the name of a region, such as westeurope.");
+                reader.Fault("regions", index, "Must be a region name such as westeurope.");
         }
         reader.End();
         if (regions.Count == 0 && faults.Count == 0)
-            reader.Fault("regions", "Name the regions where the data may be processed: {\"regions\": [\"westeurope\"]}.");
+            reader.Fault("regions", "Specify the regions where the data may be processed: {\"regions\": [\"westeurope\"]}.");
         return faults.Count == 0 ? Of(regions) : throw new SpecException(faults);
     }
 

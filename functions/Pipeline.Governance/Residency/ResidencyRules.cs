@@ -165,7 +165,9 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
 
     private Task RecordInheritedAsync(DataUse use, GovernedSubject subject, ResidencyPolicy inherited, Verdict verdict, CancellationToken cancellationToken) => subject.IsOfJob
         ? Task.CompletedTask // It goes without saying: each job would write two more records.
-        : RecordAsync(use.By, "inherit", [subject.Name], verdict with { Detail = $"{subject.Name} may be processed in {inherited} only, like {string.Join(", ", use.Inputs)}" }, cancellationToken);
+        : RecordAsync(use.By, "inherit", [subject.Name],
+            verdict with { Detail = $"{subject.Name} may be processed only in {inherited}, inherited from {string.Join(", ", use.Inputs)}" },
+            cancellationToken);
 
     private Task RecordAsync(string by, string what, IReadOnlyList<string> subjects, Verdict verdict, CancellationToken cancellationToken) =>
         audit.AppendAsync(new AuditEntry(Who(), by, what, verdict.Rule is null, verdict.Rule, subjects, verdict.Detail), cancellationToken);

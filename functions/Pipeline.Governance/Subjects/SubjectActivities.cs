@@ -94,7 +94,8 @@ public sealed class SubjectActivities
     {
         var run = new JobRun(step.JobId, step.Run);
         var request = SubjectJobKind.Read(await _specs.ReadAsync(step.JobId, ct));
-        var subject = await FindSubjectAsync(request, step.JobId, ct) ?? throw new StorageException("Whom this job looks for is not known any more. Ask anew: pipeline subject export or forget COLUMN=VALUE.");
+        var subject = await FindSubjectAsync(request, step.JobId, ct) ?? throw new StorageException(
+            "The subject's identifier was deleted. Submit a new request: pipeline subject export or forget COLUMN=VALUE.");
         var plan = await _plans.ReadAsync<SubjectPlan>(run, ct);
         var (place, receipt) = (plan.Places[step.Place], (await _store.FindJsonAsync<SubjectReceipt>(JobFiles.Container, SubjectWork.Receipt(run, step.Place), Responses.Json, ct))?.Value);
         if (receipt is { IsDone: true }) return new SubjectFound(receipt.Rows);

@@ -22,29 +22,30 @@ public sealed class SubjectFunctions
     public SubjectFunctions(SubjectRequests requests, SubjectReports reports, JobService jobs, IObjectStore store) => (_requests, _reports, _jobs, _store) =
         (requests, reports, jobs, store);
 
-    /// <summary>Collects all rows that have a value: 202. The job's report says where they are, and <c>GET /api/subjects/{id}/export</c> gives them.</summary>
+    /// <summary>Exports all rows that contain a value: 202. The job's report lists where they were found; <c>GET
+    /// /api/subjects/{id}/export</c> returns them.</summary>
     [Function("ExportSubject")]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(SubjectQuery))]
-    [Answers(202, typeof(SubjectStarted), Headers = ["Location: The job's address."])]
+    [Answers(202, typeof(SubjectStarted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.StorageFull)]
     public Task<IActionResult> ExportAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/subjects/export")] HttpRequest request,
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken) => StartAsync(request, client, SubjectJobKind.Export, cancellationToken);
 
-    /// <summary>Erases all rows that have a value, with earlier versions of their tables: 202.</summary>
+    /// <summary>Erases all rows that contain a value, including earlier versions of their tables: 202.</summary>
     [Function("ForgetSubject")]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(SubjectQuery))]
-    [Answers(202, typeof(SubjectStarted), Headers = ["Location: The job's address."])]
+    [Answers(202, typeof(SubjectStarted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.StorageFull)]
     public Task<IActionResult> ForgetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/subjects/forget")] HttpRequest request,
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken) => StartAsync(request, client, SubjectJobKind.Forget, cancellationToken);
 
-    /// <summary>Gives all rows that a job has collected: a zip archive with a file of JSON lines for each place, and an index.</summary>
+    /// <summary>Returns all rows that a job exported: a zip archive with one JSON Lines file per location, and an index.</summary>
     [Function("GetSubjectExport")]
     [RequiresRole(Role.Operator)]
     [Audited(AuditedAttribute.Export)]
@@ -58,11 +59,11 @@ public sealed class SubjectFunctions
     {
         var job = await _jobs.GetAsync(client, id, SubjectJobKind.Name, cancellationToken);
         if (await _store.FindAsync(JobFiles.Results, SubjectWork.Archive(job.Id), cancellationToken) is null)
-            throw new NotFoundException($"Job '{id}' has no export: it is {job.Status}, or it was not to collect anything.");
+            throw new NotFoundException($"Job '{id}' has no export: it is {job.Status}, or it is not an export job.");
         return new FileStreamResult(await _store.OpenReadAsync(JobFiles.Results, SubjectWork.Archive(job.Id), cancellationToken), "application/zip") { FileDownloadName = $"{job.Id}.zip" };
     });
 
-    /// <summary>Says whether a report is as this app has signed it.</summary>
+    /// <summary>Verifies that a report was signed by this app and has not been modified.</summary>
     [Function("VerifySubjectReport")]
     [RequiresRole(Role.Reader)]
     [NotAudited("It changes nothing.")]
@@ -82,11 +83,11 @@ public sealed class SubjectFunctions
     });
 }
 
-/// <summary>Whom to look for.</summary>
-/// <param name="Match">Columns with their values, each as <c>COLUMN=VALUE</c>: a row that has one of them is about this person.</param>
+/// <summary>Identifies the data subject to search for.</summary>
+/// <param name="Match">Columns and values, each as <c>COLUMN=VALUE</c>. A row that matches any of them belongs to the subject.</param>
 public sealed record SubjectQuery(IReadOnlyList<string> Match);
 
-/// <summary>The answer to a question about a person.</summary>
-/// <param name="Id">The job.</param>
-/// <param name="References">For each column a keyed hash of its value, by which reports and the audit log name this person.</param>
+/// <summary>The response to a data subject request.</summary>
+/// <param name="Id">The job's id.</param>
+/// <param name="References">A keyed hash of each column's value, which identifies the subject in reports and the audit log.</param>
 public sealed record SubjectStarted(string Id, IReadOnlyList<string> References);

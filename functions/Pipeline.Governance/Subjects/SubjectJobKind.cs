@@ -15,11 +15,13 @@ internal sealed class SubjectJobKind(SubjectVault vault) : IJobKind
 
     private static class Fields
     {
-        public static readonly SpecTable Table = JobSpec.Fields(Name, "Collects or erases what is kept of a person. POST /api/subjects/export and /api/subjects/forget start it.");
-        public static readonly SpecField<string?> Action = Table.Choice("action", [Export, Forget], "What to do.", required: true);
-        public static readonly SpecField<string?> Request = Table.Text("request", "Where the value is that is looked for; it is deleted when the job ends.", required: true, maxLength: 100);
-        public static readonly SpecField<IReadOnlyList<string>> Columns = Table.Texts("columns", "The columns that may have it.");
-        public static readonly SpecField<IReadOnlyList<string>> References = Table.Texts("references", "For each of them a keyed hash of the value.");
+        public static readonly SpecTable Table = JobSpec.Fields(Name,
+            "Exports or erases the data stored about a person. Started by POST /api/subjects/export and /api/subjects/forget.");
+        public static readonly SpecField<string?> Action = Table.Choice("action", [Export, Forget], "The action.", required: true);
+        public static readonly SpecField<string?> Request = Table.Text("request",
+            "The id of the stored request with the value to search for; deleted when the job ends.", required: true, maxLength: 100);
+        public static readonly SpecField<IReadOnlyList<string>> Columns = Table.Texts("columns", "The columns that may contain the value.");
+        public static readonly SpecField<IReadOnlyList<string>> References = Table.Texts("references", "A keyed hash of the value for each column.");
     }
 
     /// <inheritdoc/>
@@ -42,7 +44,8 @@ internal sealed class SubjectJobKind(SubjectVault vault) : IJobKind
         var reader = spec.Read(faults);
         var (action, request, columns, references) = (reader.Read(Fields.Action), reader.Read(Fields.Request), reader.Read(Fields.Columns), reader.Read(Fields.References));
         reader.End();
-        if (request is not null && !Guid.TryParseExact(request, "n", out _)) reader.Fault("request", "It must be one that POST /api/subjects/forget or /export has made.");
+        if (request is not null && !Guid.TryParseExact(request, "n", out _))
+            reader.Fault("request", "Must be a request id created by POST /api/subjects/forget or /export.");
         return faults.Count == 0 ? new SubjectRequest(request!, action!, columns, references) : throw new SpecException(faults);
     }
 
@@ -50,12 +53,14 @@ internal sealed class SubjectJobKind(SubjectVault vault) : IJobKind
     public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken)
     {
         if (await vault.FindAsync(Read(spec).Id, cancellationToken) is null)
-            throw new SpecException("/request", "Whom to look for is deleted when a job ends. Ask anew: pipeline subject export or forget COLUMN=VALUE.");
+            throw new SpecException("/request",
+                "The subject's identifier is deleted when a job ends. Submit a new request: "
+                + "pipeline subject export or forget COLUMN=VALUE.");
     }
 
     /// <inheritdoc/>
     public Task<JobPlan> PlanAsync(JobSpec spec, CancellationToken cancellationToken) =>
-        Task.FromResult(new JobPlan(Kind, spec.Name, "All that is kept is searched.", [new PlanStage("search", [], 1, 0, 0, 0, [])], [], []));
+        Task.FromResult(new JobPlan(Kind, spec.Name, "Searches all stored data.", [new PlanStage("search", [], 1, 0, 0, 0, [])], [], []));
 
     /// <inheritdoc/>
     public DataUse Use(JobSpec spec, string by) => new(by, [], []);

@@ -24,9 +24,9 @@ public sealed record SubjectReport(
 /// <param name="Rows">How many rows, events or documents.</param>
 public sealed record SubjectPlace(string Place, string Name, long Rows);
 
-/// <summary>A report with its signature.</summary>
+/// <summary>A signed report.</summary>
 /// <param name="Report">The report.</param>
-/// <param name="Signature">ECDSA with P-256 and SHA-256 over the report as JSON without spaces, in Base64.</param>
+/// <param name="Signature">The base64 ECDSA signature (P-256, SHA-256) of the report as JSON without whitespace.</param>
 /// <param name="Key">The SHA-256 of the public key, in hex.</param>
 public sealed record SignedSubjectReport(JsonElement Report, string Signature, string Key)
 {
@@ -35,7 +35,7 @@ public sealed record SignedSubjectReport(JsonElement Report, string Signature, s
     internal byte[] Content => JsonSerializer.SerializeToUtf8Bytes(Report);
 }
 
-/// <summary>Whether a report is as this app has signed it.</summary>
-/// <param name="Valid">Whether it is.</param>
-/// <param name="Id">The job that made it; null where it is not valid.</param>
+/// <summary>The result of verifying a report's signature.</summary>
+/// <param name="Valid">Whether this app signed the report and it is unmodified.</param>
+/// <param name="Id">The job that created the report; null if it is not valid.</param>
 public sealed record SubjectReportCheck(bool Valid, string? Id);

@@ -12,7 +12,7 @@ public sealed class SubjectReports
     private static readonly ColumnSchema[] s_columns = [new("place", "VARCHAR"), new("name", "VARCHAR"), new("rows", "BIGINT"), new("remains", "VARCHAR"), new("until", "VARCHAR")];
 
     /// <summary>What a backup has, nobody here knows.</summary>
-    private static readonly SubjectRest s_backups = new("backups, snapshots and soft-deleted versions of the storage account", "until their own retention is over; erase again after restoring one");
+    private static readonly SubjectRest s_backups = new("backups, snapshots and soft-deleted versions of the storage account", "until their retention period ends; erase again after restoring one");
 
     private readonly IObjectStore _store;
     private readonly SubjectVault _vault;
@@ -80,7 +80,7 @@ public sealed class SubjectReports
         }
 
         if (signed is not { Report.ValueKind: JsonValueKind.Object, Signature: not null })
-            throw new SpecException("", "This is no report about a person. Send the file as pipeline subject export or forget has written it.", ProblemTypes.InvalidRequest);
+            throw new SpecException("", "This is not a data subject report. Send the unmodified file from pipeline subject export or forget.", ProblemTypes.InvalidRequest);
         return await _vault.HasSignedAsync(signed.Content, signed.Signature, cancellationToken)
             ? new SubjectReportCheck(true, signed.Report.TryGetProperty("id", out var id) ? id.GetString() : null) : new SubjectReportCheck(false, null);
     }

@@ -30,16 +30,17 @@ public sealed class SubjectRequests
         var faults = new List<SpecFault>();
         var reader = SpecReader.Open(SpecJson.Parse(json, MaxBytes), faults);
         var keys = new List<SubjectKey>();
-        foreach (var (index, text) in reader.Texts("match", MostColumns, "Columns with their values, each as COLUMN=VALUE.").Index())
+        foreach (var (index, text) in reader.Texts("match", MostColumns, "Columns and values, each as COLUMN=VALUE.").Index())
         {
             var at = text.IndexOf('=', StringComparison.Ordinal);
             var key = at < 0 ? null : new SubjectKey(text[..at].Trim(), text[(at + 1)..].Trim());
-            if (key is null || key.Column.Length is 0 or > LongestColumn || key.Value.Length == 0 || text.Any(char.IsControl)) reader.Fault("match", index, "It must be a column with its value: email=anna@example.org.");
+            if (key is null || key.Column.Length is 0 or > LongestColumn || key.Value.Length == 0 || text.Any(char.IsControl)) reader.Fault("match", index, "Must be a column and a value: email=anna@example.org.");
             else keys.Add(key);
         }
 
         reader.End();
-        if (keys.Count == 0 && faults.Count == 0) reader.Fault("match", "Say whom to look for: {\"match\": [\"email=anna@example.org\"]}.");
+        if (keys.Count == 0 && faults.Count == 0)
+            reader.Fault("match", "Specify the subject to search for: {\"match\": [\"email=anna@example.org\"]}.");
         return faults.Count == 0 ? new DataSubject(keys) : throw new SpecException(faults);
     }
 }

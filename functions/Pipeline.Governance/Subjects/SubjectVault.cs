@@ -14,7 +14,7 @@ public sealed class SubjectVault
     /// <summary>The container.</summary>
     internal const string Container = "subject-secrets";
 
-    private const string About = "Keys that sign reports about people, and whom running jobs look for. Keep this to yourself.\n";
+    private const string About = "Signing keys for data subject reports, and identifiers used by running jobs. Keep this private.\n";
     private const string KeyPath = "keys.json";
 
     private readonly IObjectStore _store;

@@ -18,7 +18,9 @@ public sealed class JobResultReader(IObjectStore store, FooterReader footers, Pa
     {
         long first = 0;
         if (continuationToken is not null && (!long.TryParse(continuationToken, NumberStyles.None, CultureInfo.InvariantCulture, out first) || first > output.Rows))
-            throw new SpecException("", "The continuationToken is not one of this result. Take it from the page before, or leave it out to begin anew.", ProblemTypes.InvalidRequest);
+            throw new SpecException("",
+                "The continuationToken does not belong to this result. Use the token from the previous page, or omit it to start over.",
+                ProblemTypes.InvalidRequest);
         using var folder = TaskFolder.Create();
         var (files, skipped) = await FetchAsync(output, first, top, folder, cancellationToken);
         var rows = await OpenResult.ReadAsync(output.Columns, files, first - skipped, top, cancellationToken);

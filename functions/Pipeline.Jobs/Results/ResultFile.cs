@@ -7,10 +7,10 @@ namespace Pipeline.Jobs;
 internal static class ResultFile
 {
     /// <summary>What the query <c>format</c> means.</summary>
-    public const string AboutFormat = "Gives all rows as a file of this format, and not the first ones as JSON.";
+    public const string AboutFormat = "Returns all rows as a file in this format instead of the first rows as JSON.";
 
     /// <summary>What the query <c>excel</c> means.</summary>
-    public const string AboutExcel = "1: the CSV file is for Excel. Texts that begin like a formula get an apostrophe before them, and a byte-order mark tells the encoding.";
+    public const string AboutExcel = "1: formats the CSV file for Excel. Strings that start like a formula are prefixed with an apostrophe, and a byte-order mark is added.";
 
     /// <summary>The format that is asked for; null for rows as JSON.</summary>
     public static ResultFormat? FormatOf(HttpRequest request) => Responses.Word<ResultFormat>(request.Query, "format");

@@ -82,5 +82,5 @@ internal static class Spreadsheet
     private static bool HasFewDigits(decimal number) => (decimal.GetBits(number) is [var low, var middle, 0, _]) && (((ulong)(uint)middle << 32) | (uint)low) <= LargestWhole;
 
     private static ConflictException TooLarge(string most, string has) =>
-        new($"An Excel sheet takes at most {most}, and the result has {has}. Take CSV, Parquet or Arrow instead.");
+        new($"An Excel sheet holds at most {most}, but the result has {has}. Use CSV, Parquet or Arrow instead.");
 }

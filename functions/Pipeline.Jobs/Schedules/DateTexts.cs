@@ -68,7 +68,8 @@ internal sealed partial class DateTexts(DateTimeOffset moment, TimeZoneInfo zone
         if (!Words.Contains(word, StringComparer.Ordinal))
         {
             // Braces have other uses, and short words are near to many others.
-            if (word.Length >= 5 && NearestName.Find(word, Words) is { } meant) faults.Add(new SpecFault(pointer, $"{match.Value} is no date. Did you mean {{{meant}{arithmetic}}}?"));
+            if (word.Length >= 5 && NearestName.Find(word, Words) is { } meant)
+                faults.Add(new SpecFault(pointer, $"{match.Value} is not a date. Did you mean {{{meant}{arithmetic}}}?"));
             return match.Value;
         }
 
@@ -76,7 +77,9 @@ internal sealed partial class DateTexts(DateTimeOffset moment, TimeZoneInfo zone
         var steps = Step().Matches(arithmetic);
         if (steps.Sum(step => step.Length) != arithmetic.Length || steps.Any(step => !isTime && step.Groups["unit"].Value is "h" or "m"))
         {
-            faults.Add(new SpecFault(pointer, $"{match.Value} is no date. Add or subtract days (d), weeks (w), months (M) or years (y), as in {{today-7d}}; to {{now}}, also hours (h) and minutes (m)."));
+            faults.Add(new SpecFault(pointer,
+                $"{match.Value} is not a date. Add or subtract days (d), weeks (w), months (M) or years (y), as in {{today-7d}}; "
+                + $"to {{now}}, also hours (h) and minutes (m)."));
             return match.Value;
         }
 

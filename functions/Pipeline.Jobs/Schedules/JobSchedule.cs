@@ -41,10 +41,10 @@ public sealed record JobSchedule(string Cron, string TimeZone, int CatchUp)
     /// <summary>What is wrong with a cron expression; null where nothing is.</summary>
     internal static string? Fault(string cron)
     {
-        const string Advice = "Write five fields (minute hour day month weekday), as in '0 6 * * *' for every day at 6:00.";
+        const string Advice = "Use five fields (minute hour day month weekday), such as '0 6 * * *' for every day at 6:00.";
         try
         {
-            return CronExpression.Parse(cron).GetNextOccurrence(DateTimeOffset.UnixEpoch, TimeZoneInfo.Utc) is null ? $"'{cron}' never comes. {Advice}" : null;
+            return CronExpression.Parse(cron).GetNextOccurrence(DateTimeOffset.UnixEpoch, TimeZoneInfo.Utc) is null ? $"'{cron}' never fires. {Advice}" : null;
         }
         catch (CronFormatException e)
         {

@@ -13,7 +13,7 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
     public Task StartAsync([TimerTrigger("0 * * * * *", UseMonitor = false)] TimerInfo timer, [DurableClient] DurableTaskClient client, CancellationToken cancellationToken) =>
         schedules.StartDueAsync(client, cancellationToken);
 
-    /// <summary>Lists schedules with their next times and last jobs.</summary>
+    /// <summary>Lists schedules with their next and last runs.</summary>
     [Function("ListSchedules")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(ScheduleList))]
@@ -22,7 +22,7 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await schedules.ListAsync(client, cancellationToken)));
 
-    /// <summary>Shows one schedule with its spec.</summary>
+    /// <summary>Returns a schedule and its spec.</summary>
     [Function("GetSchedule")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(ScheduleView))]
@@ -43,7 +43,7 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(await schedules.SetStatusAsync(client, name, ScheduleState.Paused, cancellationToken)));
 
-    /// <summary>Resumes a paused schedule with the next time that comes.</summary>
+    /// <summary>Resumes a paused schedule from its next scheduled time.</summary>
     [Function("ResumeSchedule")]
     [RequiresRole(Role.Submitter)]
     [Answers(200, typeof(ScheduleView))]
@@ -54,11 +54,11 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(await schedules.SetStatusAsync(client, name, ScheduleState.Active, cancellationToken)));
 
-    /// <summary>Starts a job of a schedule now: 202.</summary>
+    /// <summary>Runs a schedule's job immediately: 202.</summary>
     [Function("RunSchedule")]
     [RequiresRole(Role.Submitter)]
     [NotAudited(JobsFunctions.AuditedByUse)]
-    [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's address."])]
+    [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.Policy, ProblemTypes.StorageFull, ProblemTypes.InvalidSpec)]
     public Task<IActionResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/schedules/{name}/run")] HttpRequest request,
@@ -70,7 +70,7 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
         return JobsFunctions.Accepted(request, client, id, kind);
     });
 
-    /// <summary>Deletes a schedule. Its jobs stay.</summary>
+    /// <summary>Deletes a schedule. Its jobs are retained.</summary>
     [Function("DeleteSchedule")]
     [RequiresRole(Role.Submitter)]
     [Answers(204)]

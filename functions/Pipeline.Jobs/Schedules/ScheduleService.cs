@@ -35,7 +35,7 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         name ??= spec.Id ?? spec.Name;
         DataFlow.Enter(await jobs.CheckAsync(json, ScheduleStore.OwnerOf(name), cancellationToken));
         if (JobId.Fault(name) is not null || name.Length > MaxNameLength)
-            throw new SpecException("/id", $"'{name}' cannot name a schedule, whose jobs have ids such as daily-report-20261223T0600Z. Give the spec an \"id\" of letters, digits, '-' and '_', {MaxNameLength} characters at most.");
+            throw new SpecException("/id", $"'{name}' is not a valid schedule name (used in job ids such as daily-report-20261223T0600Z). Give the spec an \"id\" of at most {MaxNameLength} letters, digits, '-' or '_'.");
 
         var now = time.GetUtcNow();
         var isNew = false;
@@ -225,9 +225,9 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
 
     private static NotFoundException Unknown(string name) => new("schedule", name, "/api/schedules");
 
-    [LoggerMessage(1, LogLevel.Warning, "The job of schedule '{Schedule}' for {At:u} could not be started")]
+    [LoggerMessage(1, LogLevel.Warning, "Could not start the job of schedule '{Schedule}' for {At:u}")]
     private partial void LogNotStarted(Exception error, string schedule, DateTimeOffset at);
 
-    [LoggerMessage(2, LogLevel.Error, "Schedule '{Schedule}' could not be looked at")]
+    [LoggerMessage(2, LogLevel.Error, "Could not check schedule '{Schedule}'")]
     private partial void LogNotRead(Exception error, string schedule);
 }

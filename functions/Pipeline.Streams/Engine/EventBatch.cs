@@ -55,7 +55,8 @@ public sealed class EventBatch
             var column = Columns[i];
             if (column.Count != Count + 1)
             {
-                throw new InvalidOperationException($"Column {column.Name} has {column.Count - Count} values for the event; append one, or a null.");
+                throw new InvalidOperationException(
+                    $"Column {column.Name} has {column.Count - Count} values for the event; append exactly one value or null.");
             }
         }
 

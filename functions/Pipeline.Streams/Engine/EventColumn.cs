@@ -64,7 +64,7 @@ public sealed class EventColumn
     /// <param name="value">The value.</param>
     public void Append(bool value)
     {
-        Expect(Type == EventColumnType.Boolean, "a truth value");
+        Expect(Type == EventColumnType.Boolean, "a boolean");
         Put(NextValid(), value ? (byte)1 : (byte)0);
     }
 
@@ -74,7 +74,7 @@ public sealed class EventColumn
     {
         if (Type is EventColumnType.BigInt or EventColumnType.Timestamp) Put(NextValid(), value);
         else if (Type == EventColumnType.Date) Put(NextValid(), checked((int)value));
-        else Expect(false, "a whole number");
+        else Expect(false, "an integer");
     }
 
     /// <summary>Adds a value to a <see cref="EventColumnType.Double"/> column.</summary>
@@ -93,7 +93,7 @@ public sealed class EventColumn
         Expect(Type == EventColumnType.Decimal, "a decimal number");
         if (Int128.Abs(unscaled) >= Decimals.PowerOfTen(Schema.Precision))
         {
-            throw new OverflowException($"{unscaled} has more digits than {Schema.SqlType} of column {Name} holds.");
+            throw new OverflowException($"{unscaled} has too many digits for {Schema.SqlType} in column {Name}.");
         }
 
         var index = NextValid();
@@ -111,10 +111,10 @@ public sealed class EventColumn
     /// <exception cref="ArgumentException">The bytes are not UTF-8. Nothing was added.</exception>
     public void Append(ReadOnlySpan<byte> utf8)
     {
-        Expect(Type == EventColumnType.Varchar, "a text");
+        Expect(Type == EventColumnType.Varchar, "a string");
         if (!Utf8.IsValid(utf8))
         {
-            throw new ArgumentException($"A value of column {Name} is not UTF-8.", nameof(utf8));
+            throw new ArgumentException($"A value in column {Name} is not valid UTF-8.", nameof(utf8));
         }
 
         if (_text.Length - _textLength < utf8.Length)
@@ -207,7 +207,7 @@ public sealed class EventColumn
     {
         if (!fits)
         {
-            throw new InvalidOperationException($"Column {Name} is {Schema.SqlType} and does not take {what}.");
+            throw new InvalidOperationException($"Column {Name} is {Schema.SqlType} and does not accept {what}.");
         }
     }
 }

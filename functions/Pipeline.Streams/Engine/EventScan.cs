@@ -49,7 +49,7 @@ internal sealed unsafe class EventScan : IDisposable
             NativeMethods.TableFunction.DuckDBTableFunctionSupportsProjectionPushdown(function, true);
             if (NativeMethods.TableFunction.DuckDBRegisterTableFunction(session.Native, function) != DuckDBState.Success)
             {
-                throw new InvalidOperationException("DuckDB does not take the table of events.");
+                throw new InvalidOperationException("Could not register the event table with DuckDB.");
             }
 
             return scan;

@@ -58,7 +58,7 @@ public sealed class StreamQuery
     public IReadOnlyList<string> Description =>
     [
         .. Window is { } window ? [Describe(window)] : Array.Empty<string>(),
-        .. Source.Columns.Any(c => c.Name == Retractions.Gone) ? ["takes away what a row has added when it changes or is deleted"] : Array.Empty<string>(),
+        .. Source.Columns.Any(c => c.Name == Retractions.Gone) ? ["retracts a row's contribution when it is updated or deleted"] : Array.Empty<string>(),
         .. GroupKeys.Count > 0 ? [$"groups by {string.Join(", ", GroupKeys)}"] : Array.Empty<string>(),
         .. Plan.Description,
     ];
@@ -160,18 +160,19 @@ public sealed class StreamQuery
         var size = Text(window.Size);
         var distance = window.Kind == StreamWindowKind.Cumulating ? window.Size : window.Slide;
         var moved = distance == 0 ? 0 : (window.Offset - WindowCall.Origin) % distance;
-        var offset = moved == 0 ? "" : $", moved by {Text(moved < 0 ? moved + distance : moved)}";
+        var offset = moved == 0 ? "" : $", offset by {Text(moved < 0 ? moved + distance : moved)}";
         return window.Kind switch
         {
             StreamWindowKind.Several => string.Join("; ", window.Parts.Select(Describe)),
-            StreamWindowKind.Cumulating when window.Calendar is { } days => $"windows that grow by {Text(window.Slide)} up to {days.Step} in the time zone {days.Zone}",
-            StreamWindowKind.Cumulating => $"windows that grow by {Text(window.Slide)} up to {size}{offset}",
+            StreamWindowKind.Cumulating when window.Calendar is { } days =>
+                $"cumulating windows of {days.Step}, step {Text(window.Slide)}, in the time zone {days.Zone}",
+            StreamWindowKind.Cumulating => $"cumulating windows of {size}, step {Text(window.Slide)}{offset}",
             _ when window.Calendar is { } calendar => $"tumbling windows of {calendar.Step} in the time zone {calendar.Zone}",
             StreamWindowKind.Tumbling => $"tumbling windows of {size}{offset}",
-            StreamWindowKind.Hopping => $"windows of {size} every {Text(window.Slide)}{offset}",
+            StreamWindowKind.Hopping => $"hopping windows of {size} every {Text(window.Slide)}{offset}",
             StreamWindowKind.Sliding => $"sliding windows of {size}",
-            StreamWindowKind.Always => "totals over all events, given out while they change",
-            _ => $"sessions that end after {size} without events",
+            StreamWindowKind.Always => "running totals over all events, emitted as they change",
+            _ => $"session windows with a gap of {size}",
         };
     }
 
@@ -187,12 +188,12 @@ public sealed class StreamQuery
         var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase) { EventBatch.EnqueuedTimeColumn, EventBatch.SequenceNumberColumn };
         if (source.Columns.FirstOrDefault(c => !names.Add(c.Name)) is { } taken)
         {
-            throw new ArgumentException($"Column {taken.Name} is there already; every stream has {EventBatch.EnqueuedTimeColumn} and {EventBatch.SequenceNumberColumn}.", nameof(source));
+            throw new ArgumentException($"Column {taken.Name} already exists; every stream has {EventBatch.EnqueuedTimeColumn} and {EventBatch.SequenceNumberColumn}.", nameof(source));
         }
 
         if (source.Columns.FirstOrDefault(c => (c.Name.StartsWith(SplitNames.Prefix, StringComparison.OrdinalIgnoreCase) && c.Name != Retractions.Gone) || c.Name.Length == 0) is { } reserved)
         {
-            throw new ArgumentException($"Column '{reserved.Name}': a name is not empty and does not begin with {SplitNames.Prefix}.", nameof(source));
+            throw new ArgumentException($"Column '{reserved.Name}': a name must not be empty or start with {SplitNames.Prefix}.", nameof(source));
         }
 
         if (source.EventTime is { } time && !string.Equals(time, EventBatch.EnqueuedTimeColumn, StringComparison.OrdinalIgnoreCase)
@@ -204,7 +205,7 @@ public sealed class StreamQuery
         var tables = new HashSet<string>(StringComparer.OrdinalIgnoreCase) { source.Hub, StreamSource.Table };
         if (references.FirstOrDefault(r => !tables.Add(r.Name)) is { } table)
         {
-            throw new ArgumentException($"The reference table {table.Name} has the name of the stream or of another table.", nameof(references));
+            throw new ArgumentException($"Reference table {table.Name} has the same name as the stream or another table.", nameof(references));
         }
     }
 }

@@ -23,7 +23,7 @@ internal sealed class CsvEventDecoder(IReadOnlyList<EventColumnSchema> schema, i
         if (Split(body, out var rest) is { } broken)
             return broken;
         if (!rest.IsEmpty)
-            return "there is more than one record in the event";
+            return "the event contains more than one record";
         if (!header && _fields.Count != Schema.Count)
             return $"the record has {_fields.Count} values; the stream has {Schema.Count} columns";
         for (var column = 0; column < Schema.Count; column++)
@@ -53,7 +53,7 @@ internal sealed class CsvEventDecoder(IReadOnlyList<EventColumnSchema> schema, i
         if (Split(body, out var rest) is { } broken)
             return broken;
         if (rest.IsEmpty)
-            return "there is no record under the header";
+            return "there is no record after the header";
         // Kept only once all of it is sound: events with the header before must be read as before.
         var places = new int[_names.Length];
         for (var column = 0; column < _names.Length; column++)
@@ -83,14 +83,14 @@ internal sealed class CsvEventDecoder(IReadOnlyList<EventColumnSchema> schema, i
             if (quoted && !Unquote(record, ref at))
             {
                 rest = default;
-                return "a quoted value has no end";
+                return "a quoted value is not terminated";
             }
             while (at < record.Length && record[at] != delimiter && record[at] is not ((byte)'\r' or (byte)'\n'))
             {
                 if (quoted)
                 {
                     rest = default;
-                    return "there is text behind a quoted value";
+                    return "there is text after a quoted value";
                 }
                 _text[_textLength++] = record[at++];
             }

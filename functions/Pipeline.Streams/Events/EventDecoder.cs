@@ -90,7 +90,7 @@ internal abstract class EventDecoder
 
     /// <summary>Why a value does not fit, in words that may go into a log.</summary>
     protected static string WrongType(EventColumnSchema column, string what) => $"the value of '{column.Name}' is {what}, not {column.SqlType}"
-        + (column.Type == EventColumnType.Timestamp ? ". For another spelling of times, make the column VARCHAR and give eventTime a format" : "");
+        + (column.Type == EventColumnType.Timestamp ? ". For other time formats, make the column VARCHAR and set a format in eventTime" : "");
 
     /// <summary>A value as a message may show it.</summary>
     protected static string Show(ReadOnlySpan<byte> value)

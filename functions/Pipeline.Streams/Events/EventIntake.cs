@@ -242,7 +242,7 @@ internal sealed class EventIntake
     {
         time = taken.Enqueued;
         if (taken.Body.Length > MaxEventBytes)
-            return $"the event has {ByteSize.Format(taken.Body.Length)}; at most {ByteSize.Format(MaxEventBytes)} are read";
+            return $"the event is {ByteSize.Format(taken.Body.Length)}; the limit is {ByteSize.Format(MaxEventBytes)}";
         if (_decoder.Decode(taken.Body.Span, Batch) is { } reason)
             return reason;
         _properties.Append(taken, Batch);
@@ -252,11 +252,12 @@ internal sealed class EventIntake
         if (!_hasTime)
             return null;
         if (own is not { } eventTime)
-            return _timeExpression is null ? "the event has no event time" : $"eventTime gives no time for the event: {_timeExpression}";
+            return _timeExpression is null ? "the event has no event time" : $"eventTime returns no time for the event: {_timeExpression}";
         time = eventTime;
         TimeUnit = _decoder.Unit;
         return time - taken.Enqueued > _ahead
-            ? $"the event's time, {Micros.ToTime(time):u}, is more than {Duration.Format(TimeSpan.FromMicroseconds(_ahead))} ahead of {Micros.ToTime(taken.Enqueued):u}, when the hub got it"
+            ? $"the event time, {Micros.ToTime(time):u}, is more than {Duration.Format(TimeSpan.FromMicroseconds(_ahead))} ahead of "
+                + $"{Micros.ToTime(taken.Enqueued):u}, when the hub received it"
             : null;
     }
 

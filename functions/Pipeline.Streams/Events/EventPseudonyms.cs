@@ -13,7 +13,7 @@ internal sealed class EventPseudonyms
     private static readonly JsonReaderState s_severalValues = new(new JsonReaderOptions { AllowMultipleValues = true });
 
     // What of an event that cannot be read might be a real value, nobody can tell.
-    private static readonly byte[] s_unreadable = "(The event cannot be read, and is not kept here, as the stream has pseudonyms. The hub has it for as long as it keeps events.)"u8.ToArray();
+    private static readonly byte[] s_unreadable = "(Unreadable event, not stored here as the stream is pseudonymised. It remains in the hub for the hub's retention period.)"u8.ToArray();
 
     private readonly StreamFormat _format;
     private readonly JsonFieldTree _fields;
@@ -41,7 +41,7 @@ internal sealed class EventPseudonyms
             if (columns.FirstOrDefault(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is not { } column)
                 reader.Fault("pseudonyms", $"There is no column '{name}' in the events.{NearestName.Hint(name, columns.Select(c => c.Name))}");
             else if (column.Type != "VARCHAR")
-                reader.Fault("pseudonyms", $"The column '{column.Name}' is {column.Type}, and pseudonyms are texts. Make it VARCHAR.");
+                reader.Fault("pseudonyms", $"Column '{column.Name}' is {column.Type}, but pseudonyms are strings. Make it VARCHAR.");
         }
 
         return names;

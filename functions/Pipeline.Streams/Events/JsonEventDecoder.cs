@@ -33,7 +33,7 @@ internal sealed class JsonEventDecoder : EventDecoder
                 return kind == JsonTokenType.StartArray && reader.Read() && reader.TokenType == JsonTokenType.EndArray ? "the event is an empty array" : $"the event is {Kind(kind)}, not a JSON object";
             if (ReadObject(ref reader, body, _fields, batch) is { } reason)
                 return reason;
-            return reader.Read() ? "there is more behind the JSON object" : null;
+            return reader.Read() ? "there is extra data after the JSON object" : null;
         }
         catch (JsonException e)
         {
@@ -41,7 +41,7 @@ internal sealed class JsonEventDecoder : EventDecoder
         }
         catch (InvalidOperationException)
         {
-            return "the name of a field holds half of a surrogate pair"; // The reader has no milder way to say so.
+            return "a field name contains an unpaired surrogate"; // The reader has no milder way to say so.
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class JsonEventDecoder : EventDecoder
             }
             var children = fields.Children(field);
             if (children is not null && reader.TokenType is not (JsonTokenType.StartObject or JsonTokenType.Null))
-                return $"a field with fields in it is {Kind(reader.TokenType)}";
+                return $"a field with nested fields is {Kind(reader.TokenType)}, not an object";
             if (AppendAll(ref reader, body, fields.Columns(field), isExact, batch) is { } reason)
                 return reason;
             if (children is null || reader.TokenType != JsonTokenType.StartObject)
@@ -80,7 +80,7 @@ internal sealed class JsonEventDecoder : EventDecoder
                 if (!isExact)
                     continue;
                 if (!_inOtherCase.Remove(column))
-                    return $"the field of '{values.Name}' is there twice";
+                    return $"the field for '{values.Name}' appears twice";
                 values.Truncate(batch.Count);
             }
             if (!isExact)
@@ -173,9 +173,9 @@ internal sealed class JsonEventDecoder : EventDecoder
     {
         JsonTokenType.StartObject => "an object",
         JsonTokenType.StartArray => "an array",
-        JsonTokenType.String => "a text",
+        JsonTokenType.String => "a string",
         JsonTokenType.Number => "a number",
-        JsonTokenType.True or JsonTokenType.False => "a truth value",
+        JsonTokenType.True or JsonTokenType.False => "a boolean",
         JsonTokenType.Null => "null",
         _ => "empty",
     };

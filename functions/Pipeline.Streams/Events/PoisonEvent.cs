@@ -28,5 +28,6 @@ internal sealed record PoisonEvent(
     }
 
     /// <summary>Makes the line of an event over which the query failed.</summary>
-    public static PoisonEvent Of(int partition, in StreamEvent refused, RefusedEvent failure) => Of(partition, refused, $"the query fails over it: {failure.Reason.TrimEnd('.')}");
+    public static PoisonEvent Of(int partition, in StreamEvent refused, RefusedEvent failure) => Of(partition, refused,
+        $"the query failed on this event: {failure.Reason.TrimEnd('.')}");
 }

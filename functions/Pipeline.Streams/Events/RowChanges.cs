@@ -74,11 +74,13 @@ internal sealed class RowChanges
             _ when change.IsMarked => [(body, null)],
             (true, true, _) => [(Record(body, change, isGone: true), null), (Record(body, change, isGone: false), null)],
             (true, false, _) => [(Record(body, change, isGone: true), null)],
-            (false, true, "u") => [(body, "the row was updated, and the event does not say what it was before. With PostgreSQL, set REPLICA IDENTITY FULL for the table")],
+            (false, true, "u") => [(body,
+                "the row was updated, but the event does not contain its previous values. "
+                + "With PostgreSQL, set REPLICA IDENTITY FULL for the table")],
             (false, true, _) => [(body, null)],
             (_, _, "m") => [], // A message of the database's users.
-            (_, _, "t") => [(body, "all rows of the table were deleted at once (TRUNCATE), and the event does not say which")],
-            _ => [(body, $"the event has no row {Before} and none {After}")],
+            (_, _, "t") => [(body, "the table was truncated (TRUNCATE), and the event does not list the deleted rows")],
+            _ => [(body, $"the event has no {Before} or {After} row")],
         };
     }
 

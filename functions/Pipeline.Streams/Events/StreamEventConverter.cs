@@ -20,7 +20,8 @@ public sealed class StreamEventConverter : IInputConverter
         {
             return new(context.Source is CollectionModelBindingData batch
                 ? ConversionResult.Success(Array.ConvertAll(batch.ModelBindingData, Read))
-                : throw new InvalidOperationException($"The host gives {context.Source?.GetType().Name ?? "nothing"} instead of a batch of AMQP messages."));
+                : throw new InvalidOperationException(
+                    $"The host passed {context.Source?.GetType().Name ?? "nothing"} instead of a batch of AMQP messages."));
         }
         catch (Exception e)
         {
@@ -39,7 +40,7 @@ public sealed class StreamEventConverter : IInputConverter
             {
                 DateTimeOffset time => Micros.Of(time),
                 DateTime time => Micros.Of(new DateTimeOffset(DateTime.SpecifyKind(time, DateTimeKind.Utc))),
-                var other => throw new InvalidOperationException($"An event's time of arrival is {other ?? "missing"}."),
+                var other => throw new InvalidOperationException($"An event's enqueued time is {other ?? "missing"}."),
             },
             Convert.ToString(annotations["x-opt-offset"], CultureInfo.InvariantCulture))
         {
@@ -49,7 +50,7 @@ public sealed class StreamEventConverter : IInputConverter
 
     private static StreamEvent Read(ModelBindingData data) => data.Source == Source
         ? Read(AmqpAnnotatedMessage.FromBytes(data.Content))
-        : throw new InvalidOperationException($"The host gives data of '{data.Source}' instead of '{Source}'.");
+        : throw new InvalidOperationException($"The host passed data from '{data.Source}' instead of '{Source}'.");
 
     // Most events are one piece of bytes; a sender may also write several, or a text.
     private static ReadOnlyMemory<byte> BodyOf(AmqpMessageBody body)

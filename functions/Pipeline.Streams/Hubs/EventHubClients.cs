@@ -64,8 +64,10 @@ internal sealed class EventHubClients(Func<EventHubConnectionSettings> settings)
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
             var isAway = e is SocketException or IOException or TimeoutException or OperationCanceledException or EventHubsException { IsTransient: true };
-            var advice = e is EventHubsException { Reason: EventHubsException.FailureReason.MessageSizeExceeded } ? " Put the data into storage and send where it is." : "";
-            throw new EventHubException($"The event hub '{hub}' at {_settings.Value} {(isAway ? "cannot be reached" : "refuses")}: {e.Message}{advice}", e);
+            var advice = e is EventHubsException { Reason: EventHubsException.FailureReason.MessageSizeExceeded } ? " Put the data in storage and send its location." : "";
+            throw new EventHubException(
+                $"The event hub '{hub}' at {_settings.Value} {(isAway ? "cannot be reached" : "rejected the request")}: "
+                + $"{e.Message}{advice}", e);
         }
     }
 

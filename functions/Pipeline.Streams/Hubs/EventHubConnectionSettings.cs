@@ -35,7 +35,8 @@ internal sealed record EventHubConnectionSettings
         }
 
         if (Uri.CheckHostName(host) is UriHostNameType.Unknown)
-            throw new EventHubException($"The setting {name}__fullyQualifiedNamespace is '{host}'; it has the form NAMESPACE.servicebus.windows.net.");
+            throw new EventHubException(
+                $"The setting {name}__fullyQualifiedNamespace is '{host}'; it must have the form NAMESPACE.servicebus.windows.net.");
         var clientId = Value(configuration, $"{name}:clientId", $"{name}__clientId");
         var credential = new Lazy<TokenCredential>(() => Credential(clientId));
         return new EventHubConnectionSettings { Host = host, Connect = hub => new EventHubConnection(host, hub, credential.Value) };
@@ -56,7 +57,7 @@ internal sealed record EventHubConnectionSettings
 
         if (!parts.TryGetValue("Endpoint", out var endpoint) || !Uri.TryCreate(endpoint, UriKind.Absolute, out var uri) || uri.Host.Length == 0) throw Fault("has no Endpoint");
         if (!parts.TryGetValue("SharedAccessKeyName", out var keyName) || !parts.TryGetValue("SharedAccessKey", out var key) || keyName.Length == 0 || key.Length == 0)
-            throw Fault("lacks SharedAccessKeyName or SharedAccessKey");
+            throw Fault("is missing SharedAccessKeyName or SharedAccessKey");
         var isEmulator = parts.TryGetValue("UseDevelopmentEmulator", out var emulator) && bool.TryParse(emulator, out var yes) && yes;
         // Without a hub that the connection string may name: the client would refuse all others. TLS is off for an emulator alone.
         var namespaceOnly = $"Endpoint={endpoint};SharedAccessKeyName={keyName};SharedAccessKey={key};UseDevelopmentEmulator={isEmulator}";
@@ -69,7 +70,7 @@ internal sealed record EventHubConnectionSettings
         };
 
         EventHubException Fault(string what) => new(
-            $"The setting {name} is not an Event Hubs connection string: it {what}. It has the form "
+            $"The setting {name} is not an Event Hubs connection string: it {what}. The expected form is "
             + "Endpoint=sb://NAMESPACE.servicebus.windows.net/;SharedAccessKeyName=NAME;SharedAccessKey=KEY.");
     }
 

@@ -71,6 +71,6 @@ internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots) 
     {
         var received = await _hubs.GuardAsync(hub, () => receiver.ReceiveBatchAsync(most, EventHubClients.Patience, cancellationToken), cancellationToken);
         List<StreamEvent> events = [.. received.Select(data => StreamEventConverter.Read(data.GetRawAmqpMessage()))];
-        return events.Count > 0 ? events : throw new EventHubException($"The event hub '{hub}' sent no event in time, though it has some.");
+        return events.Count > 0 ? events : throw new EventHubException($"Timed out reading event hub '{hub}', although it has events.");
     }
 }

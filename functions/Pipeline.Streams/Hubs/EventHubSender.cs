@@ -26,7 +26,7 @@ public sealed class EventHubSender : IEventHubSender, IAsyncDisposable
         ArgumentException.ThrowIfNullOrWhiteSpace(hub);
         ArgumentNullException.ThrowIfNull(events);
         if (events.FirstOrDefault(one => one.PartitionKey?.Length > LongestPartitionKey).PartitionKey is { } longest)
-            throw new EventHubException($"The partition key '{longest[..20]}…' of an event for the hub '{hub}' has {longest.Length} characters; {LongestPartitionKey} are the most.");
+            throw new EventHubException($"The partition key '{longest[..20]}…' of an event for hub '{hub}' has {longest.Length} characters; the maximum is {LongestPartitionKey}.");
 
         // Keys are spread as the hub itself would, so that events of many keys share a message.
         var ids = events.Any(one => one is { PartitionId: null, PartitionKey.Length: > 0 }) ? await _hubs.PartitionsAsync(hub, cancellationToken) : [];

@@ -38,7 +38,7 @@ internal static class EventRows
     {
         var query = await StreamQuery.CompileAsync(sql, new StreamSource(spec.Hub, EventDecoder.SchemaOf(spec), spec.EventTime), [], cancellationToken);
         if (query.Plan is not { Windowed: null, History: null })
-            throw new SqlException(SqlErrorKind.Forbidden, "stream(…) shows each event as it comes. For windows and for other events beside it, apply the query as a stream, or run it over stored events.");
+            throw new SqlException(SqlErrorKind.Forbidden, "stream(…) returns each event as it arrives. To use windows or other events, apply the query as a stream, or run it over stored events.");
         var folder = TaskFolder.Create();
         try
         {

@@ -10,13 +10,14 @@ namespace Pipeline.Streams;
 /// <summary>Live events over HTTP.</summary>
 public sealed class LiveFunctions(LiveQueries queries)
 {
-    private static readonly SpecTable s_request = new("A query over the events of a hub as they come.");
+    private static readonly SpecTable s_request = new("A live query over a hub's events as they arrive.");
     private static readonly SpecField<string?> s_query = s_request.Lines("query", "One SELECT from stream('NAME').", required: true);
     private static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> s_parameters = s_request.Values("parameters", "Values for the query's parameters.");
-    private static readonly SpecField<string?> s_token = s_request.Text("continuationToken", "That of the page before.", maxLength: 100_000);
+    private static readonly SpecField<string?> s_token = s_request.Text("continuationToken", "From the previous page.", maxLength: 100_000);
 
-    /// <summary>Gives rows of the events of a hub: first of those that came in the last minute, and with the answer's <c>continuationToken</c> of those that
-    /// came since. It waits some seconds for them. Without a token, the query has reached its LIMIT.</summary>
+    /// <summary>Returns rows from a hub's events: first those of the last minute, then, given the response's <c>continuationToken</c>,
+    /// those that have arrived since. Waits a few seconds for new events. A response without a token means the query has reached its
+    /// LIMIT.</summary>
     [Function("QueryStream")]
     [RequiresRole(Role.Submitter)]
     [Audited(AuditedAttribute.Read)]
@@ -36,7 +37,7 @@ public sealed class LiveFunctions(LiveQueries queries)
         try
         {
             var query = await LiveQuery.ReadAsync(sql!, [.. parameters.Select(p => KeyValuePair.Create(p.Key, SqlParameters.Constant(p.Value) ?? "NULL"))], cancellationToken)
-                ?? throw new SpecException("/query", $"The query reads no events. {LiveQuery.Advice}.");
+                ?? throw new SpecException("/query", $"The query does not read any events. {LiveQuery.Advice}.");
             return Responses.Ok(await queries.ReadAsync(query, token, Responses.Top(request.Query, 1_000, 100_000), cancellationToken));
         }
         catch (SqlException e)

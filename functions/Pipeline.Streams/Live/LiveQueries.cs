@@ -67,7 +67,7 @@ public sealed class LiveQueries
     private async Task<NotFoundException> UnknownAsync(string name, CancellationToken cancellationToken)
     {
         List<string> names = [.. _hubs.Names, .. (await _streams.ListAsync(cancellationToken)).Select(s => s.Name)];
-        return new NotFoundException($"The app reads no hub '{name}', and has no stream of that name.{NearestName.Hint(name, names)} There are: {string.Join(", ", names.Distinct(StringComparer.OrdinalIgnoreCase).Take(20))}.");
+        return new NotFoundException($"The app has no hub or stream named '{name}'.{NearestName.Hint(name, names)} Available: {string.Join(", ", names.Distinct(StringComparer.OrdinalIgnoreCase).Take(20))}.");
     }
 
     private static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
@@ -86,7 +86,8 @@ public sealed class LiveQueries
             }
             catch (Exception e) when (e is FormatException or JsonException)
             {
-                throw new SpecException("", "The continuationToken is not valid. Pass the one of the previous page.", ProblemTypes.InvalidRequest);
+                throw new SpecException("",
+                    "The continuationToken is not valid. Pass the token from the previous page.", ProblemTypes.InvalidRequest);
             }
         }
 

@@ -12,7 +12,7 @@ internal sealed record LiveQuery(string Source, string Sql, int? Limit)
     private const string Function = "stream";
 
     /// <summary>How such a query looks.</summary>
-    public const string Advice = "Write the name of a hub or of a stream in quotes, as in: select * from stream('trades') limit 20";
+    public const string Advice = "Specify a hub or stream name in quotes, for example: select * from stream('trades') limit 20";
 
     /// <summary>Reads a query; null where it reads no stream.</summary>
     /// <param name="sql">The query.</param>
@@ -26,7 +26,7 @@ internal sealed record LiveQuery(string Source, string Sql, int? Limit)
         var query = await binder.Parser.ParseAsync(sql.Trim('\uFEFF'), parameters, cancellationToken);
         var calls = query.Everything().Where(n => n.Type() == "TABLE_FUNCTION" && IsCall(n.Object("function")!)).ToList();
         if (calls.Count == 0) return null;
-        if (calls.Count > 1) throw Fault("A query shows the events of one stream", calls[1]);
+        if (calls.Count > 1) throw Fault("A query can read only one stream", calls[1]);
         var table = calls[0];
         if (table.Object("function")!.Objects("children").ToList() is not [var argument] || argument.ConstantText() is not { } source) throw Fault(Advice, table);
         var limit = TakeLimit(query);
@@ -42,7 +42,7 @@ internal sealed record LiveQuery(string Source, string Sql, int? Limit)
             if (modifiers.OfType<JsonObject>().FirstOrDefault(m => m.Type() == "LIMIT_MODIFIER") is not { } modifier) return null;
             modifiers.Remove(modifier);
             return modifier["offset"] is null && modifier.Object("limit").WholeNumber() is { } number and > 0 and <= int.MaxValue ? (int)number
-                : throw Fault("LIMIT says after how many rows the query ends: a whole number, without OFFSET", modifier);
+                : throw Fault("LIMIT ends the query after that many rows: it must be a positive integer, without OFFSET", modifier);
         }
 
         SqlException Fault(string message, JsonObject node) => new(SqlErrorKind.Forbidden, message + ".", SqlPosition.Of(node, sql));

@@ -21,7 +21,9 @@ internal sealed class GenerationEnd(WorkerServices services)
             }
             catch (SinkFailedException e)
             {
-                services.Logger.LogWarning(e, "Stream '{Stream}' was changed while a sink did not take its output: {Count} outputs of {Place} are lost", stream.Name, rest.Count, place.Origin(0).Place);
+                services.Logger.LogWarning(e,
+                    "Stream '{Stream}' was changed while a sink was not accepting output: {Count} outputs of {Place} are lost",
+                    stream.Name, rest.Count, place.Origin(0).Place);
             }
         }
     }

@@ -254,7 +254,7 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
             var lost = Math.Min(range.First - 1, last) - first + 1;
             _intake.Skip(first + lost - 1, lost);
             first += lost;
-            services.Logger.LogError("Stream '{Stream}': the hub had removed {Lost} events of partition {Partition} before they were read", _stream.Name, lost, partition);
+            services.Logger.LogError("Stream '{Stream}': the hub deleted {Lost} events of partition {Partition} before they were read", _stream.Name, lost, partition);
         }
         if (first > last)
             return false;
@@ -266,7 +266,7 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
     // The sequence numbers have started again, so events that were read cannot be told from those that were not.
     private StreamAlarm OtherHub(long last) => new(
         StreamAlarm.OtherHub,
-        $"Partition {session.Partition} of the hub '{session.Spec.Hub}' ends with event {last}, but event {_intake.LastSequence} was read before: the hub was removed and made again. Rewind the stream to the earliest event to read the new one.",
+        $"Partition {session.Partition} of hub '{session.Spec.Hub}' ends at event {last}, but event {_intake.LastSequence} has already been read: the hub was deleted and recreated. Rewind the stream to the earliest event to read the new hub.",
         services.Time.GetUtcNow());
 
     // It may have committed that no event has come.

@@ -191,11 +191,13 @@ internal sealed class Outbox(ActiveStream stream, StreamPlace place, WorkerServi
         }
         catch (SqlExecutionException e) when (DataFlow.Current is { IsConfidential: true })
         {
-            throw new SinkFailedException($"Stream '{stream.Name}', partition {place.Origin(0).Place}: {target} does not take the output and is tried again: {e.DuckDbType} error. It may quote data that has a policy, and is not shown.", null);
+            throw new SinkFailedException(
+                $"Stream '{stream.Name}', partition {place.Origin(0).Place}: writing to {target} failed and will be retried: "
+                + $"{e.DuckDbType} error. Details are withheld as they may quote data covered by a policy.", null);
         }
         catch (Exception e) when (e is not StreamFencedException && !cancellationToken.IsCancellationRequested)
         {
-            throw new SinkFailedException($"Stream '{stream.Name}', partition {place.Origin(0).Place}: {target} does not take the output and is tried again: {e.Message}", e);
+            throw new SinkFailedException($"Stream '{stream.Name}', partition {place.Origin(0).Place}: writing to {target} failed and will be retried: {e.Message}", e);
         }
     }
 }

@@ -146,7 +146,9 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
             }
             catch (StorageException e) when (_references.ContainsKey(table.Name))
             {
-                _referenceAlarm = new StreamAlarm(StreamAlarm.ReferenceStale, $"The reference table '{table.Name}' cannot be read again and stays as it was: {e.Message}", _services.Time.GetUtcNow());
+                _referenceAlarm = new StreamAlarm(StreamAlarm.ReferenceStale,
+                    $"Reference table '{table.Name}' cannot be refreshed; the previous data is still used: {e.Message}",
+                    _services.Time.GetUtcNow());
             }
         }
     }
@@ -427,10 +429,10 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         if (position.Watermark - position.LastEnqueued > Micros.Of(UsualSkew) && (position.Counters.Late > State.Counters.Late || State.Alarms.Any(a => a.Kind == StreamAlarm.TimeAhead)))
         {
             alarms.Add(Since(StreamAlarm.TimeAhead, $"Partition {Place.Partition}: event time has reached {Micros.ToTime(position.Watermark):u}, {Duration.Format(TimeSpan.FromMinutes((position.Watermark!.Value - position.LastEnqueued!.Value) / 60_000_000))} "
-                + "ahead of the hub's clock, and events before that are late. Correct the clock of the sender, lower watermark.maxAhead, and rewind the stream to before those events."));
+                + "ahead of the hub's clock, so earlier events are late. Correct the sender's clock, lower watermark.maxAhead, and rewind the stream to before those events."));
         }
         if (position.Counters.Lost > 0)
-            alarms.Add(Since(StreamAlarm.EventsLost, $"The hub had removed {position.Counters.Lost} events before they were read. Keep its events longer, or read faster."));
+            alarms.Add(Since(StreamAlarm.EventsLost, $"The hub deleted {position.Counters.Lost} events before they were read. Increase its retention, or read faster."));
         alarms.AddRange(new[] { _sinkAlarm, _referenceAlarm, HubAlarm }.OfType<StreamAlarm>());
         return alarms;
 

@@ -91,7 +91,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         }
         catch (Exception e)
         {
-            services.Logger.LogDebug(e, "Stream '{Stream}': output of {Place} waits for the partition's next owner", place.Stream, place.Origin(0).Place);
+            services.Logger.LogDebug(e,
+                "Stream '{Stream}': output of {Place} is left for the partition's next owner", place.Stream, place.Origin(0).Place);
         }
     }
 
@@ -136,7 +137,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             catch (Exception e) when (attempt == 1 && e is StreamFencedException or ObjectNotFoundException)
             {
                 // Another host has committed, and may have removed files that the loaded state refers to.
-                services.Logger.LogWarning("Another host has committed {Place} of stream '{Stream}'; reading its state again", place.Origin(0).Place, place.Stream);
+                services.Logger.LogWarning("Another host has committed {Place} of stream '{Stream}'; reloading its state", place.Origin(0).Place, place.Stream);
                 Drop();
             }
             catch (Exception e) when (e is not SinkFailedException and not StreamFullException)
@@ -146,7 +147,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
                     await RaiseAsync(e is SqlMemoryException ? StreamAlarm.OutOfMemory : StreamAlarm.Failing, e.Message, cancellationToken);
                 // The alarm is kept with the stream's data; logs are elsewhere.
                 if (e is SqlExecutionException && DataFlow.Current is { IsConfidential: true })
-                    throw new InvalidOperationException($"Partition {place.Origin(0).Place} cannot continue: GET /api/streams/{place.Stream}/state says why, as the reason may quote data that has a policy.");
+                    throw new InvalidOperationException($"Partition {place.Origin(0).Place} cannot continue. The error may quote data covered by a policy: see GET /api/streams/{place.Stream}/state.");
                 throw;
             }
         }
@@ -168,7 +169,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             }
             catch (Exception e)
             {
-                services.Logger.LogDebug(e, "Stream '{Stream}': events that were taken wait for the next delivery or tick", place.Stream);
+                services.Logger.LogDebug(e, "Stream '{Stream}': buffered events will wait for the next delivery or tick", place.Stream);
             }
         }
     }
@@ -181,13 +182,15 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             var (state, etag) = await services.States.LoadAsync(place, cancellationToken);
             if (state.Alarms.Any(a => a.Kind == kind))
                 return;
-            var alarm = new StreamAlarm(kind, $"Partition {place.Origin(0).Place} cannot continue and tries again; the hub keeps its events. {reason}", services.Time.GetUtcNow());
+            var alarm = new StreamAlarm(kind,
+                $"Partition {place.Origin(0).Place} cannot continue and is retrying; the hub retains its events. {reason}",
+                services.Time.GetUtcNow());
             await services.States.SaveAsync(place, state with { Alarms = [.. state.Alarms, alarm] }, etag, cancellationToken);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             // Another host has the partition and raises its own alarms, or the store is failing, which the log shows.
-            services.Logger.LogDebug(e, "Stream '{Stream}': an alarm could not be noted", place.Stream);
+            services.Logger.LogDebug(e, "Stream '{Stream}': could not save an alarm", place.Stream);
         }
     }
 

@@ -216,6 +216,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         var lost = message.Commit - (known?.Commit ?? 0) - 1;
         _counters = _counters with { Lost = _counters.Lost + lost };
         services.Logger.LogError(
-            "Stream '{Stream}': {Lost} messages of input partition {Source} to shuffle partition {Partition} are missing", session.Stream.Name, lost, message.Source, session.Place.Partition);
+            "Stream '{Stream}': {Lost} messages from input partition {Source} to shuffle partition {Partition} are missing",
+            session.Stream.Name, lost, message.Source, session.Place.Partition);
     }
 }

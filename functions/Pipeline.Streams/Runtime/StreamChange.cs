@@ -12,7 +12,7 @@ internal sealed record StreamChange(string Says, StreamStart? From = null, bool 
 /// <summary>Decides that so that no window is lost, and none is published with a part of its events.</summary>
 internal sealed class StreamChanges(StateStore states, IPartitionLog log)
 {
-    private const string Lacks = " Its first rows may lack events from before the change; to compute all rows anew, rewind it to the earliest event.";
+    private const string Lacks = " The first rows may be missing events from before the change; to recompute all rows, rewind to the earliest event.";
 
     // What tells which events there are, and what is in them. The columns may become more.
     private static readonly string[] s_events = ["hub", "format", "properties", "eventTime", "partitionKey", "join", "tables", "deduplicate"];
@@ -33,17 +33,19 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
         if (ReadsOtherHub(old, document))
             return await BeginAsync(old, active, document, changed.Spec.From, now, cancellationToken);
         if (!Same("from", old.Spec, document))
-            return new StreamChange("It begins where 'from' says.", changed.Spec.From is { Earliest: false, Time: null } start ? start with { Time = now } : changed.Spec.From);
+            return new StreamChange(
+                "It starts at the 'from' position.",
+                changed.Spec.From is { Earliest: false, Time: null } start ? start with { Time = now } : changed.Spec.From);
         var hasSameEvents = Array.TrueForAll(s_events, field => Same(field, old.Spec, document));
         if (hasSameEvents && Array.TrueForAll(s_results, field => Same(field, old.Spec, document)) && old.Model == changed.Model)
-            return new StreamChange("It continues where it is.");
+            return new StreamChange("It continues from its current position.");
         if (KeepsHistory(active, document, changed))
-            return new StreamChange($"It keeps the events that it remembers.{(changed.Query.RemembersNoMoreThan(active!.Query) ? "" : Lacks)}");
+            return new StreamChange($"It retains its buffered events.{(changed.Query.RemembersNoMoreThan(active!.Query) ? "" : Lacks)}");
         if (active is null || !active.Query.IsWindowed)
-            return new StreamChange($"It continues with the events that follow.{(changed.Query.HasHistory ? Lacks : "")}", await BehindAsync(old, now, cancellationToken));
+            return new StreamChange($"It continues with the next events.{(changed.Query.HasHistory ? Lacks : "")}", await BehindAsync(old, now, cancellationToken));
         if (hasSameEvents && KeepsColumns(old.Spec, document) && active.Compiled.Result.SequenceEqual(changed.Result) && changed.Query.SharesStateWith(active.Query, changed.Spec.PartitionKey))
             return new StreamChange("It keeps its open windows.");
-        return new StreamChange("It begins again at the first event of its oldest open window.", await OldestOpenAsync(active, now, cancellationToken), IsReplay: true);
+        return new StreamChange("It restarts at the first event of its oldest open window.", await OldestOpenAsync(active, now, cancellationToken), IsReplay: true);
     }
 
     /// <summary>Whether a stream that looks at other events goes on with those that it remembers.</summary>
@@ -91,7 +93,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
         var others = (await BehindAsync(old, now, cancellationToken)).After!.Where(p => HubPartition.Of(p.Key).Source is var source && source < hubs.Count && SameHub(old.Hubs[source], hubs[source]));
         var isFromNow = start is { Earliest: false, Time: null };
         return new StreamChange(
-            $"It {(active?.Query.IsWindowed == true ? "ends its open windows, and begins" : "begins")} {(isFromNow ? "with the next events of the new hub" : "where 'from' says in the new hub")}.",
+            $"It {(active?.Query.IsWindowed == true ? "closes its open windows and starts" : "starts")} "
+            + $"{(isFromNow ? "with the next events of the new hub" : "at the 'from' position in the new hub")}.",
             start with { Time = isFromNow ? now : start.Time, After = others.ToDictionary() });
     }
 

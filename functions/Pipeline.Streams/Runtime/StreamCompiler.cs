@@ -111,7 +111,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
             if (pin is null || pin.Fingerprint == scorer.Fingerprint)
                 return scorer;
             scorer.Dispose();
-            faults.Add(new SpecFault("/score", $"Version {pin.Version} of the model '{pin.Model}' is not the one that the stream was applied with: that one was deleted. Apply the stream again to use this one."));
+            faults.Add(new SpecFault("/score", $"Version {pin.Version} of model '{pin.Model}' is not the one the stream was applied with, which was deleted. Apply the stream again to use this one."));
         }
         catch (SpecException e)
         {
@@ -123,7 +123,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     private (StreamSpec Spec, IReadOnlyList<SpecReader> Sinks) ReadFields(SpecReader reader, string name)
     {
         if (StreamSpecReader.ReadName(reader) is { } given && given != name)
-            reader.Fault("name", $"The address names the stream '{name}'; omit the field 'name', or use the same name.");
+            reader.Fault("name", $"The URL names the stream '{name}'; omit the field 'name', or use the same name.");
         var spec = StreamSpecReader.Read(reader, hubs.Names);
         var sinks = reader.Sections("sinks", StreamSpecReader.MaxSinks);
         reader.End();
@@ -138,7 +138,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         {
             var all = string.Join(", ", _kinds.Select(k => k.Field).Order(StringComparer.Ordinal));
             var hint = reader.Names.Select(n => NearestName.Find(n, _kinds.Select(k => k.Field))).FirstOrDefault(n => n is not null) is { } nearest ? $" Did you mean '{nearest}'?" : "";
-            reader.Fault(null, named.Count == 0 ? $"A sink has one of these fields: {all}.{hint}" : $"A sink is of one kind; this one has {string.Join(" and ", named.Select(k => k.Field))}. Write a separate sink for each.");
+            reader.Fault(null, named.Count == 0 ? $"A sink needs one of these fields: {all}.{hint}" : $"A sink must have one kind, but has {string.Join(" and ", named.Select(k => k.Field))}. Use a separate sink for each.");
             return null;
         }
         var sink = named[0].Read(reader, context);

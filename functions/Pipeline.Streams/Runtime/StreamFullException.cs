@@ -8,11 +8,11 @@ internal sealed class StreamFullException(string message) : Exception(message)
     {
         var consequence = spec.WhenFull switch
         {
-            FullStatePolicy.Pause => "It processes no more events; the hub keeps them.",
-            FullStatePolicy.RejectNewKeys => "Events of further keys are dropped.",
-            _ => "The oldest windows are closed before their time.",
+            FullStatePolicy.Pause => "Processing is paused; the hub retains the events.",
+            FullStatePolicy.RejectNewKeys => "Events with new keys are dropped.",
+            _ => "The oldest windows are closed early.",
         };
         return $"Partition {place.Origin(0).Place} holds {keys} open keys and windows ({ByteSize.Format(bytes)}); the limit is {spec.MaxKeys}. {consequence} "
-            + "Raise state.maxKeys, or put a query with fewer keys or shorter windows.";
+            + "Raise state.maxKeys, or use a query with fewer keys or shorter windows.";
     }
 }

@@ -91,7 +91,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         if (await FindAsync(name, 0, cancellationToken) is not { } stream)
             return false;
         if (stream.Definition.Status != StreamStatus.Running)
-            throw new ConflictException($"Stream '{name}' is paused and processes no events. Resume it first.");
+            throw new ConflictException($"Stream '{name}' is paused and is not processing events. Resume it first.");
         await FinishAsync(stream, cancellationToken);
         return true;
     }
@@ -254,15 +254,16 @@ public sealed partial class StreamRuntime : IAsyncDisposable
             await worker.DisposeAsync();
     }
 
-    [LoggerMessage(2, LogLevel.Warning, "Partition {Partition} of stream '{Stream}' did not take its events; trying again")]
+    [LoggerMessage(2, LogLevel.Warning, "Partition {Partition} of stream '{Stream}' failed to process its events; retrying")]
     private partial void LogBehind(Exception error, int partition, string stream);
 
-    [LoggerMessage(3, LogLevel.Warning, "The hub '{Hub}' of stream '{Stream}' cannot be asked; trying again")]
+    [LoggerMessage(3, LogLevel.Warning, "Could not query hub '{Hub}' of stream '{Stream}'; retrying")]
     private partial void LogHub(Exception error, string hub, string stream);
 
-    [LoggerMessage(4, LogLevel.Warning, "Stream '{Stream}' was changed while events were on their way through the shuffle; what its sinks did not take is lost")]
+    [LoggerMessage(4, LogLevel.Warning,
+        "Stream '{Stream}' was changed while events were in flight in the shuffle; output that its sinks did not accept is lost")]
     private partial void LogDrain(Exception error, string stream);
 
-    [LoggerMessage(1, LogLevel.Warning, "{Place} of stream '{Stream}' could not go on; trying again")]
+    [LoggerMessage(1, LogLevel.Warning, "{Place} of stream '{Stream}' could not continue; retrying")]
     private partial void LogTick(Exception error, string stream, string place);
 }

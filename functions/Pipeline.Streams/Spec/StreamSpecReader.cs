@@ -27,7 +27,7 @@ internal static class StreamSpecReader
     {
         var table = SpecTable.OfDocument("A stream: a continuous query over the events of a hub.");
         _ = new Fields(table);
-        table.Sections("sinks", sinks, "Where results go.", MaxSinks);
+        table.Sections("sinks", sinks, "The destinations for results.", MaxSinks);
         return table;
     }
 
@@ -47,7 +47,7 @@ internal static class StreamSpecReader
         var joins = ReadJoins(reader, hubs);
         var tables = ReadTables(reader);
         if (joins.Count > 0 && tables.Any(t => t.Key.Equals(joins[0].Name, StringComparison.OrdinalIgnoreCase)))
-            reader.Fault("join", $"'{joins[0].Name}' is also one of the 'tables'. Give one of them another name.");
+            reader.Fault("join", $"'{joins[0].Name}' is also a name in 'tables'. Rename one of them.");
         return new StreamSpec(
             events.Hub, events.Format, events.Columns, events.EventTime, partitionKey,
             tables,
@@ -75,7 +75,7 @@ internal static class StreamSpecReader
         if (hub is not null && !hubs.Contains(hub, StringComparer.OrdinalIgnoreCase))
         {
             reader.Fault("hub", $"The app does not listen to a hub '{hub}'.{NearestName.Hint(hub, hubs)} "
-                + "The settings PipelineHub1 to PipelineHub4 name the hubs that it listens to.");
+                + "The settings PipelineHub1 to PipelineHub4 list the hubs it listens to.");
         }
         var format = ReadFormat(reader, fields);
         var columns = ReadColumns(reader, fields, format);
@@ -89,10 +89,10 @@ internal static class StreamSpecReader
         foreach (var (name, _) in properties)
         {
             if (Reserved.Contains(name, StringComparer.OrdinalIgnoreCase) || name.Equals(EventTimes.Column, StringComparison.OrdinalIgnoreCase) || columns.Exists(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
-                reader.Fault("properties", $"There is another column '{name}'. Give the property's column another name.");
+                reader.Fault("properties", $"A column '{name}' already exists. Rename the property's column.");
         }
         if (properties.GroupBy(p => p.Key, StringComparer.OrdinalIgnoreCase).FirstOrDefault(g => g.Count() > 1) is { } twice)
-            reader.Fault("properties", $"'{twice.Key}' is there twice; SQL does not tell names apart by case.");
+            reader.Fault("properties", $"'{twice.Key}' is listed twice; SQL names are case-insensitive.");
         return properties;
     }
 
@@ -101,12 +101,12 @@ internal static class StreamSpecReader
         if (reader.Read(Own.Join) is not { } section)
             return [];
         if (section.Names.Count != 1)
-            reader.Fault("join", $"It has {section.Names.Count} entries; a stream joins the events of one other hub. Send the result to a hub, and join that with the next one in another stream.");
+            reader.Fault("join", $"A stream can join only one other hub; got {section.Names.Count}. Send the result to a hub, and join that with the next hub in another stream.");
         var joins = new List<JoinedEvents>();
         foreach (var name in section.Names.Take(1))
         {
             if (name.Length > 100 || name.Any(char.IsControl) || name.Equals(StreamSource.Table, StringComparison.OrdinalIgnoreCase))
-                section.Fault(name, $"The name of a table in the query has 1 to 100 characters, no control characters, and is not '{StreamSource.Table}'.");
+                section.Fault(name, $"A table name must be 1 to 100 characters without control characters, and must not be '{StreamSource.Table}'.");
             if (section.Read(Fields.JoinedHub, name) is not { } entry)
                 continue;
             joins.Add(new JoinedEvents(name, ReadEvents(entry, Fields.JoinedEvents, hubs)));
@@ -128,7 +128,7 @@ internal static class StreamSpecReader
                 return new StreamStart(Earliest: true);
             if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var time))
                 return new StreamStart(Time: time);
-            reader.Fault(name, $"'{text}' is not \"earliest\", \"now\", a time such as \"2026-01-31T12:00:00Z\", or an object of partitions and the sequence numbers to begin with.");
+            reader.Fault(name, $"Must be \"earliest\", \"now\", a time such as \"2026-01-31T12:00:00Z\", or an object of starting sequence numbers by partition; got '{text}'.");
             return new StreamStart();
         }
         var after = new Dictionary<int, long>();
@@ -137,7 +137,7 @@ internal static class StreamSpecReader
         {
             var sequence = section.Read(StartField.Sequence, partition);
             if (!int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number > 1023)
-                section.Fault(partition, $"'{partition}' is not the number of a partition.");
+                section.Fault(partition, $"'{partition}' is not a partition number.");
             else if (sequence is { } first)
                 after[number] = first - 1;
         }
@@ -153,10 +153,10 @@ internal static class StreamSpecReader
         var section = reader.Read(fields.FormatOptions)!;
         var csv = section.Read(EventFields.Csv);
         if (csv is null)
-            section.Fault(null, "It must be \"json\", \"csv\" or { \"csv\": { … } }.");
+            section.Fault(null, "Must be \"json\", \"csv\" or { \"csv\": { … } }.");
         var delimiter = csv?.Read(EventFields.Delimiter) ?? ",";
         if (delimiter[0] is '"' or '\n' or '\r' || !char.IsAscii(delimiter[0]))
-            csv?.Fault("delimiter", "A delimiter is one ASCII character, and neither a quote nor a line break.");
+            csv?.Fault("delimiter", "Must be one ASCII character other than a quote or line break.");
         var header = csv?.Read(EventFields.Header) ?? false;
         csv?.End();
         section.End();
@@ -170,9 +170,9 @@ internal static class StreamSpecReader
         if (section is null)
             return columns;
         if (section.Names.Count == 0)
-            reader.Fault("columns", "A stream needs the columns of its events: names and types.");
+            reader.Fault("columns", "Specify the names and types of the events' columns.");
         if (section.Names.Count > MaxColumns)
-            reader.Fault("columns", $"It has {section.Names.Count} entries; {MaxColumns} are allowed.");
+            reader.Fault("columns", $"Must have at most {MaxColumns} entries; got {section.Names.Count}.");
         foreach (var name in section.Names.Take(MaxColumns))
         {
             var fields = section.IsObject(name) ? section.Read(EventFields.Column, name) : null;
@@ -180,20 +180,20 @@ internal static class StreamSpecReader
             var path = fields?.Read(EventFields.PathOfColumn);
             fields?.End();
             if (name.Length > 100 || name.Any(char.IsControl))
-                section.Fault(name, "A column's name has 1 to 100 characters and no control characters.");
+                section.Fault(name, "A column name must be 1 to 100 characters without control characters.");
             if (Reserved.Contains(name, StringComparer.OrdinalIgnoreCase))
-                section.Fault(name, $"'{name}' is the name of a column that every stream has. Give it another name, and its field as 'path'.");
+                section.Fault(name, $"'{name}' is a built-in column of every stream. Rename the column, and set 'path' to its field.");
             if (columns.Exists(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
-                section.Fault(name, $"'{name}' is there twice; SQL does not tell names apart by case.");
+                section.Fault(name, $"'{name}' is listed twice; SQL names are case-insensitive.");
             var normal = type is null ? null : EventColumnSchema.Read(name, type)?.SqlType;
             if (type is not null && normal is null)
             {
                 var hint = NearestName.Hint(type.ToUpperInvariant(), Types);
-                (fields ?? section).Fault(fields is null ? name : "type", $"'{type}' is not a type of columns: {string.Join(", ", Types)} (DECIMAL(p,s) with p up to 18).{hint}");
+                (fields ?? section).Fault(fields is null ? name : "type", $"'{type}' is not a column type. Use {string.Join(", ", Types)} (DECIMAL(p,s) with p up to 18).{hint}");
             }
             var steps = path is null ? [name] : format.IsCsv ? [path] : ReadPath(path);
             if (steps is null)
-                fields!.Fault("path", $"'{path}' is not a path such as $.order.size or $['order no'].size, of at most 16 names.");
+                fields!.Fault("path", $"'{path}' is not a path such as $.order.size or $['order no'].size (at most 16 levels).");
             columns.Add(new StreamColumn(name, normal ?? "VARCHAR", steps ?? [name]));
         }
         return columns;
@@ -240,7 +240,7 @@ internal static class StreamSpecReader
             return (time, null);
         }
         if (columns.Exists(c => c.Name.Equals(EventTimes.Column, StringComparison.OrdinalIgnoreCase)))
-            reader.Fault("eventTime", $"The expression's value is the column '{EventTimes.Column}', and there is another of that name.");
+            reader.Fault("eventTime", $"The expression's value becomes the column '{EventTimes.Column}', which already exists.");
         var value = column is null ? $"({time}\n)" : SqlText.Name(column.Name);
         return (EventTimes.Column, format is null ? time : $"strptime({value}, {SqlText.Literal(format)})");
     }
@@ -250,7 +250,7 @@ internal static class StreamSpecReader
         if (column is null)
             reader.Fault("eventTime", $"There is no column '{eventTime}'.{NearestName.Hint(eventTime, columns.Select(c => c.Name))}");
         else if (column.Type != "TIMESTAMP")
-            reader.Fault("eventTime", $"The column '{eventTime}' is {column.Type}; the time of an event is a TIMESTAMP.");
+            reader.Fault("eventTime", $"Column '{eventTime}' is {column.Type}; the event time must be a TIMESTAMP.");
     }
 
     private static void CheckColumns(SpecReader reader, string field, IReadOnlyList<string> named, List<string> columns)
@@ -265,7 +265,7 @@ internal static class StreamSpecReader
         foreach (var (table, dataset) in tables)
             CheckDataset(reader, "tables", dataset);
         if (tables.GroupBy(t => t.Key, StringComparer.OrdinalIgnoreCase).FirstOrDefault(g => g.Count() > 1) is { } twice)
-            reader.Fault("tables", $"'{twice.Key}' is there twice; SQL names are not case-sensitive.");
+            reader.Fault("tables", $"'{twice.Key}' is listed twice; SQL names are case-insensitive.");
         return tables;
     }
 
@@ -288,7 +288,7 @@ internal static class StreamSpecReader
         if (dataset is not null)
             CheckDataset(section, "dataset", dataset);
         if (then == "side-output" && dataset is null)
-            section.Fault("dataset", "A side output needs the dataset that the late events go to.");
+            section.Fault("dataset", "A side output needs a dataset for the late events.");
         else if (then == "drop" && dataset is not null)
             section.Fault("dataset", "Late events are dropped unless 'then' is \"side-output\".");
         section.End();
@@ -301,7 +301,7 @@ internal static class StreamSpecReader
             return null;
         var by = section.Read(Fields.By);
         if (by.Count == 0)
-            section.Fault("by", "Name the columns that identify an event.");
+            section.Fault("by", "Specify the columns that identify an event.");
         CheckColumns(section, "by", by, columns);
         var within = section.Read(Fields.Within);
         section.End();
@@ -338,19 +338,19 @@ internal static class StreamSpecReader
     // What is said of the events of a hub.
     private sealed class EventFields(SpecTable table)
     {
-        private const string FormatAbout = "The format of events.";
+        private const string FormatAbout = "The event format.";
 
         private static readonly string TypeAbout = $"The column's type: {string.Join(", ", Types)} (DECIMAL(p,s) with p up to 18).";
 
         private static readonly SpecTable CsvTable = new();
         public static readonly SpecField<string?> Delimiter = CsvTable.Text("delimiter", "The delimiter: one ASCII character, a comma by default.", maxLength: 1);
-        public static readonly SpecField<bool> Header = CsvTable.Flag("header", false, "Whether the first line of an event names the columns.");
+        public static readonly SpecField<bool> Header = CsvTable.Flag("header", false, "Whether the first line of an event is a header row.");
         private static readonly SpecTable FormatTable = new();
-        public static readonly SpecField<SpecReader?> Csv = FormatTable.Section("csv", CsvTable, "Lines of values.");
+        public static readonly SpecField<SpecReader?> Csv = FormatTable.Section("csv", CsvTable, "Delimited text (CSV).");
 
         private static readonly SpecTable ColumnTable = new();
         public static readonly SpecField<string?> TypeOfColumn = ColumnTable.Text("type", TypeAbout, required: true, maxLength: 40);
-        public static readonly SpecField<string?> PathOfColumn = ColumnTable.Text("path", "Where the value is in the event, such as $.order.size; the column's header, in CSV.", maxLength: 500);
+        public static readonly SpecField<string?> PathOfColumn = ColumnTable.Text("path", "The value's path in the event, such as $.order.size; for CSV, the column header.", maxLength: 500);
         private static readonly SpecTable ColumnsTable = new();
         private static readonly SpecTable AnyColumn = ColumnsTable.OfAnyName();
         public static readonly SpecField<string?> ColumnType = AnyColumn.Text("column", TypeAbout, maxLength: 40);
@@ -358,24 +358,24 @@ internal static class StreamSpecReader
 
         private static readonly SpecTable EventTimeTable = new();
         public static readonly SpecField<string?> TimeOfEvent = EventTimeTable.Text("column", "The column, or an expression.", required: true);
-        public static readonly SpecField<string?> FormatOfTime = EventTimeTable.Text("format", "How the time is written, as in strptime: %d.%m.%Y %H:%M:%S.", maxLength: 100);
+        public static readonly SpecField<string?> FormatOfTime = EventTimeTable.Text("format", "The time format, as in strptime: %d.%m.%Y %H:%M:%S.", maxLength: 100);
 
-        public SpecField<string?> Hub { get; } = table.Text("hub", "The event hub to read: one of those that the app listens to.", required: true, maxLength: 256);
+        public SpecField<string?> Hub { get; } = table.Text("hub", "The event hub to read; the app must be listening to it.", required: true, maxLength: 256);
 
         public SpecField<string> Format { get; } = table.Choice("format", ["json", "csv"], "json", FormatAbout);
 
         public SpecField<SpecReader?> FormatOptions { get; } = table.Section("format", FormatTable, FormatAbout);
 
-        public SpecField<SpecReader?> Columns { get; } = table.Section("columns", ColumnsTable, "The columns of the events: a name, and a type, or a type and where the value is.", required: true);
+        public SpecField<SpecReader?> Columns { get; } = table.Section("columns", ColumnsTable, "The event columns: maps each name to a type, or to a type and a path.", required: true);
 
         public SpecField<IReadOnlyList<KeyValuePair<string, string>>> Properties { get; } = table.TextMap("properties",
-            "Columns whose values stand beside the events: a name, and the property that its sender or the hub has set; partition-key is the key by which it was sent.", maxCount: 50);
+            "Columns read from event properties: maps each name to a property set by the sender or the hub; partition-key is the event's partition key.", maxCount: 50);
 
         public SpecField<IReadOnlyList<string>> Pseudonyms { get; } = table.Texts("pseudonyms",
-            "Columns of the events whose values become pseudonyms before anything else sees them.", maxCount: 50);
+            "Event columns that are pseudonymised before any other processing.", maxCount: 50);
 
         public SpecField<SpecReader?> EventTime { get; } = table.Section("eventTime", EventTimeTable,
-            "The column with the event time, or an expression, whose value is the column event_time. By default enqueued_time, when the hub received the event.", shorthand: "column");
+            "The event time column, or an expression whose value becomes the column event_time. Default: enqueued_time, when the hub received the event.", shorthand: "column");
     }
 
     private sealed class Fields(SpecTable table)
@@ -386,41 +386,42 @@ internal static class StreamSpecReader
         public static readonly SpecField<SpecReader?> JoinedHub = JoinTable.OfAnyName().Section("hub", JoinedTable);
 
         private static readonly SpecTable WatermarkTable = new();
-        public static readonly SpecField<TimeSpan> Delay = WatermarkTable.Time("delay", TimeSpan.Zero, TimeSpan.FromDays(7), WatermarkSpec.Default.Delay, "Maximum disorder of events.");
+        public static readonly SpecField<TimeSpan> Delay = WatermarkTable.Time("delay", TimeSpan.Zero, TimeSpan.FromDays(7), WatermarkSpec.Default.Delay, "Maximum out-of-orderness.");
         public static readonly SpecField<TimeSpan> Idle = WatermarkTable.Time("idle", TimeSpan.FromSeconds(1), TimeSpan.FromDays(7), WatermarkSpec.Default.Idle,
-            "Time after which a partition without events no longer holds the watermark back.");
+            "Idle timeout after which a partition without events no longer holds back the watermark.");
         public static readonly SpecField<TimeSpan> MaxAhead = WatermarkTable.Time("maxAhead", TimeSpan.FromSeconds(1), TimeSpan.FromDays(36_500), WatermarkSpec.Default.MaxAhead,
-            "How far an event's time may be ahead of the time when the hub received it.");
+            "How far an event's time may be ahead of the time the hub received it.");
 
         private static readonly SpecTable LateTable = new();
         public static readonly SpecField<TimeSpan> Allowed = LateTable.Time("allowed", TimeSpan.Zero, TimeSpan.FromDays(30), TimeSpan.Zero,
-            "How long after its end a window accepts late events and is published again.");
+            "Allowed lateness: how long after its end a window accepts late events and is emitted again.");
         public static readonly SpecField<string> Then = LateTable.Choice("then", ["drop", "side-output"], "drop", "What to do with later events.");
-        public static readonly SpecField<string?> LateDataset = LateTable.Text("dataset", "The dataset of a side output.", maxLength: 200);
+        public static readonly SpecField<string?> LateDataset = LateTable.Text("dataset", "The side output dataset.", maxLength: 200);
 
         private static readonly SpecTable DeduplicateTable = new();
         public static readonly SpecField<IReadOnlyList<string>> By = DeduplicateTable.Texts("by", "The columns that identify an event.", maxCount: 16);
         public static readonly SpecField<TimeSpan> Within = DeduplicateTable.Time("within", TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30), TimeSpan.FromMinutes(10),
-            "How long an event is remembered, in event time.");
+            "The deduplication window, in event time.");
 
         private static readonly SpecTable StateTable = new();
         public static readonly SpecField<long> MaxKeys = StateTable.Integer("maxKeys", 1, 1_000_000_000, StreamStateSpec.Default.MaxKeys, "Maximum number of open keys and windows per partition.");
         public static readonly SpecField<string> WhenFull = StateTable.Choice("whenFull", ["pause", "reject-new-keys", "close-oldest"], "pause", "What to do when the limit is reached.");
 
-        public SpecField<string?> Name { get; } = table.Text("name", "The stream's name, as in its address.", maxLength: 200);
+        public SpecField<string?> Name { get; } = table.Text("name", "The stream's name, as in its URL.", maxLength: 200);
 
         public EventFields Events { get; } = new(table);
 
         public SpecField<IReadOnlyList<string>> PartitionKey { get; } = table.Texts("partitionKey",
-            "The columns that senders use as partition key: groups that have them need no shuffle.", maxCount: 16);
+            "The columns that senders use as the partition key; groups that include them need no shuffle.", maxCount: 16);
 
-        public SpecField<SpecReader?> Join { get; } = table.Section("join", JoinTable, "Events of another hub to join with: their name in the query, and what the stream says of its own events.");
+        public SpecField<SpecReader?> Join { get; } = table.Section("join", JoinTable,
+            "Another hub's events to join: maps their name in the query to the same fields that describe the stream's own events.");
 
         public SpecField<IReadOnlyList<KeyValuePair<string, string>>> Tables { get; } = table.TextMap("tables",
-            "Reference datasets to join with: their names in the query, and the datasets that they stand for. They are read again when they change.", maxCount: 20);
+            "Reference datasets to join: maps table names in the query to datasets. They are reloaded when they change.", maxCount: 20);
 
         public SpecField<string?> Query { get; } = table.Lines("query",
-            "One SELECT over the hub's events: rows for events, or aggregates with tumble, hop, cumulate, sliding or session in GROUP BY.", required: true);
+            "One SELECT over the hub's events: per-event rows, or aggregates with tumble, hop, cumulate, sliding or session in GROUP BY.", required: true);
 
         public SpecField<SpecReader?> Score { get; } = ScoreSpec.Declare(table, "A model that scores each row before it goes to the sinks.");
 
@@ -430,9 +431,9 @@ internal static class StreamSpecReader
 
         public SpecField<SpecReader?> Late { get; } = table.Section("late", LateTable, "Handling of late events.");
 
-        public SpecField<SpecReader?> Deduplicate { get; } = table.Section("deduplicate", DeduplicateTable, "How to recognise events that are sent twice.");
+        public SpecField<SpecReader?> Deduplicate { get; } = table.Section("deduplicate", DeduplicateTable, "How to detect duplicate events.");
 
-        public SpecField<SpecReader?> State { get; } = table.Section("state", StateTable, "Limits of the state.");
+        public SpecField<SpecReader?> State { get; } = table.Section("state", StateTable, "State size limits.");
     }
 
     // A place in the hub: a word or time, or a sequence number for each partition.

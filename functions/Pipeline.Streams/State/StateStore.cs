@@ -168,7 +168,7 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
 
     /// <summary>Another owner has the place.</summary>
     public static StreamFencedException Fenced(StreamPlace place, Exception? inner = null) =>
-        new($"Another host has taken partition {place.Origin(0).Place} of stream '{place.Stream}'; this one lets go of it.", inner);
+        new($"Another host has taken over partition {place.Origin(0).Place} of stream '{place.Stream}'; this host is releasing it.", inner);
 
     private const string StateFile = "state.json";
     private const string PackExtension = ".pack";

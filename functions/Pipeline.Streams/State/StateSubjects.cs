@@ -41,7 +41,7 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
         foreach (var place in await states.PlacesAsync(name, stream.Definition.Generation, cancellationToken))
         {
             if (!await EraseAsync(place, Stored(stream.Query, subject), subject, cancellationToken))
-                rest.Add(new SubjectRest($"the state of stream '{name}', which changed all the time", "until its windows close, or the stream is paused and the value is erased again"));
+                rest.Add(new SubjectRest($"the state of stream '{name}', which kept changing", "until its windows close, or the stream is paused and the value is erased again"));
         }
 
         return [.. rest.Distinct()];

@@ -26,6 +26,6 @@ public class SpecJsonTests
         var refused = Assert.Throws<SpecException>(() => SpecJson.Parse(Encoding.Latin1.GetBytes(Spec)));
 
         Assert.Equal(ProblemTypes.MalformedJson, refused.Type);
-        Assert.Equal("The document is not UTF-8: at line 2, column 15 is the byte 0xE4, which is 'ä' in Windows-1252. Save it as UTF-8.", refused.Message);
+        Assert.Equal("The document is not UTF-8: line 2, column 15 has byte 0xE4, which is 'ä' in Windows-1252. Save it as UTF-8.", refused.Message);
     }
 }

@@ -14,7 +14,7 @@ public class SpecReaderTests
         reader.Text("query");
         reader.End();
 
-        Assert.Equal("There is no field 'qurey' here. Did you mean 'query'?", Detail("/qurey"));
+        Assert.Equal("Unknown field 'qurey'. Did you mean 'query'?", Detail("/qurey"));
         Assert.Contains("Known: query.", Detail("/a~1b~0c"), StringComparison.Ordinal);
     }
 
@@ -23,7 +23,7 @@ public class SpecReaderTests
     {
         Open("""{ "output": { "dataset": 5 } }""").Section("output")!.Text("dataset");
 
-        Assert.Equal("It must be a text; this is the number 5.", Detail("/output/dataset"));
+        Assert.Equal("Must be a string; got the number 5.", Detail("/output/dataset"));
     }
 
     [Theory]
@@ -51,9 +51,9 @@ public class SpecReaderTests
         Assert.Equal("select 1\nfrom t", Open("""{ "query": ["select 1", "from t"] }""").Lines("query"));
 
     [Theory]
-    [InlineData("""{ "n": 1.5 }""", "a whole number")]
-    [InlineData("""{ "n": 0 }""", "0 is outside 1 to 10.")]
-    [InlineData("""{ "n": 99999999999999999999999 }""", "a whole number")]
+    [InlineData("""{ "n": 1.5 }""", "an integer")]
+    [InlineData("""{ "n": 0 }""", "Must be between 1 and 10; got 0.")]
+    [InlineData("""{ "n": 99999999999999999999999 }""", "an integer")]
     public void Integer_WrongOrOutOfBounds_IsAFault(string json, string expected)
     {
         Open(json).Integer("n", 1, 10);
@@ -66,7 +66,7 @@ public class SpecReaderTests
     {
         Open("""{ "tables": { "a": "x", "b": {} } }""").TextMap("tables");
 
-        Assert.Contains("this is an object", Detail("/tables/b"), StringComparison.Ordinal);
+        Assert.Contains("got an object", Detail("/tables/b"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public class SpecReaderTests
     {
         Open("""{ "by": ["Month", "month"] }""").Texts("by");
 
-        Assert.Equal("'Month' is there twice.", Detail("/by"));
+        Assert.Equal("'Month' is listed twice.", Detail("/by"));
     }
 
     private SpecReader Open(string json) => SpecReader.Open(JsonDocument.Parse(json).RootElement, _faults);

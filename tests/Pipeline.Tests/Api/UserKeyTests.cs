@@ -55,7 +55,7 @@ public sealed class UserKeyTests : IDisposable
         using var answer = await SendAsync(app, "reader", key.Key);
 
         Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
-        Assert.Contains("This key of anna expired at 2026-02-01 12:00 UTC", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("This key for anna expired at 2026-02-01 12:00 UTC", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -75,7 +75,7 @@ public sealed class DatasetPolicyTests : IDisposable
     [InlineData("westeurope", "westeurope", null)]
     [InlineData("westeurope", "eastus", "This app runs in westeurope")]
     [InlineData("berlin-cellar", "berlin-cellar", null)]
-    [InlineData("westeurope", "berlin-cellar", "no region of Azure")]
+    [InlineData("westeurope", "berlin-cellar", "not an Azure region")]
     [InlineData(null, "westeurope", "Set PipelineRegion")]
     public async Task Set_WhatMayNotBeMeant_IsWarnedOf(string? here, string region, string? warning)
     {

@@ -156,7 +156,7 @@ public sealed class JobServiceTests
     {
         Add("BatchJob", "a", s_now);
 
-        Assert.Equal("Job 'a' is Running. Cancel it first; then it can be deleted.", (await Assert.ThrowsAsync<ConflictException>(() => _jobs.DeleteAsync(_client.Object, "a", s_ct))).Message);
+        Assert.Equal("Job 'a' is Running. Cancel it before deleting it.", (await Assert.ThrowsAsync<ConflictException>(() => _jobs.DeleteAsync(_client.Object, "a", s_ct))).Message);
     }
 
     [Fact]

@@ -49,7 +49,7 @@ public class JobSpecTests
     [InlineData("[1]", "", "an array")]
     [InlineData("""{ "name": "a" }""", "/kind", "missing")]
     [InlineData("""{ "kind": "bacth", "name": "a" }""", "/kind", "Did you mean 'batch'?")]
-    [InlineData("""{ "kind": 7, "name": "a" }""", "/kind", "this is the number 7")]
+    [InlineData("""{ "kind": 7, "name": "a" }""", "/kind", "got the number 7")]
     [InlineData("""{ "kind": "batch" }""", "/name", "missing")]
     [InlineData("""{ "kind": "batch", "name": "" }""", "/name", "empty")]
     [InlineData("""{ "kind": "batch", "name": "a\u0007b" }""", "/name", "control characters")]

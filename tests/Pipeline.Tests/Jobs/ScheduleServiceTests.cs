@@ -215,7 +215,7 @@ public sealed class ScheduleServiceTests
 
     [Theory]
     [InlineData("0 6 * *", "UTC", "daily", "/schedule", "minute hour day month weekday")]
-    [InlineData("0 0 30 2 *", "UTC", "daily", "/schedule", "never comes")]
+    [InlineData("0 0 30 2 *", "UTC", "daily", "/schedule", "never fires")]
     [InlineData("0 6 * * *", "Europe/Berln", "daily", "/timeZone", "Did you mean 'Europe/Berlin'?")]
     [InlineData("0 6 * * *", "UTC", "Daily report", "/id", "Give the spec an \"id\"")]
     public async Task Put_WrongSchedule_SaysWhatToWrite(string cron, string zone, string name, string pointer, string expected)

@@ -56,10 +56,10 @@ public class CsvEventDecoderTests
     [Theory]
     [InlineData("\"csv\"", "hello,1", "2 values; the stream has 3 columns")]
     [InlineData("\"csv\"", "hello,one,2", "'i' is 'one', not BIGINT")]
-    [InlineData("\"csv\"", "\"hello,1,2", "no end")]
+    [InlineData("\"csv\"", "\"hello,1,2", "not terminated")]
     [InlineData("\"csv\"", "a,1,2\nb,3,4", "more than one record")]
     [InlineData("""{ "csv": { "header": true } }""", "s,i\na,1", "no column 'd'")]
-    [InlineData("""{ "csv": { "header": true } }""", "s,i,d", "no record under the header")]
+    [InlineData("""{ "csv": { "header": true } }""", "s,i,d", "no record after the header")]
     public void Decode_EventThatCannotBeRead_SaysWhy(string format, string body, string reason) =>
         Assert.Contains(reason, Decode(format, body).Reason, StringComparison.Ordinal);
 

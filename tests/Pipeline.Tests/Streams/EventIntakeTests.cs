@@ -171,7 +171,7 @@ public class EventIntakeTests
     {
         var intake = Intake();
         intake.Take(new StreamEvent(new byte[1024 * 1024 + 1], 0, 0, "0"));
-        Assert.Contains("at most", Assert.Single(intake.Poison).Reason, StringComparison.Ordinal);
+        Assert.Contains("the limit is", Assert.Single(intake.Poison).Reason, StringComparison.Ordinal);
     }
 
     [Fact]

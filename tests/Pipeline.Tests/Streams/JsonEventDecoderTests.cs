@@ -91,7 +91,7 @@ public class JsonEventDecoderTests
     [InlineData("""{"i":1""", "not well-formed")]
     [InlineData("[1]", "an array, not a JSON object")]
     [InlineData("[]", "an empty array")]
-    [InlineData("""{"i":"one"}""", "'i' is a text (one), not BIGINT")]
+    [InlineData("""{"i":"one"}""", "'i' is a string (one), not BIGINT")]
     [InlineData("""{"i":1.5}""", "'i' is a number (1.5), not BIGINT")]
     [InlineData("""{"i":9223372036854775808}""", "not BIGINT")]
     [InlineData("""{"b":0}""", "not BOOLEAN")]
@@ -102,8 +102,8 @@ public class JsonEventDecoderTests
     [InlineData("""{"day":"2023-02-29"}""", "not DATE")]
     [InlineData("""{"t":1e30}""", "not TIMESTAMP")]
     [InlineData("""{"s":"\ud800"}""", "not VARCHAR")]
-    [InlineData("""{"\ud800":1}""", "half of a surrogate pair")]
-    [InlineData("""{"i":1,"i":2}""", "'i' is there twice")]
+    [InlineData("""{"\ud800":1}""", "an unpaired surrogate")]
+    [InlineData("""{"i":1,"i":2}""", "'i' appears twice")]
     public void Decode_EventThatCannotBeRead_SaysWhy(string body, string reason)
     {
         var batch = new EventBatch(EventDecoder.SchemaOf(Specs.OfColumns(AllTypes)));

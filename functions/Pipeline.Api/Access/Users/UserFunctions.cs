@@ -7,7 +7,7 @@ namespace Pipeline.Api;
 /// <summary>The HTTP API of people who have keys of their own.</summary>
 public sealed class UserFunctions(UserKeys users)
 {
-    private const string Expires = "When the key ends: a date such as 2027-01-31 (UTC), or a time from now such as 90d. It does not end by default.";
+    private const string Expires = "When the key expires: a date such as 2027-01-31 (UTC), or a duration such as 90d. Default: never.";
 
     /// <summary>Lists the users, without their keys.</summary>
     [Function("ListUsers")]
@@ -17,7 +17,7 @@ public sealed class UserFunctions(UserKeys users)
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/users")] HttpRequest request,
         CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await users.ListAsync(cancellationToken)));
 
-    /// <summary>Adds a user and shows the key, this once.</summary>
+    /// <summary>Adds a user and returns their key, which is shown only once.</summary>
     [Function("AddUser")]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(UserRole))]
@@ -30,7 +30,7 @@ public sealed class UserFunctions(UserKeys users)
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(await users.AddAsync(name, await RoleAsync(request, cancellationToken), users.End(request.Query["expires"]), cancellationToken), StatusCodes.Status201Created));
 
-    /// <summary>Changes a user's role. The key stays.</summary>
+    /// <summary>Changes a user's role. The key remains valid.</summary>
     [Function("PutUser")]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(UserRole))]
@@ -42,11 +42,11 @@ public sealed class UserFunctions(UserKeys users)
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(await users.ChangeRoleAsync(name, await RoleAsync(request, cancellationToken), cancellationToken)));
 
-    /// <summary>Gives a user a new key and shows it, this once.</summary>
+    /// <summary>Issues a new key for a user and returns it. The key is shown only once.</summary>
     [Function("RenewUser")]
     [RequiresRole(Role.Operator)]
     [Query("expires", Expires)]
-    [Query("grace", "How long the former key is still accepted, such as 12h: 1d by default, 0s for not at all.")]
+    [Query("grace", "How long the previous key remains valid, such as 12h, or 0s to revoke it immediately. Default: 1d.")]
     [Answers(200, typeof(UserKey))]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.StorageFull)]
     public Task<IActionResult> RenewAsync(
@@ -55,7 +55,7 @@ public sealed class UserFunctions(UserKeys users)
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(await users.RenewAsync(name, users.End(request.Query["expires"]), Grace(request.Query["grace"]), cancellationToken)));
 
-    /// <summary>Removes a user. The key is no longer accepted.</summary>
+    /// <summary>Removes a user and revokes their key.</summary>
     [Function("DeleteUser")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
@@ -74,7 +74,7 @@ public sealed class UserFunctions(UserKeys users)
         const int MostBytes = 4096;
         var faults = new List<SpecFault>();
         var reader = SpecReader.Open(SpecJson.Parse(await Responses.ReadBodyAsync(request, MostBytes, cancellationToken), MostBytes), faults);
-        var role = reader.Choice("role", AccessSettings.RoleWords, required: true, about: "What the user may do.");
+        var role = reader.Choice("role", AccessSettings.RoleWords, required: true, about: "The user's role.");
         reader.End();
         return faults.Count == 0 ? role! : throw new SpecException(faults);
     }
@@ -83,5 +83,6 @@ public sealed class UserFunctions(UserKeys users)
         string.IsNullOrEmpty(text) ? UserKeys.UsualGrace
         : text == "0" ? TimeSpan.Zero
         : Duration.TryParse(text, out var grace) && grace <= TimeSpan.FromDays(365) ? grace
-        : throw new SpecException("", $"'grace' must be a time such as 12h or 0s, a year at most; this is '{text}'.", ProblemTypes.InvalidRequest);
+        : throw new SpecException("",
+            $"'grace' must be a duration such as 12h or 0s, at most one year; got '{text}'.", ProblemTypes.InvalidRequest);
 }

@@ -26,13 +26,16 @@ public sealed class UserKeys
     internal async Task<UserKey> AddAsync(string name, string role, DateTimeOffset? expires, CancellationToken cancellationToken)
     {
         if (_settings.HostKnowsNoUsers)
-            throw new ConflictException("The Functions host lets only its own keys through, so that a user's key would not be accepted. Set PipelineSignIn to app (azd env set PIPELINE_SIGN_IN app).");
+            throw new ConflictException("The Functions host accepts only its own keys, so a user key would be rejected. Set PipelineSignIn to app (azd env set PIPELINE_SIGN_IN app).");
         if (!AccessSettings.IsName(name))
-            throw new SpecException("", $"A user's name has 1 to {AccessSettings.LongestName} letters, digits, '.', '-', '_' and '@'.", ProblemTypes.InvalidRequest);
+            throw new SpecException("",
+                $"A user name must be 1 to {AccessSettings.LongestName} letters, digits, '.', '-', '_' or '@'.",
+                ProblemTypes.InvalidRequest);
         var (now, key) = (_time.GetUtcNow(), RoleKeys.NewKey());
         await _store.ChangeAsync(
-            users => users.Find(name) is { } taken ? throw new ConflictException($"There is a user '{taken.Name}' already. Change the role, renew the key, or choose another name.")
-                : users.Users.Count >= MostUsers ? throw new ConflictException($"There are {MostUsers} users, the limit. Remove those who have left.")
+            users => users.Find(name) is { } taken ? throw new ConflictException($"User '{taken.Name}' already exists. Change the role, renew the key, or choose another name.")
+                : users.Users.Count >= MostUsers ? throw new ConflictException(
+                    $"The limit of {MostUsers} users has been reached. Remove users who have left.")
                 : users.With(new StoredUser(name, role, now, [new StoredKey(users.Hash(key), now, expires)])),
             cancellationToken);
         return new UserKey(name, role, key, expires, null);
@@ -85,7 +88,7 @@ public sealed class UserKeys
         if (Duration.TryParse(text, out var length) && length < TimeSpan.FromDays(36_500))
             end = now + length;
         else if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out end) || !char.IsAsciiDigit(text[0]))
-            throw new SpecException("", $"'expires' must be a date such as 2027-01-31 (UTC), or a time from now such as 90d; this is '{text}'.", ProblemTypes.InvalidRequest);
+            throw new SpecException("", $"'expires' must be a date such as 2027-01-31 (UTC), or a duration such as 90d; got '{text}'.", ProblemTypes.InvalidRequest);
         return end > now ? end : throw new SpecException("", $"'expires' is {end:yyyy-MM-dd HH:mm} UTC, which is not in the future.", ProblemTypes.InvalidRequest);
     }
 

@@ -30,7 +30,9 @@ internal sealed class UserStore(IObjectStore store, TimeProvider time)
             return null;
         var (user, known) = found;
         return known.Expires <= time.GetUtcNow()
-            ? new KeyFinding(null, $"This key of {user.Name} expired at {known.Expires:yyyy-MM-dd HH:mm} UTC. Use the newer one, or ask an operator for a new one.")
+            ? new KeyFinding(null,
+                $"This key for {user.Name} expired at {known.Expires:yyyy-MM-dd HH:mm} UTC. "
+                + "Use the newer key, or ask an operator for a new one.")
             : new KeyFinding(new Caller(AccessSettings.RoleOf(user.Role)!.Value, $"user:{user.Name}"), null);
     }
 

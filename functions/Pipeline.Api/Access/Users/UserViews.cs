@@ -1,26 +1,26 @@
 namespace Pipeline.Api;
 
-/// <summary>Somebody who has a key of their own.</summary>
-/// <param name="Name">The name, as the audit log has it behind <c>user:</c>.</param>
+/// <summary>A user with a personal key.</summary>
+/// <param name="Name">The user name, which follows <c>user:</c> in the audit log.</param>
 /// <param name="Role"><c>reader</c>, <c>submitter</c> or <c>operator</c>.</param>
-/// <param name="CreatedAt">When the person was added.</param>
-/// <param name="KeyCreatedAt">When the present key was made.</param>
-/// <param name="KeyExpires">When that key ends; absent where it does not.</param>
-/// <param name="FormerKeyExpires">Until when a former key is still accepted; absent where none is.</param>
+/// <param name="CreatedAt">When the user was added.</param>
+/// <param name="KeyCreatedAt">When the current key was created.</param>
+/// <param name="KeyExpires">When the current key expires; absent if it never does.</param>
+/// <param name="FormerKeyExpires">When the previous key expires; absent if no previous key is still valid.</param>
 public sealed record UserView(string Name, string Role, DateTimeOffset CreatedAt, DateTimeOffset KeyCreatedAt, DateTimeOffset? KeyExpires, DateTimeOffset? FormerKeyExpires);
 
-/// <summary>All who have a key of their own.</summary>
-/// <param name="Users">The people, by name.</param>
+/// <summary>All users with a personal key.</summary>
+/// <param name="Users">The users, sorted by name.</param>
 public sealed record UserList(IReadOnlyList<UserView> Users);
 
-/// <summary>A new key. It is shown this once.</summary>
-/// <param name="Name">Whose it is.</param>
+/// <summary>A new key. It is shown only once.</summary>
+/// <param name="Name">The user name.</param>
 /// <param name="Role"><c>reader</c>, <c>submitter</c> or <c>operator</c>.</param>
-/// <param name="Key">The key, for the header <c>x-functions-key</c>.</param>
-/// <param name="Expires">When it ends; absent where it does not.</param>
-/// <param name="FormerKeyExpires">Until when the former key is still accepted; absent where there is none.</param>
+/// <param name="Key">The key, to be sent in the <c>x-functions-key</c> header.</param>
+/// <param name="Expires">When the key expires; absent if it never does.</param>
+/// <param name="FormerKeyExpires">When the previous key expires; absent if no previous key is still valid.</param>
 public sealed record UserKey(string Name, string Role, string Key, DateTimeOffset? Expires, DateTimeOffset? FormerKeyExpires);
 
-/// <summary>What somebody may do.</summary>
+/// <summary>A user's role.</summary>
 /// <param name="Role"><c>reader</c>, <c>submitter</c> or <c>operator</c>.</param>
 public sealed record UserRole(string Role);

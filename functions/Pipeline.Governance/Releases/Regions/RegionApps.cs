@@ -44,38 +44,40 @@ public sealed class RegionApps : IDisposable
     {
         var isAddress = Uri.TryCreate(configuration[$"{Setting}:{app.Key}:url"]?.TrimEnd('/') + "/", UriKind.Absolute, out var address);
         if (!isAddress || !(address!.Scheme == Uri.UriSchemeHttps || (address.Scheme == Uri.UriSchemeHttp && address.IsLoopback)))
-            throw new InvalidOperationException($"The setting {Setting}__{app.Key}__url must be the address of the app in that region, beginning with https://.");
+            throw new InvalidOperationException($"The setting {Setting}__{app.Key}__url must be the URL of the app in that region, starting with https://.");
         return configuration[$"{Setting}:{app.Key}:key"] is { Length: > 0 } key && key.All(c => c is > ' ' and < (char)127) ? (address, key)
-            : throw new InvalidOperationException($"The setting {Setting}__{app.Key}__key must be the key for the app in that region, without spaces. That app has its hash in {RegionCallers.Setting}__REGION.");
+            : throw new InvalidOperationException(
+                $"The setting {Setting}__{app.Key}__key must be the key for the app in that region, without spaces. "
+                + $"That app lists its hash in {RegionCallers.Setting}__REGION.");
     }));
 
     /// <summary>Asks a region for the totals of a release.</summary>
     internal async Task<RegionReply> AskAsync(string region, string release, CancellationToken cancellationToken)
     {
         if (!_apps.TryGetValue(region, out var app))
-            return new RegionReply(RegionState.Refused, $"no setting {Setting}__{region}__url names its app");
+            return new RegionReply(RegionState.Refused, $"the setting {Setting}__{region}__url is missing");
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(app.Address, $"api/releases/{Uri.EscapeDataString(release)}/totals"));
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", app.Key);
         try
         {
             using var response = await _http.SendAsync(request, cancellationToken);
             if (response.StatusCode == HttpStatusCode.Accepted)
-                return new RegionReply(RegionState.Working, "it is still adding up");
+                return new RegionReply(RegionState.Working, "it is still aggregating");
             if (response.StatusCode == HttpStatusCode.OK)
             {
                 var answer = JsonSerializer.Deserialize<ReleaseAnswer>(await response.Content.ReadAsByteArrayAsync(cancellationToken), Responses.Json);
-                return answer is not null && TotalsMerger.Fault(answer) is null ? new RegionReply(RegionState.Answered, "", answer) : new RegionReply(RegionState.Refused, "its answer is not understood: it may have another version");
+                return answer is not null && TotalsMerger.Fault(answer) is null ? new RegionReply(RegionState.Answered, "", answer) : new RegionReply(RegionState.Refused, "its response is invalid: it may run a different version");
             }
             var isAway = (int)response.StatusCode is >= 500 or 408 or 429;
             return new RegionReply(isAway ? RegionState.Away : RegionState.Refused, await ReasonAsync(response, cancellationToken));
         }
         catch (JsonException)
         {
-            return new RegionReply(RegionState.Refused, "its answer is not understood: it may have another version");
+            return new RegionReply(RegionState.Refused, "its response is invalid: it may run a different version");
         }
         catch (Exception e) when (e is HttpRequestException or IOException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            return new RegionReply(RegionState.Away, "its app does not answer");
+            return new RegionReply(RegionState.Away, "its app is not responding");
         }
     }
 
@@ -94,7 +96,7 @@ public sealed class RegionApps : IDisposable
         {
             // It is no problem of ours.
         }
-        return FormattableString.Invariant($"its app answers {(int)response.StatusCode}");
+        return FormattableString.Invariant($"its app returned HTTP {(int)response.StatusCode}");
     }
 }
 

@@ -11,10 +11,12 @@ internal sealed class TotalsJobKind(RegionApps apps) : IJobKind
 
     private static class Fields
     {
-        public static readonly SpecTable Table = JobSpec.Fields(Name, "Totals of data that may not leave its regions: each region's app adds up by itself, and sends only totals that were released.");
-        public static readonly SpecField<string?> Release = Table.Text("release", "The release, by the name that it has in all regions.", required: true, maxLength: 40);
-        public static readonly SpecField<IReadOnlyList<string>> Regions = Table.Texts("regions", "The regions that are asked. By default all whose apps the settings name.");
-        public static readonly SpecField<string> Missing = Table.Choice("missing", [Fail, Partial], Fail, "What to do if a region does not answer: fail, or give the totals of the others.");
+        public static readonly SpecTable Table = JobSpec.Fields(Name, "Totals of data that must stay in its regions: each region's app aggregates locally and sends only released totals.");
+        public static readonly SpecField<string?> Release = Table.Text("release",
+            "The name of the release, which is the same in all regions.", required: true, maxLength: 40);
+        public static readonly SpecField<IReadOnlyList<string>> Regions = Table.Texts("regions", "The regions to query. Default: all regions configured in the settings.");
+        public static readonly SpecField<string> Missing = Table.Choice("missing", [Fail, Partial], Fail,
+            "What to do if a region does not respond: fail, or return the other regions' totals.");
     }
 
     /// <summary>What specs call it.</summary>
@@ -43,10 +45,14 @@ internal sealed class TotalsJobKind(RegionApps apps) : IJobKind
         foreach (var (index, name) in names.Index())
         {
             if (Region.Normalise(name) is not { } region || !known.Contains(region))
-                reader.Fault("regions", index, $"The settings name no app for '{name}'.{(known.Count > 0 ? $" There are {string.Join(", ", known)}." : "")} An operator sets {RegionApps.Setting}__REGION__url and {RegionApps.Setting}__REGION__key.");
+                reader.Fault("regions", index,
+                    $"No app is configured for '{name}'.{(known.Count > 0 ? $" Configured: {string.Join(", ", known)}." : "")} "
+                    + $"An operator must set {RegionApps.Setting}__REGION__url and {RegionApps.Setting}__REGION__key.");
         }
         if (names.Count == 0 && known.Count == 0)
-            reader.Fault("regions", $"The settings name no apps of other regions. An operator sets {RegionApps.Setting}__REGION__url and {RegionApps.Setting}__REGION__key for each.");
+            reader.Fault("regions",
+                "No apps in other regions are configured. "
+                + $"An operator must set {RegionApps.Setting}__REGION__url and {RegionApps.Setting}__REGION__key for each.");
         return faults.Count == 0 ? new TotalsPlan(release!, names.Count > 0 ? [.. names.Select(n => Region.Normalise(n)!).Distinct()] : known, missing == Partial) : throw new SpecException(faults);
     }
 
@@ -61,9 +67,9 @@ internal sealed class TotalsJobKind(RegionApps apps) : IJobKind
     public Task<JobPlan> PlanAsync(JobSpec spec, CancellationToken cancellationToken)
     {
         var plan = Read(spec, apps.Regions);
-        return Task.FromResult(new JobPlan(Kind, spec.Name, $"The apps of {string.Join(", ", plan.Regions)} add up by themselves; their totals are put together here.",
+        return Task.FromResult(new JobPlan(Kind, spec.Name, $"The apps in {string.Join(", ", plan.Regions)} aggregate locally; their totals are merged here.",
             [new PlanStage("ask", [], plan.Regions.Count, 0, 0, 0, [.. plan.Regions]), new PlanStage("merge", ["ask"], 1, 0, 0, 0, [])], [],
-            [plan.IsPartial ? "If a region does not answer, the result has the totals of the others." : "If a region does not answer, the job fails."]));
+            [plan.IsPartial ? "If a region does not respond, the result omits its totals." : "If a region does not respond, the job fails."]));
     }
 
     /// <inheritdoc/>

@@ -19,7 +19,7 @@ internal sealed partial class TotalsMerger
     {
         (_answers, _columns, _hasOthers) = (answers, answers[0].Columns, answers.Any(a => a.Others));
         if (answers.FirstOrDefault(a => !a.Columns.Select(c => (c.Name, c.Type, c.Kind)).SequenceEqual(_columns.Select(c => (c.Name, c.Type, c.Kind)))) is { } other)
-            throw new SpecException("/release", $"The release '{other.Release}' has other columns in {other.Region} than in {answers[0].Region}. Their operators can approve the same query.");
+            throw new SpecException("/release", $"Release '{other.Release}' has different columns in {other.Region} and {answers[0].Region}. Ask their operators to approve the same query.");
     }
 
     /// <summary>The columns of the result.</summary>
@@ -34,11 +34,11 @@ internal sealed partial class TotalsMerger
     public static string? Fault(ReleaseAnswer answer)
     {
         if (answer is not { Columns: { Count: > 0 } columns, Rows: { } rows, Region: not null, Release: not null })
-            return "it lacks a field";
+            return "a field is missing";
         if (columns.Any(c => c is not { Name: not null, Type: not null, Noise: not null } || !Type().IsMatch(c.Type) || c.Noise.Count != (c.Kind switch { ReleasedKind.Group => 0, ReleasedKind.Average => 2, _ => 1 })))
-            return "it has a column that does not exist here";
+            return "it has an unsupported column";
         var (groups, totals) = (columns.Count(c => c.Kind == ReleasedKind.Group), columns.Sum(c => c.Noise.Count));
-        return rows.Any(r => r is not { Group: not null, Totals: not null } || r.Group.Count != groups || r.Totals.Count != totals) ? "it has a row of another length" : null;
+        return rows.Any(r => r is not { Group: not null, Totals: not null } || r.Group.Count != groups || r.Totals.Count != totals) ? "a row has the wrong length" : null;
     }
 
     /// <summary>How far a count or a sum of one region may be off.</summary>

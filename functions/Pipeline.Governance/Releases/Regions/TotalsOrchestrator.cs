@@ -37,7 +37,7 @@ public static class TotalsOrchestrator
         {
             throw context.Fail(progress, new JobError(
                 $"No totals from {string.Join("; ", missing.Select(r => $"{r.Region}: {r.Reason}"))}", "ask",
-                Advice: plan.IsPartial ? "Submit the job again when a region answers." : "Submit the job again when all regions answer, or set \"missing\": \"partial\" for the totals of the others."));
+                Advice: plan.IsPartial ? "Submit the job again when a region responds." : "Submit the job again when all regions respond, or set \"missing\": \"partial\" to use the remaining ones."));
         }
 
         progress = progress with { Stage = "merge", StageNumber = 2, Note = note };

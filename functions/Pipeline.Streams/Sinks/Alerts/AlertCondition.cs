@@ -20,7 +20,7 @@ internal sealed record AlertCondition(string Text)
         }
         catch (SqlException e)
         {
-            return $"It is not a condition on the columns {string.Join(", ", stored.Select(c => c.Name))}: {e.Message}";
+            return $"Must be a valid condition on the columns {string.Join(", ", stored.Select(c => c.Name))}: {e.Message}";
         }
     }
 

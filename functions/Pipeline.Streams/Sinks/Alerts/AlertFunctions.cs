@@ -9,7 +9,7 @@ public sealed class AlertFunctions(AlertStore alerts, Quarantine quarantine)
 {
     private const int MostAlerts = 10_000;
 
-    /// <summary>Gives the latest alerts of a stream.</summary>
+    /// <summary>Returns the latest alerts of a stream.</summary>
     [Function("GetStreamAlerts")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Read)]

@@ -13,7 +13,7 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
     private readonly SinkProgress _progress = new();
     private readonly StreamOutputReader _reader = new();
 
-    public string? LeavesBy => webhook is null ? null : $"a webhook of {webhook.Url.Host}";
+    public string? LeavesBy => webhook is null ? null : $"a webhook to {webhook.Url.Host}";
 
     public async Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken)
     {

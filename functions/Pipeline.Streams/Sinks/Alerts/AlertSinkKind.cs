@@ -6,7 +6,8 @@ internal sealed class AlertSinkKind(AlertStore alerts, WebhookSinkKind webhooks,
 {
     private static readonly SpecTable Table = new();
     private static readonly SpecTable AlertTable = new();
-    private static readonly SpecField<SpecReader?> Alert = Table.Section("alert", AlertTable, "Reports rows that meet a condition; alerts are kept 30 days.");
+    private static readonly SpecField<SpecReader?> Alert = Table.Section("alert", AlertTable,
+        "Reports rows that meet a condition; alerts are retained for 30 days.");
     private static readonly SpecField<string?> Name = AlertTable.Text("name", "The alert's name.", required: true, maxLength: 100);
     private static readonly SpecField<string?> When = AlertTable.Text("when", "A SQL condition on a row of the result.", required: true, maxLength: 2_000);
 
@@ -20,7 +21,7 @@ internal sealed class AlertSinkKind(AlertStore alerts, WebhookSinkKind webhooks,
     {
         if (reader.Read(Alert) is not { } alert)
         {
-            reader.Fault(Field, "An alert is an object with 'when', the condition, and 'name'.");
+            reader.Fault(Field, "An alert must be an object with 'when' (the condition) and 'name'.");
             return null;
         }
 

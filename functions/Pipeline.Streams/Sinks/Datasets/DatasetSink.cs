@@ -45,7 +45,8 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
             foreach (var file in added) await services.Store.DeleteAsync(DatasetFolders.Container, DeltaPath.ToObject(spec.Dataset, file.Path), cancellationToken);
         }
 
-        throw new StorageException($"Dataset '{spec.Dataset}' was changed by others at each of {Attempts} attempts to write to it.") { MayHeal = true };
+        throw new StorageException(
+            $"Could not write to dataset '{spec.Dataset}': all {Attempts} attempts conflicted with concurrent writes.") { MayHeal = true };
     }
 
     public async Task ResetAsync(StreamOrigin origin, long? from, IStreamFence fence, CancellationToken cancellationToken)
@@ -72,7 +73,7 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
         if (table is { Files.Count: > 0 } && !table.Metadata.PartitionColumns.SequenceEqual(PartitionBy))
         {
             throw new StorageException($"Dataset '{spec.Dataset}' is {(table.Metadata.PartitionColumns.Count == 0 ? "not partitioned" : $"partitioned by {string.Join(", ", table.Metadata.PartitionColumns)}")}, "
-                + $"and the stream writes it {(PartitionBy.Count == 0 ? "without partitions" : $"by {PartitionBy[0]}")}. Give the sink the same partitionBy, or another dataset.");
+                + $"but the stream writes it {(PartitionBy.Count == 0 ? "without partitions" : $"by {PartitionBy[0]}")}. Give the sink the same partitionBy, or another dataset.");
         }
     }
 

@@ -20,11 +20,12 @@ internal sealed class DatasetSinkKind(DatasetSinkServices services) : IStreamSin
         var sound = dataset is not null;
         if (dataset is not null && NameFault(dataset) is { } fault) Fault(Field, fault);
         if (by is not null && context.Result?.Any(c => c.Name.Equals(by.Column, StringComparison.OrdinalIgnoreCase)) == true)
-            Fault("partitionBy", $"The folders make a column '{by.Column}', which the query's result has too. Rename that one.");
+            Fault("partitionBy",
+                $"Partitioning adds a column '{by.Column}', which the query's result already has. Rename the result column.");
         if (column is not null && (by is null || context.IsWindowed))
-            Fault("timeColumn", by is null ? "It determines a row's folder, and has no effect without 'partitionBy'." : "A row's folder is that of its window's start.");
+            Fault("timeColumn", by is null ? "Determines a row's folder, so it has no effect without 'partitionBy'." : "Windowed rows are partitioned by window start.");
         else if (column is null && by is not null && !context.IsWindowed)
-            Fault("timeColumn", "The query has no windows: name the time column of its result that determines a row's folder.");
+            Fault("timeColumn", "The query has no windows: specify the time column in its result that determines a row's folder.");
         else if (column is not null && context.Result is { } result)
             CheckTime(result);
         return sound ? new DatasetSink(new DatasetSinkSpec(dataset!, by, column, compression), context, services) : null;
@@ -52,7 +53,7 @@ internal sealed class DatasetSinkKind(DatasetSinkServices services) : IStreamSin
         public SpecField<string?> Dataset { get; } = table.Text("dataset", "A dataset to write the rows to, as Parquet files.", required, maxLength: 200);
 
         public SpecField<string?> PartitionBy { get; } = table.Choice("partitionBy", [.. DatasetGranularity.All.Select(g => g.Word)],
-            "Unit of time for Hive folders, by the window's start or timeColumn.");
+            "The time unit for Hive partition folders, based on the window start or timeColumn.");
 
         public SpecField<string?> TimeColumn { get; } = table.Text("timeColumn", "The time column that determines a row's folder, for queries without windows.", maxLength: 200);
 

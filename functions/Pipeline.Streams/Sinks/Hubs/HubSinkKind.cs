@@ -15,7 +15,7 @@ internal sealed class HubSinkKind(HubSenders senders) : IStreamSinkKind
         var revisionField = reader.Read(Own.RevisionField);
         var sound = hub is not null;
         if (setting is null && hub is not null && hub.Equals(context.Hub, StringComparison.OrdinalIgnoreCase))
-            Fault(Field, "The stream reads this hub: its results would come back as events, endlessly. Name another.");
+            Fault(Field, "The stream reads this hub, so its results would loop back as events forever. Use another hub.");
         if (setting is not null && senders.Fault(setting) is { } fault)
             Fault("connectionSetting", fault);
         if (context.Result is { } result)
@@ -23,9 +23,9 @@ internal sealed class HubSinkKind(HubSenders senders) : IStreamSinkKind
             if (key is not null && !result.Any(c => c.Name.Equals(key, StringComparison.OrdinalIgnoreCase)))
                 Fault("key", $"The query's result has no column '{key}'.{NearestName.Hint(key, result.Select(c => c.Name))}");
             if (idField is not null && result.Any(c => c.Name.Equals(idField, StringComparison.OrdinalIgnoreCase)))
-                Fault("idField", $"The query's result has a column '{idField}' already. Choose another name.");
+                Fault("idField", $"The query's result already has a column '{idField}'. Choose another name.");
             if (revisionField is not null && (revisionField == idField || result.Any(c => c.Name.Equals(revisionField, StringComparison.OrdinalIgnoreCase))))
-                Fault("revisionField", $"The event has a field '{revisionField}' already. Choose another name.");
+                Fault("revisionField", $"The event already has a field '{revisionField}'. Choose another name.");
         }
 
         return sound ? new HubSink(hub!, key, (idField, revisionField), senders.Of(setting)) { LeavesBy = setting is null ? null : $"the hub {hub} of {setting}" } : null;
@@ -44,12 +44,12 @@ internal sealed class HubSinkKind(HubSenders senders) : IStreamSinkKind
 
         public SpecField<string?> Hub { get; } = table.Text("hub", "An event hub to send the rows to, as events.", required, maxLength: 256);
 
-        public SpecField<string?> Key { get; } = table.Text("key", "The column with the partition key.", maxLength: 200);
+        public SpecField<string?> Key { get; } = table.Text("key", "The column to use as the partition key.", maxLength: 200);
 
-        public SpecField<string?> IdField { get; } = table.Text("idField", "A field of the event for an id; a row that is sent again has the same id.", maxLength: 200);
+        public SpecField<string?> IdField { get; } = table.Text("idField", "The event field in which to put an id; a resent row has the same id.", maxLength: 200);
 
-        public SpecField<string?> RevisionField { get; } = table.Text("revisionField", "A field of the event for the revision of its window: a row of a higher one replaces those before.", maxLength: 200);
+        public SpecField<string?> RevisionField { get; } = table.Text("revisionField", "The event field in which to put the window's revision; a higher revision replaces earlier rows.", maxLength: 200);
 
-        public SpecField<string?> ConnectionSetting { get; } = table.Text("connectionSetting", "The app setting with the connection of another namespace.", maxLength: 200);
+        public SpecField<string?> ConnectionSetting { get; } = table.Text("connectionSetting", "The app setting with the connection to another namespace.", maxLength: 200);
     }
 }

@@ -41,10 +41,10 @@ internal sealed class WebhookAddresses(params IEnumerable<string> hosts)
     /// <param name="fault">What is wrong with it.</param>
     public bool TryRead(string text, [NotNullWhen(true)] out Uri? url, [NotNullWhen(false)] out string? fault)
     {
-        fault = text.Length > LongestAddress || !Uri.TryCreate(text, UriKind.Absolute, out url) || url.Scheme is not ("https" or "http") ? "It is not an address such as https://example.net/hook."
+        fault = text.Length > LongestAddress || !Uri.TryCreate(text, UriKind.Absolute, out url) || url.Scheme is not ("https" or "http") ? "Must be a URL such as https://example.net/hook."
             : url.IsLoopback && !IsNamed(url) ? Unnamed(url, "this machine")
             : url.Scheme == Uri.UriSchemeHttp && !url.IsLoopback ? "A webhook must use https; http is allowed only for this machine (http://localhost)."
-            : url.UserInfo.Length > 0 ? "The address must not contain a user name or password: anybody who reads the spec would see them. The receiver can verify the call's signature instead."
+            : url.UserInfo.Length > 0 ? "The URL must not contain a user name or password: anyone who reads the spec would see them. The receiver can verify the request signature instead."
             : url.Fragment.Length > 0 ? "The part after '#' is never sent. Remove it."
             : IPAddress.TryParse(url.DnsSafeHost, out var address) ? Fault(address, url)
             : null;
@@ -62,7 +62,7 @@ internal sealed class WebhookAddresses(params IEnumerable<string> hosts)
         if (s_platform.Any(network => network.Contains(address)))
             return OfThePlatform(url, address);
         if (s_private.Any(network => network.Contains(address)))
-            return IsNamed(url) ? null : Unnamed(url, IPAddress.IsLoopback(address) ? $"{address}, this machine" : $"{address}, an address of a private network");
+            return IsNamed(url) ? null : Unnamed(url, IPAddress.IsLoopback(address) ? $"{address}, this machine" : $"{address}, a private network address");
         return address.AddressFamily == AddressFamily.InterNetworkV6 && (!s_public6.Contains(address) || s_special6.Any(network => network.Contains(address)))
             ? OfThePlatform(url, address)
             : null;
@@ -71,9 +71,9 @@ internal sealed class WebhookAddresses(params IEnumerable<string> hosts)
     private bool IsNamed(Uri url) => _hosts.Contains(url.DnsSafeHost);
 
     private static string Unnamed(Uri url, string what) =>
-        $"{url.Host} is {what}, where a webhook may lead only if the app's setting {Setting} names {url.DnsSafeHost}.";
+        $"{url.Host} is {what}, which a webhook may call only if the app setting {Setting} lists {url.DnsSafeHost}.";
 
-    private static string OfThePlatform(Uri url, IPAddress address) => $"{url.Host} is {address}, an address of the network or the platform itself, not of a receiver.";
+    private static string OfThePlatform(Uri url, IPAddress address) => $"{url.Host} is {address}, an address reserved for the network or platform, not a receiver.";
 
     private static IPNetwork[] Networks(params string[] networks) => [.. networks.Select(network => IPNetwork.Parse(network))];
 }

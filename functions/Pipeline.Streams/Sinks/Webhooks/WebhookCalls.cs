@@ -26,7 +26,8 @@ internal static class WebhookCalls
                 var body = new List<string>();
                 for (var bytes = 0L; left > 0 && bytes < MostBytes; left--)
                 {
-                    if (!await rows.MoveNextAsync()) throw new InvalidDataException($"The output of {output.Origin} has fewer rows than it says.");
+                    if (!await rows.MoveNextAsync())
+                        throw new InvalidDataException($"The output of {output.Origin} has fewer rows than it declares.");
                     body.Add(rows.Current);
                     bytes += rows.Current.Length + 16L * output.Columns.Count;
                 }

@@ -56,7 +56,7 @@ internal sealed class WebhookClient : IDisposable
         {
             var (fault, retryAfter) = await TryAsync(target, call, cancellationToken);
             if (fault is null) return;
-            if (attempt == Attempts) throw new WebhookException($"The webhook {Shown(target.Url)} has not taken a call ({call.Key}) in {Attempts} attempts: {fault}.");
+            if (attempt == Attempts) throw new WebhookException($"The call to webhook {Shown(target.Url)} ({call.Key}) failed after {Attempts} attempts: {fault}.");
             var pause = TimeSpan.FromTicks(Math.Min(s_firstPause.Ticks << (attempt - 1), s_longestPause.Ticks));
             pause *= 0.5 + 0.5 * _random();
             await Task.Delay(retryAfter > pause ? retryAfter.Value : pause, _time, cancellationToken);
@@ -81,14 +81,14 @@ internal sealed class WebhookClient : IDisposable
         {
             using var response = await _http.SendAsync(request, limit.Token);
             if (response.IsSuccessStatusCode) return (null, null);
-            var status = string.Create(CultureInfo.InvariantCulture, $"it answered {(int)response.StatusCode}");
+            var status = string.Create(CultureInfo.InvariantCulture, $"it returned HTTP {(int)response.StatusCode}");
             return (int)response.StatusCode is >= 300 and < 400
-                ? ($"{status}, a redirect, which is not followed; name the address that it points to in the spec", null)
+                ? ($"{status}, a redirect, which is not followed; use the redirect's target URL in the spec", null)
                 : (status, RetryAfter(response));
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return ($"it did not answer within {s_answerWithin.TotalSeconds:0} seconds", null);
+            return ($"it did not respond within {s_answerWithin.TotalSeconds:0} seconds", null);
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
@@ -131,7 +131,7 @@ internal sealed class WebhookClient : IDisposable
             }
         }
 
-        throw last ?? new WebhookException(fault ?? $"{url.Host} has no address");
+        throw last ?? new WebhookException(fault ?? $"{url.Host} did not resolve to an address");
     }
 
     // The path may be the receiver's secret.

@@ -6,7 +6,7 @@ internal sealed class WebhookSink(WebhookTarget target, WebhookClient client) : 
     private readonly SinkProgress _progress = new();
     private readonly StreamOutputReader _reader = new();
 
-    public string? LeavesBy => $"a webhook of {target.Url.Host}";
+    public string? LeavesBy => $"a webhook to {target.Url.Host}";
 
     public async Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken)
     {

@@ -28,9 +28,10 @@ internal sealed class WebhookSinkKind(IConfiguration configuration, WebhookAddre
         if (setting is null && url.IsLoopback) return new WebhookTarget(url, null);
         var secret = setting is null ? null : configuration[setting];
         if (setting is null)
-            reader.Fault("secretSetting", "Name the app setting that holds the secret for signing calls. A spec never holds the secret itself.");
+            reader.Fault("secretSetting",
+                "Specify the app setting that holds the secret for signing requests. A spec never contains the secret itself.");
         else if (string.IsNullOrEmpty(secret))
-            reader.Fault("secretSetting", $"The app has no setting '{setting}'. Set it to a secret that the receiver knows too.");
+            reader.Fault("secretSetting", $"The app has no setting '{setting}'. Set it to a secret shared with the receiver.");
         else
             return new WebhookTarget(url, secret);
         return null;
@@ -41,8 +42,9 @@ internal sealed class WebhookSinkKind(IConfiguration configuration, WebhookAddre
     {
         public SpecTable Table => table;
 
-        public SpecField<string?> Address { get; } = table.Text("webhook", "The HTTPS address to call.", required, maxLength: 2_000);
+        public SpecField<string?> Address { get; } = table.Text("webhook", "The HTTPS URL to call.", required, maxLength: 2_000);
 
-        public SpecField<string?> SecretSetting { get; } = table.Text("secretSetting", "The app setting with the secret for signing calls.", maxLength: 200);
+        public SpecField<string?> SecretSetting { get; } = table.Text("secretSetting",
+            "The app setting with the secret for signing requests.", maxLength: 200);
     }
 }

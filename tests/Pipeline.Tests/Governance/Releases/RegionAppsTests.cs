@@ -10,8 +10,8 @@ namespace Pipeline.Tests.Governance.Releases;
 public sealed class RegionAppsTests
 {
     [Theory]
-    [InlineData("http://example.net", "a-key", "beginning with https://")]
-    [InlineData("europe", "a-key", "beginning with https://")]
+    [InlineData("http://example.net", "a-key", "starting with https://")]
+    [InlineData("europe", "a-key", "starting with https://")]
     [InlineData("https://example.net", null, "must be the key")]
     [InlineData("https://example.net", "a key", "must be the key")]
     public void Read_ASettingThatMakesNoSense_SaysWhatToDo(string url, string? key, string advice) =>

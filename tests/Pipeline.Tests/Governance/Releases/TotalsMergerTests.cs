@@ -41,7 +41,7 @@ public sealed class TotalsMergerTests
 
     [Fact]
     public void Merge_OfOtherColumns_SaysWhichRegionsDiffer() => Assert.Contains(
-        "northeurope than in westeurope",
+        "different columns in northeurope and westeurope",
         Assert.Throws<SpecException>(() => new TotalsMerger([Answer("westeurope"), Answer("northeurope") with { Columns = s_columns[..2] }])).Message, StringComparison.Ordinal);
 
     [Theory]

@@ -143,8 +143,8 @@ public class StreamQueryTests
     public async Task Compile_ASourceThatIsNone_SaysWhy()
     {
         await Fails("The event time 'tiem' is not a TIMESTAMP column of the stream. Did you mean 'time'?", Trades with { EventTime = "tiem" });
-        await Fails("Column PRICE is there already; every stream has enqueued_time and sequence_number.", Trades with { Columns = [.. Trades.Columns, new("PRICE", EventColumnType.Double)] });
-        await Fails("The reference table symbols has the name of the stream or of another table.", Trades with { Hub = "symbols" });
+        await Fails("Column PRICE already exists; every stream has enqueued_time and sequence_number.", Trades with { Columns = [.. Trades.Columns, new("PRICE", EventColumnType.Double)] });
+        await Fails("Reference table symbols has the same name as the stream or another table.", Trades with { Hub = "symbols" });
 
         static async Task Fails(string message, StreamSource source)
         {

@@ -104,14 +104,14 @@ public sealed class LiveQueriesTests : IDisposable
 
     [Fact]
     public async Task Name_ThatNothingHas_IsNotFoundWithTheNearest() => Assert.Equal(
-        "The app reads no hub 'trade', and has no stream of that name. Did you mean 'trades'? There are: trades, orders.",
+        "The app has no hub or stream named 'trade'. Did you mean 'trades'? Available: trades, orders.",
         (await Assert.ThrowsAsync<NotFoundException>(() => ReadAsync("select * from stream('trade')"))).Message);
 
     [Theory]
-    [InlineData("select * from stream(trades)", "Write the name of a hub or of a stream in quotes, as in: select * from stream('trades') limit 20. (line 1, column 15)")]
-    [InlineData("select * from stream('trades') limit 0", "LIMIT says after how many rows the query ends: a whole number, without OFFSET.")]
+    [InlineData("select * from stream(trades)", "Specify a hub or stream name in quotes, for example: select * from stream('trades') limit 20. (line 1, column 15)")]
+    [InlineData("select * from stream('trades') limit 0", "LIMIT ends the query after that many rows: it must be a positive integer, without OFFSET.")]
     [InlineData("select symbol, count(*) from stream('trades') group by symbol, tumble(enqueued_time, '1 minute')",
-        "stream(…) shows each event as it comes. For windows and for other events beside it, apply the query as a stream, or run it over stored events.")]
+        "stream(…) returns each event as it arrives. To use windows or other events, apply the query as a stream, or run it over stored events.")]
     public async Task Query_ThatMakesNoSense_IsRefused(string sql, string reason)
     {
         Send(0, """{"symbol":"a"}""");

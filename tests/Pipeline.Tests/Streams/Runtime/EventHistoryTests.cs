@@ -157,10 +157,10 @@ public sealed class EventHistoryTests
     }
 
     [Theory]
-    [InlineData(Lag, Lag + " ", "It keeps the events that it remembers.", "[1,null] [2,1]")]
-    [InlineData(Lag, Lag + " where price > 0", "It keeps the events that it remembers. Its first rows may lack", "[1,null] [2,1]")]
-    [InlineData("select a.id, b.id as other from trades a" + Within + "'10 seconds'", "select a.id, b.id as other from trades a" + Within + "'1 hour'", "It keeps the events that it remembers. Its first", "[1,2]")]
-    [InlineData("select a.id, b.id as other from trades a left" + Within + "'1 hour'", "select a.id, b.id as other from trades a left" + Within + "'1 second'", "It continues with the events that follow. Its first", "[1,null] [2,null]")]
+    [InlineData(Lag, Lag + " ", "It retains its buffered events.", "[1,null] [2,1]")]
+    [InlineData(Lag, Lag + " where price > 0", "It retains its buffered events. The first rows may be missing", "[1,null] [2,1]")]
+    [InlineData("select a.id, b.id as other from trades a" + Within + "'10 seconds'", "select a.id, b.id as other from trades a" + Within + "'1 hour'", "It retains its buffered events. The first", "[1,2]")]
+    [InlineData("select a.id, b.id as other from trades a left" + Within + "'1 hour'", "select a.id, b.id as other from trades a left" + Within + "'1 second'", "It continues with the next events. The first", "[1,null] [2,null]")]
     public async Task Put_AnotherQuery_LosesNoRowThatWaitsAndSaysWhatItLacks(string query, string changed, string says, string rows)
     {
         using var bed = new StreamBed();

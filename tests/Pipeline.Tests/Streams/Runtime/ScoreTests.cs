@@ -58,7 +58,7 @@ public sealed class ScoreTests : IDisposable
         var view = await host.Streams.FindAsync("scored", default);
 
         Assert.Equal(2, view!.Generation);
-        Assert.Contains("scores rows by version 2 of the model tens, as said", view.Plan!);
+        Assert.Contains("scores rows with version 2 of model tens, as said", view.Plan!);
         Assert.Equal(["id", "price", "said"], view.Columns!.Select(c => c.Name));
     }
 

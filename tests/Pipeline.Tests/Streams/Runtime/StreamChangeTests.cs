@@ -116,7 +116,7 @@ public sealed class StreamChangeTests : IDisposable
     [Theory]
     [InlineData("select symbol, window_start,  count(*) as n from trades group by symbol, tumble(time, interval '1 minute')", "It keeps its open windows.", 1)]
     [InlineData("select symbol, window_start, count(*) as n from trades group by symbol, tumble(time, interval '1 minute') having count(*) > 1", "It keeps its open windows.", 1)]
-    [InlineData("select symbol, window_start, count(distinct id) as n from trades group by symbol, tumble(time, interval '1 minute')", "It begins again at the first event of its oldest open window.", 2)]
+    [InlineData("select symbol, window_start, count(distinct id) as n from trades group by symbol, tumble(time, interval '1 minute')", "It restarts at the first event of its oldest open window.", 2)]
     public async Task Put_OtherQuery_LosesNoEventOfAnOpenWindow(string query, string change, int generation)
     {
         await using var host = _bed.Host();
@@ -188,9 +188,9 @@ public sealed class StreamChangeTests : IDisposable
     }
 
     [Theory]
-    [InlineData("\"2030-01-01T00:00:00Z\"", "/to", "is yet to come")]
+    [InlineData("\"2030-01-01T00:00:00Z\"", "/to", "is in the future")]
     [InlineData("{ \"9\": 1 }", "/to/9", "no partition 9")]
-    [InlineData("{ \"0\": 12 }", "/to/0", "no event 12 yet. Its last one is 9")]
+    [InlineData("{ \"0\": 12 }", "/to/0", "no event 12 yet. Its last event is 9")]
     public async Task Rewind_ToAPlaceThatIsNotThere_IsRefused(string to, string pointer, string says)
     {
         await using var host = _bed.Host();
@@ -206,8 +206,8 @@ public sealed class StreamChangeTests : IDisposable
     }
 
     [Theory]
-    [InlineData("select id from trades", "It begins with the next events of the new hub.")]
-    [InlineData(StreamBed.Bars, "It ends its open windows, and begins with the next events of the new hub.")]
+    [InlineData("select id from trades", "It starts with the next events of the new hub.")]
+    [InlineData(StreamBed.Bars, "It closes its open windows and starts with the next events of the new hub.")]
     public async Task Put_OtherHub_ReadsItsEventsFromTheirOwnNumbers(string query, string change)
     {
         await using var host = _bed.Host();

@@ -33,7 +33,7 @@ public sealed class StreamPseudonymTests : IDisposable
         await host.ShuffleAsync(0, 0);
         await host.TickAsync();
 
-        Assert.Equal(2, (await host.Quarantine.LatestAsync("people", 10, default)).Events.Count(e => !e.Reason.Contains("query fails", StringComparison.Ordinal)));
+        Assert.Equal(2, (await host.Quarantine.LatestAsync("people", 10, default)).Events.Count(e => !e.Reason.Contains("query failed", StringComparison.Ordinal)));
         using var keys = new PseudonymKeys(_bed.Store, new Microsoft.Extensions.Configuration.ConfigurationBuilder().Build(), _bed.Time);
         Assert.Equal([(await keys.GetAsync(default)).Of("anna.canary@example.org")], (await DatasetFetcher.ReadAsync(_bed.Store.Inner, "people", "email")).Distinct());
         Assert.Empty(Canary.FilesWith(_bed.Folder, "canary"));

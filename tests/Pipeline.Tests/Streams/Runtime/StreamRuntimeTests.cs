@@ -36,7 +36,7 @@ public sealed class StreamRuntimeTests : IDisposable
         var letters = await host.Quarantine.LatestAsync("bars", 10, default);
         Assert.Equal([(0, 1L, "{ nonsense"), (0, 3, """{"id":"one","symbol":"S1","price":1,"time":"2026-01-31T12:00:02Z"}""")], letters.Events.Select(e => (e.Partition, e.SequenceNumber, e.Body)));
         Assert.Single((await host.Quarantine.LatestAsync("bars", 1, default)).Events);
-        Assert.Contains("'id' is a text (one), not BIGINT", lines[1].GetProperty("reason").GetString(), StringComparison.Ordinal);
+        Assert.Contains("'id' is a string (one), not BIGINT", lines[1].GetProperty("reason").GetString(), StringComparison.Ordinal);
         Assert.Equal(_bed.Batch(StreamBed.BatchBars), _bed.Sink.Rows());
         Assert.Equal(2, (await host.StateAsync("bars")).Counters.DeadLettered);
     }
@@ -88,7 +88,7 @@ public sealed class StreamRuntimeTests : IDisposable
         Assert.Equal([1, 2], (await host.Quarantine.LatestAsync("sums", 10, default)).Events.Select(e => e.SequenceNumber));
         Assert.Equal([2], (await host.Quarantine.LatestAsync("sums", 1, default)).Events.Select(e => e.SequenceNumber));
 
-        Assert.Equal("It begins again at the first event of its oldest open window.", await host.PutAsync("sums", spec.Replace("\"id\": \"BIGINT\"", "\"id\": \"DOUBLE\"", StringComparison.Ordinal)));
+        Assert.Equal("It restarts at the first event of its oldest open window.", await host.PutAsync("sums", spec.Replace("\"id\": \"BIGINT\"", "\"id\": \"DOUBLE\"", StringComparison.Ordinal)));
         await host.TickAsync();
 
         // One of them is no number still.

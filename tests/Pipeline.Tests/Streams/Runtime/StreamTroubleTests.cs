@@ -187,7 +187,7 @@ public sealed class StreamTroubleTests : IDisposable
         await host.TickAsync();
         var alarm = Assert.Single((await host.StateAsync("ids")).Alarms);
         Assert.Equal("other-hub", alarm.Kind);
-        Assert.Contains("ends with event 0, but event 4 was read before", alarm.Message, StringComparison.Ordinal);
+        Assert.Contains("ends at event 0, but event 4 has already been read", alarm.Message, StringComparison.Ordinal);
         await host.RewindAsync("ids", "\"earliest\"");
         await host.TickAsync();
 

@@ -121,13 +121,13 @@ public sealed class AlertSinkTests : IDisposable
     }
 
     [Theory]
-    [InlineData("vwap > ", "It is not a condition on the columns")]
+    [InlineData("vwap > ", "Must be a valid condition on the columns")]
     [InlineData("vwapp > 1", "vwapp")]
     [InlineData("vwap", "'vwap' is DOUBLE and not a condition")]
     [InlineData("random() > 0.5", "random gives another value at each call")]
-    [InlineData("true) UNION ALL (SELECT * FROM output WHERE true", "It is not a condition")]
-    [InlineData("count(*) > 1", "It is not a condition")]
-    [InlineData("exists (select * from 'secrets.csv')", "It is not a condition")]
+    [InlineData("true) UNION ALL (SELECT * FROM output WHERE true", "Must be a valid condition")]
+    [InlineData("count(*) > 1", "Must be a valid condition")]
+    [InlineData("exists (select * from 'secrets.csv')", "Must be a valid condition")]
     public void Read_WhatIsNoCondition_IsRefusedWithItsPlace(string when, string detail)
     {
         var fault = Assert.Single(Read(when, "").Faults);

@@ -213,7 +213,7 @@ public sealed class DatasetSinkTests : IDisposable
     [InlineData("""{ "dataset": "_bars" }""", true, "/dataset", "must not begin with '_'")]
     [InlineData("""{ "dataset": "a/b" }""", true, "/dataset", "'/'")]
     [InlineData("""{ "dataset": "bars", "partitionBy": "week" }""", true, "/partitionBy", "is not one of: month, day, hour")]
-    [InlineData("""{ "dataset": "bars", "partitionBy": "day" }""", false, "/timeColumn", "has no windows: name the time column")]
+    [InlineData("""{ "dataset": "bars", "partitionBy": "day" }""", false, "/timeColumn", "has no windows: specify the time column")]
     [InlineData("""{ "dataset": "bars", "partitionBy": "day", "timeColumn": "window_star" }""", false, "/timeColumn", "Did you mean 'window_start'?")]
     [InlineData("""{ "dataset": "bars", "partitionBy": "day", "timeColumn": "vwap" }""", false, "/timeColumn", "is DOUBLE")]
     [InlineData("""{ "dataset": "bars", "timeColumn": "window_start" }""", true, "/timeColumn", "no effect without 'partitionBy'")]

@@ -48,10 +48,10 @@ public sealed class HubSinkTests : IDisposable
     }
 
     [Theory]
-    [InlineData("""{ "hub": "trades" }""", "/hub", "come back as events, endlessly")]
+    [InlineData("""{ "hub": "trades" }""", "/hub", "loop back as events forever")]
     [InlineData("""{ "hub": "bars", "key": "symbl" }""", "/key", "Did you mean 'symbol'?")]
-    [InlineData("""{ "hub": "bars", "idField": "VWAP" }""", "/idField", "a column 'VWAP' already")]
-    [InlineData("""{ "hub": "bars", "revisionField": "volume" }""", "/revisionField", "a field 'volume' already")]
+    [InlineData("""{ "hub": "bars", "idField": "VWAP" }""", "/idField", "already has a column 'VWAP'")]
+    [InlineData("""{ "hub": "bars", "revisionField": "volume" }""", "/revisionField", "already has a field 'volume'")]
     [InlineData("""{ "hub": "bars", "connectionSetting": "OTHER" }""", "/connectionSetting", "OTHER")]
     public void Read_WhatMakesNoSense_IsRefusedWithItsPlace(string json, string pointer, string detail)
     {

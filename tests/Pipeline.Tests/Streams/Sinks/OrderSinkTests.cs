@@ -183,7 +183,7 @@ public sealed class OrderSinkTests : IDisposable
 
     [Fact]
     public void Read_AResultWithoutItsColumns_NamesThem() =>
-        Assert.Contains("lacks side, size", Assert.Single(Read("""{ "orders": { "dataset": "executions" } }""", false, [.. s_columns.Where(c => c.Name is not ("side" or "size"))]).Faults).Detail, StringComparison.Ordinal);
+        Assert.Contains("is missing side, size", Assert.Single(Read("""{ "orders": { "dataset": "executions" } }""", false, [.. s_columns.Where(c => c.Name is not ("side" or "size"))]).Faults).Detail, StringComparison.Ordinal);
 
     private static Gen<Row[]> Rows() => Gen.Int[0, 1_000_000].Select(Gen.Int[10, 150], (seed, count) => Market(new Random(seed), count));
 
