@@ -11,15 +11,18 @@ internal static class TrainingExplanation
         var (training, network) = (plan.Spec, plan.BuildNetwork(programs));
         var rows = plan.Tasks.Where(t => !t.ForValidation).Sum(t => t.Rows());
         var strategy = training.Strategy.Type == StrategySpec.Federated && training.Strategy.ShardBy is { } column
-            ? $"federated, a worker for each value of {column}"
+            ? $"federated, one worker per value of {column}"
             : string.Create(CultureInfo.InvariantCulture, $"{training.Strategy.Type}, {training.Workers} workers");
-        var summary = string.Create(CultureInfo.InvariantCulture, $"{(training.Data.Features.Any(f => f.Categories is { Count: 0 }) ? "At least " : "")}{network.WeightCount:N0} weights learn from {rows:N0} rows in {training.Epochs} epochs; {strategy}.");
+        var summary = string.Create(CultureInfo.InvariantCulture,
+            $"{(training.Data.Features.Any(f => f.Categories is { Count: 0 }) ? "At least " : "")}{network.WeightCount:N0} weights, "
+            + $"trained on {rows:N0} rows for {training.Epochs} epochs; {strategy}.");
         var exchanged = Contribution.ToBytes([new Piece(0, 1, 1, 0, new float[network.WeightCount + network.BufferCount])], training.Exchange, network.WeightCount).Length;
         PlanStage[] stages =
         [
             new("prepare", [], plan.Tasks.Count, plan.Tasks.Sum(t => t.Files.Sum(f => f.Bytes)), plan.Tasks.Sum(t => t.Rows()), plan.Tasks.Sum(t => t.Files.Sum(f => f.RowGroups.Count)),
-                ["reads rows and makes samples of them, shared out among the workers"]),
-            new("train", ["prepare"], training.Workers, 0, 0, 0, [.. Notes(plan), .. network.Description, $"a worker sends {ByteSize.Format(exchanged)} a round ({training.Exchange.Encoding})"]),
+                ["converts rows to samples and distributes them across the workers"]),
+            new("train", ["prepare"], training.Workers, 0, 0, 0, [.. Notes(plan), .. network.Description,
+                $"each worker sends {ByteSize.Format(exchanged)} per round ({training.Exchange.Encoding})"]),
             new("publish", ["train"], 1, 0, 0, 0, [$"writes the next version of model {training.Output}"]),
         ];
         return new JobPlan(spec.Kind, spec.Name, summary, stages, [.. Tables(plan)], []);
@@ -28,9 +31,9 @@ internal static class TrainingExplanation
     private static IEnumerable<string> Notes(TrainingPlan plan)
     {
         if (plan.Trials is { } trials)
-            yield return $"tries {trials.Count} combinations of {string.Join(", ", trials[0].Values.Keys)}, one after the other; the better half goes on";
+            yield return $"tries {trials.Count} combinations of {string.Join(", ", trials[0].Values.Keys)}, one at a time; the better half advances";
         if (plan.Parent is { } parent)
-            yield return $"goes on from {parent}{(parent.KeepsHead ? "" : " with a new last layer")}{(plan.Spec.Model.Freeze is > 0 and var frozen ? $"; its first {frozen} layers stay as they are" : "")}";
+            yield return $"fine-tunes {parent}{(parent.KeepsHead ? "" : " with a new last layer")}{(plan.Spec.Model.Freeze is > 0 and var frozen ? $"; its first {frozen} layers are frozen" : "")}";
     }
 
     private static IEnumerable<PlanTable> Tables(TrainingPlan plan)

@@ -9,7 +9,7 @@ namespace Pipeline.Training;
 /// <summary>The HTTP API of trainings that run.</summary>
 public sealed class TrainingFunctions(JobService jobs, TrainingHistory history)
 {
-    /// <summary>Tells how a training got better, epoch by epoch, also while it runs.</summary>
+    /// <summary>Returns the loss and metrics of each epoch, including while the job is running.</summary>
     [Function("GetTrainingEpochs")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(TrainingCurves))]
@@ -20,7 +20,7 @@ public sealed class TrainingFunctions(JobService jobs, TrainingHistory history)
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(await history.ReadAsync(await jobs.GetAsync(client, id, "training", cancellationToken), cancellationToken)));
 
-    /// <summary>Asks for another number of workers: it is taken up at the next checkpoint. 202.</summary>
+    /// <summary>Changes the number of workers, starting at the next checkpoint. Returns 202.</summary>
     [Function("ResizeTraining")]
     [RequiresRole(Role.Submitter)]
     [Takes(typeof(WorkersRequest))]

@@ -40,12 +40,12 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         var width = spec.Data.InputShape().Aggregate(1L, (a, b) => a * b);
         var samples = spec.Strategy.Type == StrategySpec.Federated ? spec.BatchSize : DataIndex.SliceSize(spec, 0);
         if (width * samples > MostInputs)
-            faults.Add(new SpecFault("/batchSize", $"{samples:N0} samples of {width:N0} numbers each are more than a worker looks at in one go. Take batches of {spec.BatchSize / samples * Math.Max(MostInputs / width, 1):N0} or fewer."));
+            faults.Add(new SpecFault("/batchSize", $"{samples:N0} samples of {width:N0} values each are too many for one worker step. Use a batch size of {spec.BatchSize / samples * Math.Max(MostInputs / width, 1):N0} or less."));
         var trials = Trials(spec, faults);
         spec = spec with { Trials = null };
         var rows = training.Sum(f => f.Rows);
         if (source is not null && spec.Data.Where is null && rows < spec.Slices)
-            faults.Add(new SpecFault("/workers", $"Dataset '{spec.Data.Dataset}' has {rows} rows, too few for {spec.Slices} {(spec.Strategy.Type == StrategySpec.Federated ? "workers" : "slices of a batch")}. Use fewer."));
+            faults.Add(new SpecFault("/workers", $"Dataset '{spec.Data.Dataset}' has {rows} rows, too few for {spec.Slices} {(spec.Strategy.Type == StrategySpec.Federated ? "workers" : "batch slices")}. Use fewer."));
         return faults.Count == 0
             ? new TrainingPlan(spec, source!, validationSource, [.. Pack(training, spec.Data, false), .. Pack(validation, spec.Data, true)]) { Parent = parent, Trials = trials }
             : throw new SpecException(faults);
@@ -59,7 +59,7 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         {
             var model = trial.Spec.Model;
             if (model.From != first.Model.From)
-                faults.Add(new SpecFault("/search/model", "All candidates go on from the same model, or from none. Leave out 'from'."));
+                faults.Add(new SpecFault("/search/model", "All trials must start from the same model, or from scratch. Remove 'from'."));
             var spec = trial.Spec with { Data = first.Data, Model = model.From is null ? model : first.Model with { Freeze = model.Freeze } };
             try
             {
@@ -112,7 +112,7 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
     /// <summary>What is wrong with row groups, each of which is read as a whole; null if nothing is.</summary>
     internal static string? FaultOf(IReadOnlyList<DataFile> groups, DataSpec data) =>
         groups.FirstOrDefault(g => g.Rows * SampleReader.Empty(data).Stride > Array.MaxLength) is { } large
-            ? $"A row group of {large.Path} has {large.Rows:N0} rows, which become {ByteSize.Format(large.Rows * SampleReader.Empty(data).Stride)} of samples; {ByteSize.Format(Array.MaxLength)} are the most. Write the file with smaller row groups."
+            ? $"A row group of {large.Path} has {large.Rows:N0} rows, which become {ByteSize.Format(large.Rows * SampleReader.Empty(data).Stride)} of samples; the limit is {ByteSize.Format(Array.MaxLength)}. Write the file with smaller row groups."
             : null;
 
     /// <summary>Packs row groups into tasks, in row order; neighbours of one file become one part of it.</summary>

@@ -1,6 +1,6 @@
 namespace Pipeline.Training;
 
-/// <summary>The answer to a wish for another number of workers.</summary>
+/// <summary>The response to a request to change the number of workers.</summary>
 /// <param name="Id">The job.</param>
-/// <param name="Workers">How many will work, from the next checkpoint on.</param>
+/// <param name="Workers">The number of workers from the next checkpoint on.</param>
 public sealed record WorkersAnswer(string Id, int Workers);

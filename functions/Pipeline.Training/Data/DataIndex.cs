@@ -42,9 +42,9 @@ public sealed record DataIndex(
         var validation = Enumerable.Range(0, ValidationParts).Select(i => new DataShard(Name(i), Pieces(reports, r => r.Validation, Name(i)))).Where(s => s.Count() > 0).ToList();
 
         if (shards.Count == 0 || shards.TrueForAll(s => s.Count() == 0))
-            throw new TrainingException("There is no training sample.", "Check data.where and data.validation: they exclude all rows.");
+            throw new TrainingException("There are no training samples.", "Check data.where and data.validation: they exclude all rows.");
         if (shards.Count > MostShards)
-            throw new TrainingException($"strategy.shardBy has {shards.Count} values; {MostShards} workers are the most.", "Shard by something coarser, for instance hash(column) % 100.");
+            throw new TrainingException($"strategy.shardBy has {shards.Count} values; the limit is {MostShards} workers.", "Shard by a coarser key, such as hash(column) % 100.");
         if (shards.Find(s => s.Count() == 0) is { } empty)
         {
             throw new TrainingException(
@@ -54,19 +54,20 @@ public sealed record DataIndex(
         if (shards.Concat(validation).FirstOrDefault(s => s.Bytes() > Array.MaxLength) is { } large)
         {
             throw new TrainingException(
-                $"Shard {large.Name} has {ByteSize.Format(large.Bytes())} of samples; {ByteSize.Format(Array.MaxLength)} are the most.",
-                $"Use more {(federated ? "workers" : "slices (options.slices)")}, or leave rows out with data.where.");
+                $"Shard {large.Name} has {ByteSize.Format(large.Bytes())} of samples; the limit is {ByteSize.Format(Array.MaxLength)}.",
+                $"Use more {(federated ? "workers" : "slices (options.slices)")}, or filter rows with data.where.");
         }
         if (validation.Count == 0)
-            throw new TrainingException("There is no validation sample.", "Enlarge data.validation.fraction, or name a data.validation.dataset that has rows.");
+            throw new TrainingException("There are no validation samples.",
+                "Increase data.validation.fraction, or use a data.validation.dataset that has rows.");
 
         if (federated && StrategySpec.Participants(spec.Strategy.Fraction, shards.Count) is var participants && participants > TrainingSpec.MostWorkers)
-            throw new TrainingException($"{participants} workers would take part in each round; {TrainingSpec.MostWorkers} are the most.", "Lower strategy.fraction.");
+            throw new TrainingException($"{participants} workers would take part in each round; the limit is {TrainingSpec.MostWorkers}.", "Lower strategy.fraction.");
         if (federated)
             return new DataIndex(shards, validation, Scaling.Of(spec, reports), 1, 1, spec.Epochs).With(spec, reports);
         var steps = shards.Select((s, i) => (s.Count() + SliceSize(spec, i) - 1) / SliceSize(spec, i)).Max();
         if ((long)steps * spec.Epochs > MostSteps)
-            throw new TrainingException($"{spec.Epochs:N0} epochs of {steps:N0} steps are more than the {MostSteps:N0} that a training may have.", "Use fewer epochs or a larger batchSize.");
+            throw new TrainingException($"{spec.Epochs:N0} epochs of {steps:N0} steps exceed the limit of {MostSteps:N0} steps per training job.", "Use fewer epochs or a larger batchSize.");
         var perRound = spec.Strategy.Type == StrategySpec.LocalSgd ? spec.Strategy.LocalSteps : spec.Strategy.Accumulate;
         var rounds = (steps + perRound - 1) / perRound;
         return new DataIndex(shards, validation, Scaling.Of(spec, reports), steps, rounds, rounds * spec.Epochs).With(spec, reports);
@@ -99,7 +100,7 @@ public sealed record DataIndex(
         var mean = counts.Zip(weights, (count, weight) => count * weight).Sum() / counts.Sum();
         return mean > 0
             ? [.. weights.Select(weight => weight / mean)]
-            : throw new TrainingException("No class that occurs in the training samples has a weight above 0.", "Correct classWeights.");
+            : throw new TrainingException("No class in the training samples has a weight above 0.", "Fix classWeights.");
     }
 
     /// <summary>How many samples of a batch one slice has.</summary>

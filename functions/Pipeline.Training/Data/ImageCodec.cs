@@ -26,9 +26,9 @@ internal static class ImageCodec
         if (codec is not null && s_formats.Contains(codec.EncodedFormat))
             Decode(pixels, codec, image);
         else if (isEncoded)
-            throw new InvalidDataException("is a damaged PNG or JPEG.");
+            throw new InvalidDataException("is a corrupt PNG or JPEG.");
         else
-            throw new InvalidDataException($"has {bytes.Length} bytes. It is neither PNG nor JPEG, and raw it would have {image.Width} × {image.Height} × {image.Channels} = {image.Bytes}.");
+            throw new InvalidDataException($"has {bytes.Length} bytes. It is not PNG or JPEG, and a raw image would have {image.Width} × {image.Height} × {image.Channels} = {image.Bytes}.");
     }
 
     private static bool IsJpeg(ReadOnlySpan<byte> bytes) => bytes.Length > 3 && bytes[0] == 0xff && bytes[1] == 0xd8 && bytes[2] == 0xff;
@@ -39,14 +39,14 @@ internal static class ImageCodec
     {
         var (width, height) = (codec.Info.Width, codec.Info.Height);
         if ((long)width * height > MostPixels)
-            throw new InvalidDataException($"has {width} × {height} pixels; {MostPixels:N0} are the most.");
+            throw new InvalidDataException($"has {width} × {height} pixels; the limit is {MostPixels:N0}.");
         var isResized = (width, height) != (image.Width, image.Height);
         // Colours count as they are, however transparent.
         var hasAlpha = codec.Info.AlphaType != SKAlphaType.Opaque;
         var isGrey = image.Channels == 1 && !hasAlpha && !isResized;
         using var whole = new SKBitmap(new SKImageInfo(width, height, isGrey ? SKColorType.Gray8 : SKColorType.Rgba8888, hasAlpha ? SKAlphaType.Unpremul : SKAlphaType.Opaque));
         if (codec.GetPixels(whole.Info, whole.GetPixels()) != SKCodecResult.Success)
-            throw new InvalidDataException($"is a damaged {codec.EncodedFormat.ToString().ToUpperInvariant()}.");
+            throw new InvalidDataException($"is a corrupt {codec.EncodedFormat.ToString().ToUpperInvariant()}.");
         using var resized = isResized ? whole.Resize(whole.Info.WithSize(image.Width, image.Height), SKFilterQuality.Medium) : null;
         var bitmap = resized ?? whole;
         var decoded = bitmap.GetPixelSpan();

@@ -44,7 +44,7 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path }, time);
         session.AddTable(source.ReadSchema(), [local.ToFile(source.PartitionColumns, file.Partition)]);
         session.Confine();
-        var row = data.Where is null ? "Row" : "Row (of those that data.where keeps)";
+        var row = data.Where is null ? "Row" : "Row (among those matching data.where)";
         var first = data.Where is null ? file.FirstRow : 0;
         var reader = new SampleReader(data, withLabel: true) { Names = names };
         var samples = await session.RunAsync(source.Sql, rows => reader.Read(rows, i => $"{row} {first + i} of {DatasetFolders.Container}/{file.Path}", keys), cancellationToken);
@@ -85,7 +85,7 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
                 Count(samples, i);
             }
             if (_training.Count > DataIndex.MostShards)
-                throw new TrainingException($"strategy.shardBy has more than {DataIndex.MostShards} values, the most workers that there may be.", "Shard by something coarser, for instance hash(column) % 100.");
+                throw new TrainingException($"strategy.shardBy has more than {DataIndex.MostShards} values, the maximum number of workers.", "Shard by a coarser key, such as hash(column) % 100.");
         }
 
         public DataReport Write(Stream content, int number) =>
@@ -121,8 +121,9 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
             CollectionsMarshal.GetValueRefOrAddDefault(texts, text, out _)++;
             if (texts.Count > Category.Most)
             {
-                throw new TrainingException($"Feature '{spec.Data.Features[feature].Column}' has more than {Category.Most:N0} different texts, too many for categories.",
-                    "Leave it out, or take a part of it, for instance left(column, 3).");
+                throw new TrainingException($"Feature '{spec.Data.Features[feature].Column}' has more than {Category.Most:N0} distinct "
+                    + "strings, too many to one-hot encode.",
+                    "Remove it, or use only part of it, such as left(column, 3).");
             }
         }
 

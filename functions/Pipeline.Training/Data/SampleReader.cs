@@ -99,7 +99,7 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
         if (!float.IsFinite((float)value))
             throw Wrong(row, where, $"feature '{feature.Column}' is {value.ToString(CultureInfo.InvariantCulture)}");
         if (!Fits(feature, value))
-            throw Wrong(row, where, $"feature '{feature.Column}' is {value.ToString(CultureInfo.InvariantCulture)}, but 'oneHot' allows whole numbers from 0 to {feature.OneHot - 1}");
+            throw Wrong(row, where, $"feature '{feature.Column}' is {value.ToString(CultureInfo.InvariantCulture)}, but 'oneHot' allows integers from 0 to {feature.OneHot - 1}");
         return value;
     }
 
@@ -125,7 +125,9 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
             var name = reader.GetString(column);
             return _classes.TryGetValue(name, out var index)
                 ? index
-                : throw new TrainingException($"{where(row)}: the label is '{name}', which is not among the classes.{NearestName.Hint(name, label.Classes)}", "Add it to data.label.names, or leave such rows out with data.where.");
+                : throw new TrainingException($"{where(row)}: the label is '{name}', which is not one of the "
+                    + $"classes.{NearestName.Hint(name, label.Classes)}",
+                    "Add it to data.label.names, or filter out such rows with data.where.");
         }
         var value = reader.GetDouble(column);
         if (!float.IsFinite((float)value))
@@ -133,8 +135,9 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
         if (label.Classes.Count > 0 && (value < 0 || value >= label.Classes.Count || value != Math.Floor(value)))
         {
             throw new TrainingException(
-                $"{where(row)}: the label is {value.ToString(CultureInfo.InvariantCulture)}, but {label.Classes.Count} classes are numbered 0 to {label.Classes.Count - 1}.",
-                "Correct data.label.classes, or leave such rows out with data.where.");
+                $"{where(row)}: the label is {value.ToString(CultureInfo.InvariantCulture)}, "
+                    + $"but the {label.Classes.Count} classes are numbered 0 to {label.Classes.Count - 1}.",
+                "Fix data.label.classes, or filter out such rows with data.where.");
         }
         return value;
     }
@@ -152,10 +155,10 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
         }
         catch (InvalidDataException e)
         {
-            throw new TrainingException($"{where(row)}: the image '{image.Column}' {e.Message}", "Correct data.image, or leave such rows out with data.where.");
+            throw new TrainingException($"{where(row)}: the image '{image.Column}' {e.Message}", "Fix data.image, or filter out such rows with data.where.");
         }
     }
 
     private static TrainingException Wrong(int row, Func<int, string> where, string what) =>
-        new($"{where(row)}: {what}.", "Correct the data, or leave such rows out with data.where.");
+        new($"{where(row)}: {what}.", "Fix the data, or filter out such rows with data.where.");
 }

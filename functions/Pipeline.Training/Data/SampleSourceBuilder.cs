@@ -80,12 +80,13 @@ public sealed class SampleSourceBuilder(QueryPlanner queries)
             var plan = await PlanAsync($"SELECT {Term(expression, schema)} AS value FROM {SampleSource.Table}", schema, cancellationToken);
             var given = plan.Result[0].Type;
             if (plan.Result.Count != 1 || plan.Split is not { PartialsAreResult: true, Blocks: [{ Kind: ScanBlockKind.Rows, Inputs: [] }] })
-                return $"'{expression}' is not a value of one row{(plan.Reason is null ? "" : $": {plan.Reason}")}. Leave out aggregates, windows and subqueries.";
+                return $"'{expression}' is not a row-level expression{(plan.Reason is null ? "" : $": {plan.Reason}")}. Remove aggregates, "
+                    + "windows and subqueries.";
             return type switch
             {
-                "DOUBLE" when !IsNumeric(given) => $"'{expression}' is {given}, not a number.{(given is "VARCHAR" ? " Use label.names for labels that are texts. A feature of texts needs no 'oneHot'." : "")}",
-                "BLOB" when given != "BLOB" => $"'{expression}' is {given}; images are BLOB columns.",
-                "BOOLEAN" when given != "BOOLEAN" => $"'{expression}' is {given}; a condition is true or false.",
+                "DOUBLE" when !IsNumeric(given) => $"'{expression}' is {given}, not a number.{(given is "VARCHAR" ? " Use label.names for string labels. String features do not need 'oneHot'." : "")}",
+                "BLOB" when given != "BLOB" => $"'{expression}' is {given}; images must be BLOB columns.",
+                "BOOLEAN" when given != "BOOLEAN" => $"'{expression}' is {given}; a condition must be BOOLEAN.",
                 _ => null,
             };
         }

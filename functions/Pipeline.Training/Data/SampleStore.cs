@@ -18,7 +18,8 @@ public sealed class SampleStore(IObjectStore store, SamplePreparer preparer)
             {
                 await preparer.PrepareAsync(plan, run, piece.Task, cancellationToken);
                 bytes = await ReadAsync(run, piece, cancellationToken)
-                    ?? throw new TrainingException($"{JobFiles.Container}/{run.Data(piece.Task)} was damaged, and what the dataset gives now is something else.", "Submit the job again.");
+                    ?? throw new TrainingException($"{JobFiles.Container}/{run.Data(piece.Task)} is corrupt and cannot be rebuilt: "
+                        + "the dataset now returns different rows.", "Submit the job again.");
             }
             samples.AddBytes(bytes, piece.Count);
         }

@@ -1,10 +1,10 @@
 namespace Pipeline.Training;
 
-/// <summary>How raw values become a network's inputs and targets: (value - mean) / deviation.</summary>
-/// <param name="Means">Of each feature; empty where they are taken as they are.</param>
-/// <param name="Deviations">Of each feature.</param>
-/// <param name="LabelMean">Of the label.</param>
-/// <param name="LabelDeviation">Of the label.</param>
+/// <summary>How inputs and targets are standardised: (value - mean) / deviation.</summary>
+/// <param name="Means">The mean of each feature; empty if features are not scaled.</param>
+/// <param name="Deviations">The standard deviation of each feature.</param>
+/// <param name="LabelMean">The mean of the label.</param>
+/// <param name="LabelDeviation">The standard deviation of the label.</param>
 public sealed record Scaling(IReadOnlyList<double> Means, IReadOnlyList<double> Deviations, double LabelMean, double LabelDeviation)
 {
     /// <summary>Takes values as they are.</summary>

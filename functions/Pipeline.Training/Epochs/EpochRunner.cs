@@ -120,6 +120,7 @@ public sealed class EpochRunner(TrainingWorkspace workspace, TrainingBlobs state
     }
 
     private static TrainingException Diverged(TrainingJob job, int epoch, string what) => new(
-        $"The training diverges: epoch {epoch} has {what}.",
-        $"Lower optimizer.learningRate (it is {job.Spec.Optimizer.LearningRate.ToString(CultureInfo.InvariantCulture)}), set clipNorm, or warm up with schedule.warmupEpochs.");
+        $"Training diverged: epoch {epoch} has {what}.",
+        $"Lower optimizer.learningRate (currently {job.Spec.Optimizer.LearningRate.ToString(CultureInfo.InvariantCulture)}), set clipNorm, "
+            + "or warm up with schedule.warmupEpochs.");
 }

@@ -50,7 +50,8 @@ internal static class Metrics
 
     /// <summary>Declares the field of a spec that names metrics.</summary>
     public static SpecField<IReadOnlyList<string>> Declare(SpecTable table) => table.Texts("metrics",
-        $"Metrics besides the loss. For classes: {Names(ofClasses: true)} (accuracy by default). For quantities: {Names(ofClasses: false)} (mae and r2).", maxCount: 20);
+        $"Metrics besides the loss. Classification: {Names(ofClasses: true)} (accuracy by default). Regression: "
+            + $"{Names(ofClasses: false)} (mae and r2 by default).", maxCount: 20);
 
     /// <summary>Checks the metrics that a spec names, and gives the usual ones where it names none.</summary>
     public static IReadOnlyList<string> Check(IReadOnlyList<string> given, SpecReader reader, bool classifies, int classes)
@@ -58,9 +59,10 @@ internal static class Metrics
         foreach (var (index, name) in given.Index())
         {
             if (!s_byName.TryGetValue(name, out var metric) || metric.OfClasses != classifies)
-                reader.Fault("metrics", index, $"'{name}' is not a metric of {(classifies ? "classes" : "quantities")}.{NearestName.Hint(name, All.Where(m => m.OfClasses == classifies).Select(m => m.Name))}");
+                reader.Fault("metrics", index, $"'{name}' is not a {(classifies ? "classification" : "regression")} "
+                    + $"metric.{NearestName.Hint(name, All.Where(m => m.OfClasses == classifies).Select(m => m.Name))}");
             else if (metric.TrivialClasses >= Math.Max(classes, 2))
-                reader.Fault("metrics", index, $"'{name}' is always right with {classes} classes.");
+                reader.Fault("metrics", index, $"'{name}' is always 100 % with only {classes} classes.");
         }
         return given.Count > 0 ? given : classifies ? ["accuracy"] : ["mae", "r2"];
     }

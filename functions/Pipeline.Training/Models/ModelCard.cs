@@ -11,13 +11,13 @@ internal static class ModelCard
         var (spec, text) = (job.Spec, new StringBuilder());
         text.Append(CultureInfo.InvariantCulture, $"# {document.Name}, version {document.Version}\n\n");
         text.Append(spec.Classifies()
-            ? $"Distinguishes {document.Data.Label.Classes.Count} classes of `{document.Data.Label.Column}`"
-            : $"Estimates `{document.Data.Label.Column}`");
+            ? $"Predicts one of {document.Data.Label.Classes.Count} classes of `{document.Data.Label.Column}`"
+            : $"Predicts `{document.Data.Label.Column}`");
         text.Append(document.Data.Image is { } image
             ? $" from images of {image.Width} × {image.Height} pixels (`{image.Column}`).\n\n"
             : $" from {string.Join(", ", document.Data.Features.Select(f => $"`{f.Column}`"))}.\n\n");
 
-        text.Append("## Metrics\n\nOn ").Append(CultureInfo.InvariantCulture, $"{lineage.ValidationSamples:N0} samples that it was not trained on, after epoch {chosen.Epoch}:\n\n");
+        text.Append("## Metrics\n\nOn ").Append(CultureInfo.InvariantCulture, $"{lineage.ValidationSamples:N0} held-out samples, after epoch {chosen.Epoch}:\n\n");
         text.Append(CultureInfo.InvariantCulture, $"| | |\n|---|---|\n| loss ({spec.Loss}) | {chosen.Loss:0.####} |\n");
         foreach (var (metric, value) in chosen.Metrics)
             text.Append(CultureInfo.InvariantCulture, $"| {metric} | {Metrics.Show(metric, value)} |\n");
@@ -32,13 +32,14 @@ internal static class ModelCard
         text.Append("\n## Training\n\n");
         text.Append(CultureInfo.InvariantCulture, $"On {lineage.TrainingSamples:N0} samples of the dataset `{document.Data.Dataset}`{(document.Data.Where is { } where ? $" where `{where}`" : "")}, ");
         text.Append(CultureInfo.InvariantCulture, $"{spec.Strategy.Type}, {spec.Workers} workers, batches of {spec.BatchSize}, {spec.Optimizer.Type} with a learning rate of {spec.Optimizer.LearningRate}, seed {spec.Seed}. ");
-        text.Append(CultureInfo.InvariantCulture, $"Job `{lineage.JobId}`, {lineage.CreatedAt:yyyy-MM-dd}; {lineage.Software}. The whole spec and every file with its version are in `{ModelFiles.Lineage}`.\n");
+        text.Append(CultureInfo.InvariantCulture, $"Job `{lineage.JobId}`, {lineage.CreatedAt:yyyy-MM-dd}; {lineage.Software}. "
+            + $"The full spec and every input file with its version are in `{ModelFiles.Lineage}`.\n");
 
         if (lineage.Parent is { } parent)
-            text.Append(CultureInfo.InvariantCulture, $"It goes on from `{parent}`{(spec.Model.Freeze > 0 ? $", whose first {spec.Model.Freeze} layers it keeps as they are" : "")}.\n");
-        text.Append("\n## Limits\n\n");
-        text.Append("It was trained on this data alone: on different data, its metrics do not hold. ");
-        text.Append(spec.Classifies() ? "It answers every input with one of its classes, even if none fits." : "Outside the range of the training data, its estimates are meaningless.");
+            text.Append(CultureInfo.InvariantCulture, $"Fine-tuned from `{parent}`{(spec.Model.Freeze > 0 ? $", with the first {spec.Model.Freeze} layers frozen" : "")}.\n");
+        text.Append("\n## Limitations\n\n");
+        text.Append("The model was trained on this data only; its metrics do not carry over to other data. ");
+        text.Append(spec.Classifies() ? "It assigns every input to one of its classes, even if none fits." : "Outside the range of the training data, its predictions are meaningless.");
         return text.Append('\n').ToString();
     }
 }

@@ -2,15 +2,15 @@ using Pipeline.Sql;
 
 namespace Pipeline.Training;
 
-/// <summary>What is needed to use a model besides its weights (<c>models/{name}/{version}/model.json</c>).</summary>
+/// <summary>The definition of a model, without its weights (<c>models/{name}/{version}/model.json</c>).</summary>
 /// <param name="Name">The model's name.</param>
 /// <param name="Version">Its version, from 1.</param>
-/// <param name="Data">What its inputs and labels are made of.</param>
+/// <param name="Data">The definition of its inputs and label.</param>
 /// <param name="Columns">The columns that it needs, with their types.</param>
 /// <param name="Model">Its layers.</param>
 /// <param name="Loss">The loss that it was trained with.</param>
-/// <param name="Outputs">How many numbers it gives.</param>
-/// <param name="Scaling">How raw values become inputs.</param>
+/// <param name="Outputs">The number of outputs.</param>
+/// <param name="Scaling">How inputs are standardised.</param>
 public sealed record ModelDocument(
     string Name, int Version, DataSpec Data, IReadOnlyList<ColumnSchema> Columns, ModelSpec Model, string Loss, int Outputs, Scaling Scaling)
 {

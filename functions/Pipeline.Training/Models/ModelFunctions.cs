@@ -19,7 +19,7 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/models")] HttpRequest request,
         CancellationToken cancellationToken) => GuardAsync(async () => Responses.Ok(await models.ListAsync(cancellationToken)));
 
-    /// <summary>Shows one model with its versions.</summary>
+    /// <summary>Returns a model and its versions.</summary>
     [Function("GetModel")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(ModelView))]
@@ -29,7 +29,7 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
         string name,
         CancellationToken cancellationToken) => GuardAsync(async () => Responses.Ok(await models.GetAsync(name, cancellationToken)));
 
-    /// <summary>Shows what a version is made of.</summary>
+    /// <summary>Returns the definition of a model version.</summary>
     [Function("GetModelVersion")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(ModelDocument))]
@@ -40,7 +40,7 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
         int version,
         CancellationToken cancellationToken) => GuardAsync(async () => Responses.Ok(await models.OpenAsync(name, version, cancellationToken)));
 
-    /// <summary>Gives a file of a version, for instance <c>model.onnx</c>.</summary>
+    /// <summary>Downloads a file of a model version, such as <c>model.onnx</c>.</summary>
     [Function("GetModelFile")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Export)]
@@ -53,7 +53,7 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
         string file,
         CancellationToken cancellationToken) => GuardAsync(async () => new FileStreamResult(await models.OpenFileAsync(name, version, file, cancellationToken), "application/octet-stream"));
 
-    /// <summary>Has a version used where none is asked for.</summary>
+    /// <summary>Promotes a version, making it the default when no version is specified.</summary>
     [Function("PromoteModel")]
     [RequiresRole(Role.Operator)]
     [Answers(200, typeof(ModelView))]
@@ -64,7 +64,7 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
         int version,
         CancellationToken cancellationToken) => GuardAsync(async () => Responses.Ok(await models.PromoteAsync(name, version, cancellationToken)));
 
-    /// <summary>Deletes a model with all its versions.</summary>
+    /// <summary>Deletes a model and all its versions.</summary>
     [Function("DeleteModel")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
@@ -78,7 +78,7 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
         return new NoContentResult();
     });
 
-    /// <summary>Deletes one version.</summary>
+    /// <summary>Deletes a model version.</summary>
     [Function("DeleteModelVersion")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
@@ -93,12 +93,12 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
         return new NoContentResult();
     });
 
-    /// <summary>Asks a model about one row or many.</summary>
+    /// <summary>Returns a model's predictions for one or more rows.</summary>
     [Function("Predict")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Read)]
     [Takes(typeof(System.Text.Json.JsonElement))]
-    [Query("version", "The model's version; by default the promoted one, or else the newest.", 0, int.MaxValue)]
+    [Query("version", "The model version. Default: the promoted version, or else the latest.", 0, int.MaxValue)]
     [Answers(200, typeof(PredictionAnswer))]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy)]
     public Task<IActionResult> PredictAsync(

@@ -24,7 +24,7 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
             reports.Add(await epochs.ReadReportAsync(run, epoch, cancellationToken));
         var chosen = job.Spec.Stopping is null ? reports[^1] : reports[reports[^1].Best - 1];
         var weights = await state.ReadCheckpointAsync(run.EpochState(chosen.Epoch), cancellationToken)
-            ?? throw new TrainingException($"The weights of epoch {chosen.Epoch} are missing or damaged.", "Submit the job again.");
+            ?? throw new TrainingException($"The weights of epoch {chosen.Epoch} are missing or corrupt.", "Submit the job again.");
         var predictions = await epochs.ReadPredictionsAsync(job, chosen.Epoch, cancellationToken);
 
         var lineage = await LineageAsync(job, chosen, cancellationToken);

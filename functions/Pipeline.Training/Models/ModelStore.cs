@@ -55,7 +55,7 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
     private async Task<byte[]> OnnxAsync(ModelDocument document, CancellationToken cancellationToken)
     {
         if (document.Model.Program is { } program)
-            throw new NotFoundException($"Version {document.Version} of model '{document.Name}' has no file '{ModelFiles.Onnx}': it was trained with the program '{program}', of which there is no ONNX.");
+            throw new NotFoundException($"Version {document.Version} of model '{document.Name}' has no file '{ModelFiles.Onnx}': it was trained with the program '{program}', which has no ONNX export.");
         var network = NetworkBuilder.Build(document.Model, document.Data.InputShape(), document.Outputs);
         var (weights, buffers) = await ModelWeights.ReadAsync(store, document, network, cancellationToken);
         return OnnxModel.Write(document, network, weights, buffers);
@@ -105,7 +105,8 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
         foreach (var room in users)
         {
             if (await room.FindAsync(name, version, cancellationToken) is { Count: > 0 } found)
-                throw new ConflictException($"{(version is null ? "Model" : $"Version {version} of model")} '{name}' is in use by {string.Join(", ", found)}. Delete what uses it first, or have it use another.");
+                throw new ConflictException($"{(version is null ? "Model" : $"Version {version} of model")} '{name}' is in use by "
+                    + $"{string.Join(", ", found)}. Delete these first, or switch them to another model.");
         }
     }
 
@@ -177,10 +178,10 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
         }
         catch (DamagedObjectException e)
         {
-            throw new StorageException($"{ModelFiles.Container}/{path} is damaged. Train the model again, or delete this version.", e);
+            throw new StorageException($"{ModelFiles.Container}/{path} is corrupt. Train the model again, or delete this version.", e);
         }
     }
 
     private static NotFoundException Missing(string name, int version, IEnumerable<int> versions) =>
-        new($"Model '{name}' has no version {version}. It has: {string.Join(", ", versions)}.");
+        new($"Model '{name}' has no version {version}. Available versions: {string.Join(", ", versions)}.");
 }

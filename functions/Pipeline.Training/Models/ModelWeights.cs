@@ -27,7 +27,7 @@ internal static class ModelWeights
         }
         catch (InvalidDataException e)
         {
-            throw new TrainingException($"{ModelFiles.Container}/{path} is damaged: {e.Message}", "Delete this version and train it again.");
+            throw new TrainingException($"{ModelFiles.Container}/{path} is corrupt: {e.Message}", "Delete this version and train it again.");
         }
     }
 
@@ -37,7 +37,7 @@ internal static class ModelWeights
         foreach (var slot in slots)
         {
             if (!tensors.TryGetValue(slot.Name, out var found) || !found.Shape.AsSpan().SequenceEqual(slot.Shape.ToArray()))
-                throw new InvalidDataException($"It has no tensor '{slot.Name}' of {string.Join(" × ", slot.Shape)}.");
+                throw new InvalidDataException($"It has no tensor '{slot.Name}' of shape {string.Join(" × ", slot.Shape)}.");
             found.Values.CopyTo(flat, slot.Offset);
         }
         return flat;

@@ -67,7 +67,7 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
         }
         catch (SqlExecutionException e)
         {
-            throw new SpecException("", $"A value has another type than the model's column: {e.Message}", ProblemTypes.InvalidRequest);
+            throw new SpecException("", $"A value does not match the type of the model's column: {e.Message}", ProblemTypes.InvalidRequest);
         }
         catch (TrainingException e)
         {
@@ -107,7 +107,7 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
         var many = body.TryGetProperty("rows", out var given) && given.ValueKind == JsonValueKind.Array;
         var rows = many ? given.EnumerateArray().ToList() : [body];
         if (rows.Count is 0 or > MostRows)
-            throw new SpecException("/rows", $"There are {rows.Count} rows; 1 to {MostRows} are taken. For more, run a batch job with 'score'.", ProblemTypes.InvalidRequest);
+            throw new SpecException("/rows", $"Must have 1 to {MostRows} rows, not {rows.Count}. For more, run a batch job with 'score'.", ProblemTypes.InvalidRequest);
         var faults = new List<SpecFault>();
         // Who sends ten thousand wrong rows is told of the first.
         var read = rows.Select((row, i) => Row(document, row, many ? $"/rows/{i}" : "", faults)).TakeWhile(_ => faults.Count < MostFaults).ToList();
@@ -118,12 +118,12 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
     {
         if (row.ValueKind != JsonValueKind.Object)
         {
-            faults.Add(new SpecFault(pointer, "A row is a JSON object with a field for each column."));
+            faults.Add(new SpecFault(pointer, "A row must be a JSON object with a field for each column."));
             return [];
         }
         if (row.GetPropertyCount() > MostFields)
         {
-            faults.Add(new SpecFault(pointer, $"The row has {row.GetPropertyCount()} fields; {MostFields} are taken."));
+            faults.Add(new SpecFault(pointer, $"The row has {row.GetPropertyCount()} fields; the limit is {MostFields}."));
             return [];
         }
         var fields = new Dictionary<string, JsonElement>(StringComparer.OrdinalIgnoreCase);
@@ -135,7 +135,8 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
             if (faults.Count >= MostFaults)
                 break;
             if (!fields.TryGetValue(column.Name, out var value))
-                faults.Add(new SpecFault(pointer, $"The row has no '{column.Name}' ({column.Type}).{NearestName.Hint(column.Name, fields.Keys)}"));
+                faults.Add(new SpecFault(pointer,
+                    $"The row is missing '{column.Name}' ({column.Type}).{NearestName.Hint(column.Name, fields.Keys)}"));
             else
                 values[index] = Text(column, value, $"{pointer}/{column.Name}", faults);
         }
@@ -149,14 +150,14 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
             case JsonValueKind.Null:
                 return null;
             case JsonValueKind.Object or JsonValueKind.Array:
-                faults.Add(new SpecFault(pointer, $"It must be a single value ({column.Type})."));
+                faults.Add(new SpecFault(pointer, $"Must be a scalar value ({column.Type})."));
                 return null;
             case JsonValueKind.String when column.Type != "BLOB" || value.TryGetBytesFromBase64(out _):
                 return value.GetString();
             case not JsonValueKind.String when column.Type != "BLOB":
                 return value.GetRawText();
             default:
-                faults.Add(new SpecFault(pointer, "It must be an image in base64."));
+                faults.Add(new SpecFault(pointer, "Must be a base64-encoded image."));
                 return null;
         }
     }

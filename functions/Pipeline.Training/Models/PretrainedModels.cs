@@ -19,7 +19,7 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
         while (head > 0 && document.Model.Layers[head].Type != "linear")
             head--;
         if (spec.Model.Freeze > Math.Max(head, 0))
-            throw new SpecException("/model/freeze", $"Model '{from}' has {document.Model.Layers.Count} layers, of which the last with weights has number {head}: {head} may be frozen at most.");
+            throw new SpecException("/model/freeze", $"Model '{from}' has {document.Model.Layers.Count} layers, and the last one with weights is layer {head}: at most {head} can be frozen.");
         var categories = document.Data.Features.Where(f => f.Categories is not null).DistinctBy(f => f.Column).ToDictionary(f => f.Column, f => f.Categories, StringComparer.Ordinal);
         spec = spec with
         {
@@ -30,7 +30,7 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
         var last = document.Model.Program is null ? DataIndex.Name(head) : OwnerOf(own.Weights[^1]);
         if (own.Weights.Zip(theirs.Weights).FirstOrDefault(pair => OwnerOf(pair.First) != last && !pair.First.Shape.SequenceEqual(pair.Second.Shape)) is { First: { } slot, Second: { } other })
         {
-            throw new SpecException("/model/from", $"Model '{from}' has learnt from {Show(document.Data.InputShape())}, and this data gives {Show(spec.Data.InputShape())}: "
+            throw new SpecException("/model/from", $"Model '{from}' was trained on {Show(document.Data.InputShape())}, but this data has {Show(spec.Data.InputShape())}: "
                 + $"its tensor '{slot.Name}' would be {string.Join(" × ", slot.Shape)} instead of {string.Join(" × ", other.Shape)}. Use the same features, or images of the same size.");
         }
         var keepsHead = spec.Classifies() == document.Classifies() && own.Weights.Zip(theirs.Weights).All(pair => pair.First.Shape.SequenceEqual(pair.Second.Shape));
@@ -46,7 +46,7 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
             return first;
         var path = ModelFiles.Folder(parent.Name, parent.Version) + ModelFiles.Weights;
         var bytes = await store.TryReadAllAsync(ModelFiles.Container, path, cancellationToken)
-            ?? throw new TrainingException($"Model '{parent}', which this training goes on from, has been deleted.", "Name another in model.from.");
+            ?? throw new TrainingException($"Model '{parent}', which this job fine-tunes, has been deleted.", "Set model.from to another model.");
         try
         {
             var tensors = SafeTensors.Read(bytes);
@@ -64,7 +64,7 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
         }
         catch (Exception e) when (e is InvalidDataException or KeyNotFoundException or ArgumentException)
         {
-            throw new TrainingException($"{ModelFiles.Container}/{path} is damaged: {e.Message}", "Name another model in model.from.");
+            throw new TrainingException($"{ModelFiles.Container}/{path} is corrupt: {e.Message}", "Set model.from to another model.");
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class RowScorers(ModelRuntime runtime, TimeProvider time) : IRow
         var document = loaded.Document;
         var faults = document.Columns.Select(needed => FaultOf(needed, document, columns)).OfType<string>().Select(fault => new SpecFault("", fault)).ToList();
         if (SaidTable.Columns(document, name).FirstOrDefault(m => columns.Any(c => Same(c.Name, m.Name))) is { } clash)
-            faults.Add(new SpecFault("/as", $"The query's result has a column '{clash.Name}' already. Choose another name."));
+            faults.Add(new SpecFault("/as", $"The query result already has a column '{clash.Name}'. Choose another name."));
         return faults.Count == 0 ? new RowScorer(loaded, name, columns, time) : throw new SpecException(faults);
     }
 

@@ -43,7 +43,7 @@ internal static class SafeTensors
     public static IReadOnlyDictionary<string, (long[] Shape, float[] Values)> Read(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length < 8 || BinaryPrimitives.ReadInt64LittleEndian(bytes) is var length && (length < 2 || length > LongestHeader || length > bytes.Length - 8))
-            throw new InvalidDataException("This is not a safetensors file: its header does not fit in.");
+            throw new InvalidDataException("Not a safetensors file: the header does not fit in the file.");
         var data = bytes[(8 + (int)length)..];
         var tensors = new Dictionary<string, (long[], float[])>(StringComparer.Ordinal);
         try
@@ -54,15 +54,15 @@ internal static class SafeTensors
                 var shape = entry.Value.GetProperty("shape").EnumerateArray().Select(s => s.GetInt64()).ToArray();
                 var (start, end) = (entry.Value.GetProperty("data_offsets")[0].GetInt64(), entry.Value.GetProperty("data_offsets")[1].GetInt64());
                 if (entry.Value.GetProperty("dtype").GetString() != "F32")
-                    throw new InvalidDataException($"Tensor '{entry.Name}' is not of 32-bit floats.");
+                    throw new InvalidDataException($"Tensor '{entry.Name}' is not float32.");
                 if (start < 0 || end < start || end > data.Length || shape.Aggregate(4L, (a, b) => checked(a * b)) != end - start)
-                    throw new InvalidDataException($"Tensor '{entry.Name}' does not fit its shape or the file.");
+                    throw new InvalidDataException($"Tensor '{entry.Name}' does not match its shape or the file size.");
                 tensors[entry.Name] = (shape, MemoryMarshal.Cast<byte, float>(data[(int)start..(int)end]).ToArray());
             }
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or IndexOutOfRangeException or FormatException or OverflowException)
         {
-            throw new InvalidDataException($"This is not a safetensors file: {e.Message}", e);
+            throw new InvalidDataException($"Not a safetensors file: {e.Message}", e);
         }
         return tensors;
     }

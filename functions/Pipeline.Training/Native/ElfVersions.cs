@@ -100,7 +100,7 @@ internal sealed class ElfVersions
         return length >= 0 ? Encoding.UTF8.GetString(_image, start, length) : throw Damaged();
     }
 
-    private static InvalidDataException Damaged() => new("The ELF library is damaged: it points outside itself.");
+    private static InvalidDataException Damaged() => new("The ELF library is corrupt: an offset is out of bounds.");
 
     /// <summary>A version that is asked for.</summary>
     /// <param name="Library">The library that is to have it, for instance <c>libstdc++.so.6</c>.</param>

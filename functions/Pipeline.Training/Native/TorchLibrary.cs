@@ -62,7 +62,7 @@ internal static class TorchLibrary
                 var (name, image) = Weakened(binding, refused);
                 var copy = Caches().Select(cache => Path.Combine(cache, name)).FirstOrDefault(File.Exists);
                 if (copy is null || !File.ReadAllBytes(copy).AsSpan().SequenceEqual(image))
-                    return $"TorchSharp {version}; this system's C++ runtime is older, so the first training makes a copy that loads with it, {Path.Combine(Caches().First(), name)}";
+                    return $"TorchSharp {version}; this system's C++ runtime is older, so the first training job creates a compatible copy at {Path.Combine(Caches().First(), name)}";
             }
         }
         EnsureLoaded();
@@ -75,8 +75,9 @@ internal static class TorchLibrary
         var folder = Folder(names.Torch);
         if (folder is null)
         {
-            return new TorchUnavailableException($"Training needs PyTorch, which is not available for {RuntimeInformation.RuntimeIdentifier} beside the app. "
-                + "It comes with builds for linux-x64, win-x64, win-arm64 and osx-arm64: build for one of these (dotnet publish -r linux-x64).");
+            return new TorchUnavailableException($"Training needs PyTorch, which is not bundled with the app for {RuntimeInformation.RuntimeIdentifier}. "
+                + "It is included in builds for linux-x64, win-x64, win-arm64 and osx-arm64: "
+                    + "build for one of these (dotnet publish -r linux-x64).");
         }
         try
         {

@@ -34,7 +34,7 @@ internal sealed class NetworkBuilder
         {
             var last = model.Layers.Count - 1;
             throw new SpecException($"/model/layers/{last}", $"Layer {last} ({model.Layers[last].Type}) ends the network with {Show(shape)}, but the loss needs {outputs} "
-                + $"{(outputs == 1 ? "output" : "outputs")}. End with a linear layer; without 'units' it has as many outputs as are needed.");
+                + $"{(outputs == 1 ? "output" : "outputs")}. End with a linear layer; without 'units', it is sized automatically.");
         }
         return new Network(layers, builder._weights, builder._buffers, builder._description, builder.Frozen(model.Freeze)) { Program = program };
     }
@@ -58,7 +58,8 @@ internal sealed class NetworkBuilder
             var before = _weights.Sum(w => (long)w.Length);
             var (layer, output) = Build(spec, shape, $"{pointer}/{index}", name);
             if (output.Aggregate(1L, (a, b) => a * b) is var values && values > MostValues)
-                throw Misfit($"{pointer}/{index}", name, spec, $"makes {Show(output)} = {values:N0} values of a sample; {MostValues:N0} are allowed. Use fewer filters, or longer steps before it.");
+                throw Misfit($"{pointer}/{index}", name, spec, $"outputs {Show(output)} = {values:N0} values per sample; "
+                    + $"the limit is {MostValues:N0}. Use fewer filters, or larger strides before it.");
             var learnt = _weights.Sum(w => (long)w.Length) - before;
             _description[line] = $"{name} {spec.Type}: {Show(shape)} → {Show(output)}{(learnt > 0 ? $", {learnt:N0} weights" : "")}";
             // The greatest of values cut off at zero is their greatest, cut off at zero: the same bits, gradients too. Behind the pooling there
@@ -76,19 +77,19 @@ internal sealed class NetworkBuilder
         switch (spec.Type)
         {
             case "linear":
-                Need(shape, 1, spec, pointer, name, "numbers in a row. Put a 'flatten' layer before it");
+                Need(shape, 1, spec, pointer, name, "a flat vector. Put a 'flatten' layer before it");
                 var units = spec.Units ?? _outputs;
                 var weight = Weight($"{name}.weight", [units, shape[0]], shape[0], pointer);
                 int? bias = spec.Bias ? Weight($"{name}.bias", [units], shape[0], pointer) : null;
                 return (new LinearLayer(title, weight, bias), [units]);
             case "conv2d":
-                Need(shape, 3, spec, pointer, name, "images. It cannot come after 'flatten' or a linear layer, nor where 'data' has 'features'");
+                Need(shape, 3, spec, pointer, name, "images. It cannot follow 'flatten' or a linear layer, or be used with data.features");
                 return Convolution(spec, shape, pointer, name);
             case "max-pool" or "average-pool":
-                Need(shape, 3, spec, pointer, name, "images. It cannot come after 'flatten' or a linear layer, nor where 'data' has 'features'");
+                Need(shape, 3, spec, pointer, name, "images. It cannot follow 'flatten' or a linear layer, or be used with data.features");
                 return (new PoolingLayer(title, spec), Window(spec, shape, shape[0], pointer, name));
             case "global-average-pool":
-                Need(shape, 3, spec, pointer, name, "images. It cannot come after 'flatten' or a linear layer, nor where 'data' has 'features'");
+                Need(shape, 3, spec, pointer, name, "images. It cannot follow 'flatten' or a linear layer, or be used with data.features");
                 return (new FunctionLayer(title, x => x.mean([2, 3]), (graph, x) => graph.Add("Flatten", [graph.Add("GlobalAveragePool", [x])])), [shape[0]]);
             case "flatten":
                 return (new FunctionLayer(title, x => x.flatten(1), (graph, x) => graph.Add("Flatten", [x])), [shape.Aggregate(1, (a, b) => a * b)]);
@@ -130,7 +131,7 @@ internal sealed class NetworkBuilder
             else if (step > 0 && Size(shape[1], shortcut) == output[1] && Size(shape[2], shortcut) == output[2])
                 projection = Convolution(shortcut, shape, pointer, $"{name}.shortcut").Layer;
             else
-                throw Misfit(pointer, name, spec, $"makes {Show(output)} of {Show(shape)}, to which its input cannot be added. Pad its convolutions so that height and width stay, or shrink by a whole step.");
+                throw Misfit(pointer, name, spec, $"maps {Show(shape)} to {Show(output)}, so its input cannot be added. Pad its convolutions to preserve height and width, or use an integer stride.");
         }
         return (new ResidualLayer($"{name}:residual", layers, projection), output);
     }
@@ -140,7 +141,7 @@ internal sealed class NetworkBuilder
         var (height, width) = (Size(shape[1], spec), Size(shape[2], spec));
         return height > 0 && width > 0
             ? [channels, height, width]
-            : throw Misfit(pointer, name, spec, $"has a window of {spec.Kernel} × {spec.Kernel}, which is larger than its input, {Show(shape)}{(spec.Padding > 0 ? $", with {spec.Padding} of padding" : "")}. Use a smaller kernel, more padding or fewer pooling layers before it.");
+            : throw Misfit(pointer, name, spec, $"has a kernel of {spec.Kernel} × {spec.Kernel}, which is larger than its input, {Show(shape)}{(spec.Padding > 0 ? $", with {spec.Padding} of padding" : "")}. Use a smaller kernel, more padding or fewer pooling layers before it.");
     }
 
     private static int Size(int input, LayerSpec spec) => input + (2 * spec.Padding) < spec.Kernel ? 0 : ((input + (2 * spec.Padding) - spec.Kernel) / spec.Stride) + 1;
@@ -148,7 +149,7 @@ internal sealed class NetworkBuilder
     private static void Need(IReadOnlyList<int> shape, int dimensions, LayerSpec spec, string pointer, string name, string what)
     {
         if (shape.Count != dimensions)
-            throw Misfit(pointer, name, spec, $"is given {Show(shape)}, but takes {what}.");
+            throw Misfit(pointer, name, spec, $"receives {Show(shape)}, but expects {what}.");
     }
 
     private int Weight(string name, long[] shape, int fanIn, string pointer) => Slot(_weights, name, shape, fanIn, 0, pointer);
@@ -158,7 +159,7 @@ internal sealed class NetworkBuilder
         var offset = slots.Sum(w => w.Length);
         var total = offset + shape.Aggregate(1L, (a, b) => a * b);
         if (total > MostWeights)
-            throw new SpecException(pointer, $"The network has {total:N0} weights up to here; {MostWeights:N0} are allowed.");
+            throw new SpecException(pointer, $"The network has {total:N0} weights up to this layer; the limit is {MostWeights:N0}.");
         slots.Add(new TensorSlot(name, shape, offset, fanIn, start));
         return slots.Count - 1;
     }
@@ -176,5 +177,5 @@ internal sealed class NetworkBuilder
 
     private static SpecException Misfit(string pointer, string name, LayerSpec spec, string what) => new(pointer, $"Layer {name} ({spec.Type}) {what}");
 
-    private static string Show(IReadOnlyList<int> shape) => shape.Count == 1 ? $"{shape[0]} {(shape[0] == 1 ? "number" : "numbers")}" : string.Join(" × ", shape);
+    private static string Show(IReadOnlyList<int> shape) => shape.Count == 1 ? $"{shape[0]} {(shape[0] == 1 ? "value" : "values")}" : string.Join(" × ", shape);
 }

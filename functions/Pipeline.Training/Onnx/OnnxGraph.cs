@@ -108,7 +108,7 @@ internal sealed class OnnxGraph(Network network, float[] weights, float[] buffer
             float => DataType.Float,
             double => DataType.Double,
             long => DataType.Int64,
-            _ => throw new NotSupportedException($"There are no constants of {typeof(T)}."),
+            _ => throw new NotSupportedException($"Unsupported constant type {typeof(T)}."),
         };
         _graph.Initializer.Add(new TensorProto { Name = name, DataType = (int)type, Dims = { shape }, RawData = ByteString.CopyFrom(MemoryMarshal.AsBytes(values)) });
         return _constants[key] = name;
@@ -133,6 +133,6 @@ internal sealed class OnnxGraph(Network network, float[] weights, float[] buffer
         int number => new AttributeProto { Name = attribute.Name, Type = AttributeType.Int, I = number },
         float number => new AttributeProto { Name = attribute.Name, Type = AttributeType.Float, F = number },
         int[] numbers => new AttributeProto { Name = attribute.Name, Type = AttributeType.Ints, Ints = { numbers.Select(n => (long)n) } },
-        _ => throw new NotSupportedException($"There are no attributes of {attribute.Value.GetType()}."),
+        _ => throw new NotSupportedException($"Unsupported attribute type {attribute.Value.GetType()}."),
     };
 }

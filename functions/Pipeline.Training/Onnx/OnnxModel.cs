@@ -33,7 +33,7 @@ internal static class OnnxModel
             var scaled = graph.Add("Mul", [quantity, graph.Number(document.Scaling.LabelDeviation)]);
             graph.Output("value", graph.Add("Add", [scaled, graph.Number(document.Scaling.LabelMean)]), DataType.Double);
         }
-        return graph.ToBytes(document.Classifies() ? $"Tells the classes of {label.Column} apart." : $"Estimates {label.Column}.", metadata);
+        return graph.ToBytes(document.Classifies() ? $"Predicts the class of {label.Column}." : $"Predicts {label.Column}.", metadata);
     }
 
     private static void Classes(OnnxGraph graph, ModelDocument document, string scores)

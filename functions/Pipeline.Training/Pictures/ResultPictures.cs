@@ -72,7 +72,7 @@ public sealed class ResultPictures(SampleStore samples)
         // A few outliers must not squeeze all others into a corner.
         var sorted = predictions.Labels.Select(l => predictions.Origin + l).Order().ToArray();
         var range = (sorted[sorted.Length / 200], sorted[sorted.Length - 1 - (sorted.Length / 200)]);
-        var area = new PlotArea(canvas, SKRect.Create(80, 60, 520, 490), "Predicted (vertical) against actual (horizontal)", "what was", range, range);
+        var area = new PlotArea(canvas, SKRect.Create(80, 60, 520, 490), "Predicted (vertical) against actual (horizontal)", "actual", range, range);
         canvas.Line(area.X(range.Item1), area.Y(range.Item1), area.X(range.Item2), area.Y(range.Item2), PictureCanvas.Ink);
         var step = Math.Max(1, predictions.Count / MostDots);
         for (var i = 0; i < predictions.Count; i += step)

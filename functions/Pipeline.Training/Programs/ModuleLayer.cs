@@ -61,7 +61,7 @@ internal sealed class ModuleLayer : Layer
         return output;
     }
 
-    public override string Write(OnnxGraph graph, string input) => throw new NotSupportedException("TorchSharp writes no ONNX.");
+    public override string Write(OnnxGraph graph, string input) => throw new NotSupportedException("TorchSharp cannot export to ONNX.");
 
     private (nn.Module<Tensor, Tensor> Module, IReadOnlyList<Parameter> Parameters, IReadOnlyList<Tensor> Buffers) On(Device device)
     {

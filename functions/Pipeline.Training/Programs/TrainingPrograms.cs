@@ -30,10 +30,10 @@ public sealed class TrainingPrograms(IEnumerable<TrainingProgram> programs)
         {
             return model.Layers.Count > 0
                 ? NetworkBuilder.Build(model, input, outputs, program)
-                : throw new SpecException("/model/layers", $"'{name}' makes no network of its own. Give 'layers' or a 'preset' as well.");
+                : throw new SpecException("/model/layers", $"'{name}' does not define a network. Also set 'layers' or 'preset'.");
         }
         if (model.Layers.Count > 0)
-            throw new SpecException("/model/program", $"'{name}' makes a network of its own. Leave out 'layers' and 'preset'.");
+            throw new SpecException("/model/program", $"'{name}' defines its own network. Remove 'layers' and 'preset'.");
         Check(module, name, input, outputs);
         return ModuleLayer.NetworkOf(program, module, () => Make([])!);
 
@@ -55,11 +55,12 @@ public sealed class TrainingPrograms(IEnumerable<TrainingProgram> programs)
         {
             var given = module.forward(zeros([2, .. input.Select(i => (long)i)])).shape;
             if (!given.SequenceEqual([2, outputs]))
-                throw new SpecException("/model/program", $"'{name}' makes {string.Join(" × ", given)} numbers of two samples; the loss needs 2 × {outputs}.");
+                throw new SpecException("/model/program", $"'{name}' outputs {string.Join(" × ", given)} for two samples; the loss needs 2 × {outputs}.");
         }
         catch (System.Runtime.InteropServices.ExternalException e)
         {
-            throw new SpecException("/model/program", $"'{name}' fails over samples of {string.Join(" × ", input)}: {e.Message.Split('\n')[0]}");
+            throw new SpecException("/model/program",
+                $"'{name}' fails on samples of shape {string.Join(" × ", input)}: {e.Message.Split('\n')[0]}");
         }
     }
 }

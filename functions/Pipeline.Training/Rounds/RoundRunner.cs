@@ -61,7 +61,7 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
         var (job, meter) = (await workspace.OpenAsync(task.Run, cancellationToken), new Meter());
         var before = await state.NewestCheckpointAsync(task.Run, task.Round, cancellationToken);
         if (before.Round != task.Round)
-            throw new TrainingException($"The checkpoint of round {task.Round} is missing or damaged.", "Submit the job again.");
+            throw new TrainingException($"The checkpoint of round {task.Round} is missing or corrupt.", "Submit the job again.");
         using var replica = new Replica(job.Spec, job.Network, before);
         var pieces = new List<Piece>();
         if (participants.Count == task.WorkersAt(task.Round) && job.Spec.Strategy.Aggregate == "mean")
@@ -75,7 +75,7 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
         }
         var after = meter.Compute(() => RoundCompute.Average(job, before, pieces));
         if (!after.Weights.All(float.IsFinite))
-            throw Diverged(job, task.Round, "weights that are no numbers");
+            throw Diverged(job, task.Round, "NaN or infinite weights");
         await meter.ExchangeAsync(() => state.WriteAsync(task.Run.Checkpoint(after.Round), after.ToBytes(), cancellationToken));
         if (task.Round >= 2)
         {
@@ -96,7 +96,7 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
                 meter.Rebuilt++;
             var newest = await meter.ExchangeAsync(() => state.NewestCheckpointAsync(task.Run, round, cancellationToken));
             if (!job.IsSynchronous && newest.Round != round)
-                throw new TrainingException($"The checkpoint of round {round} is missing or damaged.", "Submit the job again.");
+                throw new TrainingException($"The checkpoint of round {round} is missing or corrupt.", "Submit the job again.");
             replica?.Dispose();
             worker.Replica = null;
             worker.Replica = replica = new Replica(job.Spec, job.Network, newest);
@@ -165,7 +165,8 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
             await exchange.SendAsync(job, task, worker, pieces, writes, meter, cancellationToken);
             await writes.EndAsync();
         }
-        return await FindAsync() ?? throw new IOException($"{JobFiles.Container}/{RoundTree.Path(task, 0)} was written and cannot be read.");
+        return await FindAsync() ?? throw new IOException(
+            $"{JobFiles.Container}/{RoundTree.Path(task, 0)} was written but cannot be read back.");
 
         Task<IReadOnlyList<Piece>?> FindAsync() => meter.ExchangeAsync(() => exchange.FindAsync(task, 0, meter, cancellationToken));
     }
@@ -188,6 +189,7 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
     }
 
     private static TrainingException Diverged(TrainingJob job, int round, string what) => new(
-        string.Create(CultureInfo.InvariantCulture, $"The training diverges: epoch {(round / job.Index.RoundsPerEpoch) + 1}, round {round} has {what}."),
-        $"Lower optimizer.learningRate (it is {job.Spec.Optimizer.LearningRate.ToString(CultureInfo.InvariantCulture)}), set clipNorm, or warm up with schedule.warmupEpochs.");
+        string.Create(CultureInfo.InvariantCulture, $"Training diverged: epoch {(round / job.Index.RoundsPerEpoch) + 1}, round {round} has {what}."),
+        $"Lower optimizer.learningRate (currently {job.Spec.Optimizer.LearningRate.ToString(CultureInfo.InvariantCulture)}), set clipNorm, "
+            + "or warm up with schedule.warmupEpochs.");
 }

@@ -24,7 +24,7 @@ internal static class SealedBytes
     {
         var end = bytes.Length - SHA256.HashSizeInBytes;
         if (end < mark.Length || !bytes.AsSpan(0, mark.Length).SequenceEqual(mark) || !SHA256.HashData(bytes.AsSpan(0, end)).AsSpan().SequenceEqual(bytes.AsSpan(end)))
-            throw new InvalidDataException("Its checksum does not fit its bytes.");
+            throw new InvalidDataException("The checksum does not match.");
         return new BinaryReader(new MemoryStream(bytes, mark.Length, end - mark.Length));
     }
 

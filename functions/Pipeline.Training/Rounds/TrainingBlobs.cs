@@ -23,7 +23,7 @@ public sealed class TrainingBlobs(IObjectStore store)
             if (await ReadCheckpointAsync(run.Checkpoint(found), cancellationToken) is { } state)
                 return state;
         }
-        throw new TrainingException($"There is no sound checkpoint in {JobFiles.Container}/{run.Checkpoints}.", "Submit the job again.");
+        throw new TrainingException($"There is no valid checkpoint in {JobFiles.Container}/{run.Checkpoints}.", "Submit the job again.");
     }
 
     /// <summary>Pieces, and their bytes; null where they are missing or damaged.</summary>

@@ -29,7 +29,7 @@ public sealed class TrainingWorkspace(JobPlans plans, TrainingPrograms programs,
         }
         catch (SpecException e)
         {
-            throw new TrainingException(e.Faults[0].Detail, "Give features of texts fewer 'categories', or the network fewer units.");
+            throw new TrainingException(e.Faults[0].Detail, "Use fewer 'categories' for string features, or fewer units in the network.");
         }
         await store.WriteAsync(JobFiles.Container, run.Index, Json(index), WriteCondition.None, cancellationToken);
         return index;

@@ -29,22 +29,25 @@ internal static class TrialReader
         foreach (var (name, values) in lists)
         {
             if (!s_fields.Contains(PathOf(name)[0]))
-                faults.Add(new SpecFault($"/search/{SpecReader.Escape(name)}", $"Only {string.Join(", ", s_fields)} and their parts, such as optimizer.weightDecay, can be searched."));
+                faults.Add(new SpecFault($"/search/{SpecReader.Escape(name)}",
+                    $"Only {string.Join(", ", s_fields)} and their subfields, such as optimizer.weightDecay, can be searched."));
             else if (values.ValueKind != JsonValueKind.Array || values.GetArrayLength() == 0)
-                faults.Add(new SpecFault($"/search/{SpecReader.Escape(name)}", "It must be a list of values."));
+                faults.Add(new SpecFault($"/search/{SpecReader.Escape(name)}", "Must be a list of values."));
         }
         if (faults.Count > 0)
             throw new SpecException(faults);
         var count = lists.Aggregate(1L, (product, list) => Math.Min(product * list.Value.GetArrayLength(), int.MaxValue));
         if (lists.Count == 0 || count > MostTrials)
-            throw new SpecException("/search", lists.Count == 0 ? "It needs at least one field with a list of values." : $"The lists have {count} combinations; {MostTrials} are allowed. Shorten one.");
+            throw new SpecException("/search", lists.Count == 0
+                ? "Must have at least one field with a list of values."
+                : $"The lists have {count} combinations; the limit is {MostTrials}. Shorten a list.");
 
         IEnumerable<IReadOnlyList<(string Name, JsonElement Value)>> combinations = [[]];
         foreach (var (name, values) in lists)
             combinations = [.. combinations.SelectMany(_ => values.EnumerateArray(), (chosen, value) => (IReadOnlyList<(string, JsonElement)>)[.. chosen, (name, value)])];
         var trials = combinations.Select(chosen => TrialOf(spec, chosen, read)).ToList();
         if (trials.Find(t => t.Spec.Slices != trials[0].Spec.Slices) is not null)
-            throw new SpecException("/search/batchSize", $"Batches are cut into as many slices as they allow, and all candidates need the same. Set options.slices to {trials.Min(t => t.Spec.Slices)}.");
+            throw new SpecException("/search/batchSize", $"The number of slices depends on the batch size, and must be the same for all trials. Set options.slices to {trials.Min(t => t.Spec.Slices)}.");
         return trials[0].Spec with { Trials = trials };
     }
 

@@ -10,7 +10,8 @@ public sealed record AugmentSpec(int Shift, bool Flip)
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<int> Shift = Table.Integer("shift", 0, 64, 0, "Maximum shift of an image in pixels.");
-        public static readonly SpecField<bool> Flip = Table.Flag("flip", false, "Whether to mirror every other image.");
+        public static readonly SpecField<bool> Flip = Table.Flag("flip", false,
+            "Whether to flip images horizontally at random, with probability 0.5.");
     }
 
     internal static AugmentSpec Read(SpecReader reader)

@@ -2,15 +2,15 @@ using Pipeline.Storage;
 
 namespace Pipeline.Training;
 
-/// <summary>What a network is trained on.</summary>
+/// <summary>The training data.</summary>
 /// <param name="Dataset">The dataset.</param>
-/// <param name="Features">Its numeric inputs; empty where it looks at images.</param>
-/// <param name="Image">Its images; null where inputs are numbers.</param>
-/// <param name="Label">What it learns to tell.</param>
-/// <param name="Where">A SQL condition on rows; null takes all.</param>
-/// <param name="ValidationDataset">The dataset that it is tested on; null takes a share of <paramref name="Dataset"/>.</param>
-/// <param name="ValidationFraction">The share of rows that is kept for tests; 0 where there is a dataset for that.</param>
-/// <param name="Standardize">Whether numeric inputs, and a label that is a quantity, are brought to mean 0 and deviation 1.</param>
+/// <param name="Features">The input features; empty for image models.</param>
+/// <param name="Image">The image input; null if the inputs are features.</param>
+/// <param name="Label">The label to predict.</param>
+/// <param name="Where">A SQL condition on rows; null for all rows.</param>
+/// <param name="ValidationDataset">The validation dataset; null to hold out a fraction of <paramref name="Dataset"/>.</param>
+/// <param name="ValidationFraction">The fraction of rows held out for validation; 0 if there is a validation dataset.</param>
+/// <param name="Standardize">Whether numeric inputs and a regression label are scaled to mean 0, standard deviation 1.</param>
 public sealed record DataSpec(
     string Dataset,
     IReadOnlyList<FeatureSpec> Features,
@@ -35,9 +35,10 @@ public sealed record DataSpec(
         public static readonly SpecField<string?> Where = Table.Text("where", "A SQL condition on rows; all rows by default.", maxLength: 10_000);
         public static readonly SpecTable ValidationTable = new();
         public static readonly SpecField<string?> ValidationDataset = ValidationTable.Text("dataset", "Another dataset.");
-        public static readonly SpecField<double?> ValidationFraction = ValidationTable.Number("fraction", 0.001, 0.9, "A share of the rows.");
+        public static readonly SpecField<double?> ValidationFraction = ValidationTable.Number("fraction", 0.001, 0.9,
+            "The fraction of rows to hold out.");
         public static readonly SpecField<SpecReader?> Validation = Table.Section("validation", ValidationTable,
-            "Validation data: another dataset, or a share of the rows; 0.1 by default.", shorthand: "fraction");
+            "Validation data: another dataset, or a fraction of the rows; 0.1 by default.", shorthand: "fraction");
         public static readonly SpecField<bool> Standardize = Table.Flag("standardize", true,
             "Whether to scale numeric inputs, and a numeric label, to mean 0 and standard deviation 1.");
     }
@@ -49,9 +50,9 @@ public sealed record DataSpec(
         var features = reader.Read(Fields.Features).Select(FeatureSpec.Read).OfType<FeatureSpec>().ToList();
         var image = reader.Read(Fields.Image) is { } imageReader ? ImageSpec.Read(imageReader) : null;
         if (reader.Has("image") == reader.Has("features"))
-            reader.Fault(null, "It needs 'features' (numeric columns) or 'image' (a column of images), one of the two.");
+            reader.Fault(null, "Set exactly one of 'features' (numeric columns) and 'image' (an image column).");
         else if (reader.Has("features") && features.Count == 0)
-            reader.Fault("features", "It must have at least one feature.");
+            reader.Fault("features", "Must have at least one feature.");
         var label = reader.Read(Fields.Label) is { } labelReader ? LabelSpec.Read(labelReader) : null;
         var where = reader.Read(Fields.Where);
         string? other = null;
@@ -62,7 +63,7 @@ public sealed record DataSpec(
             Check(other, "/data/validation/dataset", faults);
             fraction = validation.Read(Fields.ValidationFraction);
             if (validation.Has("dataset") == validation.Has("fraction"))
-                validation.Fault(null, "It needs 'dataset' (another dataset) or 'fraction' (a share of this one), one of the two.");
+                validation.Fault(null, "Set exactly one of 'dataset' (another dataset) and 'fraction' (a fraction of this one).");
             validation.End();
         }
         var standardize = reader.Read(Fields.Standardize);

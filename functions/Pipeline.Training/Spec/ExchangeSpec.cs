@@ -13,8 +13,9 @@ public sealed record ExchangeSpec(string Encoding = "fp32", double Share = 0.01)
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<string?> Encoding = Table.Choice("encoding", Encodings,
-            "How gradients and weights are exchanged: exactly, in half precision, or only the largest values, with the rest added to the next exchange.", required: true);
-        public static readonly SpecField<double> Share = Table.When(Encoding, "top-k").Number("share", 0.0001, 1, 0.01, "The share of values that is sent.");
+            "How gradients and weights are exchanged: in full or half precision, or only the largest values, "
+                + "carrying the rest over to the next exchange.", required: true);
+        public static readonly SpecField<double> Share = Table.When(Encoding, "top-k").Number("share", 0.0001, 1, 0.01, "The fraction of values to send.");
     }
 
     internal static ExchangeSpec Read(SpecReader reader)

@@ -1,6 +1,6 @@
 namespace Pipeline.Training;
 
-/// <summary>One layer of a network, as a spec writes it. Which fields count depends on the type.</summary>
+/// <summary>A layer of a network. Which fields apply depends on its type.</summary>
 /// <param name="Type">One of <see cref="Types"/>.</param>
 public sealed record LayerSpec(string Type)
 {
@@ -17,22 +17,22 @@ public sealed record LayerSpec(string Type)
     /// <summary>Output channels of a <c>conv2d</c> layer.</summary>
     public int Filters { get; init; }
 
-    /// <summary>Side of the window of a <c>conv2d</c> layer (default 3) or a pooling layer (default 2).</summary>
+    /// <summary>Kernel size of a <c>conv2d</c> layer (default 3) or a pooling layer (default 2).</summary>
     public int Kernel { get; init; }
 
-    /// <summary>Step of the window; default 1 for <c>conv2d</c>, the kernel for pooling.</summary>
+    /// <summary>The stride; default 1 for <c>conv2d</c>, the kernel size for pooling.</summary>
     public int Stride { get; init; }
 
-    /// <summary>Zeros around the input of a <c>conv2d</c> layer; default 0.</summary>
+    /// <summary>Zero padding of a <c>conv2d</c> layer; default 0.</summary>
     public int Padding { get; init; }
 
     /// <summary>Whether a <c>linear</c> or <c>conv2d</c> layer adds a bias; default true.</summary>
     public bool Bias { get; init; } = true;
 
-    /// <summary>The share that a <c>dropout</c> layer drops; default 0.5.</summary>
+    /// <summary>The rate of a <c>dropout</c> layer; default 0.5.</summary>
     public double Rate { get; init; }
 
-    /// <summary>What a <c>residual</c> block adds to its input.</summary>
+    /// <summary>The layers of a <c>residual</c> block, whose output is added to its input.</summary>
     public IReadOnlyList<LayerSpec> Layers { get; init; } = [];
 
     internal static class Fields
@@ -46,14 +46,14 @@ public sealed record LayerSpec(string Type)
 
         private static readonly SpecTable Convolution = Table.When(Type, "conv2d");
         public static readonly SpecField<int?> Filters = Convolution.Integer("filters", 1, 4_096, "Output channels.", required: true);
-        public static readonly SpecField<int> Kernel = Convolution.Integer("kernel", 1, 31, 3, "Side of the window.");
-        public static readonly SpecField<int> Stride = Convolution.Integer("stride", 1, 16, 1, "Stride of the window.");
-        public static readonly SpecField<int> Padding = Convolution.Integer("padding", 0, 15, 0, "Zeros around the input.");
+        public static readonly SpecField<int> Kernel = Convolution.Integer("kernel", 1, 31, 3, "Kernel size.");
+        public static readonly SpecField<int> Stride = Convolution.Integer("stride", 1, 16, 1, "The stride.");
+        public static readonly SpecField<int> Padding = Convolution.Integer("padding", 0, 15, 0, "Zero padding on each side.");
         public static readonly SpecField<bool> ConvolutionBias = Convolution.Flag("bias", true, "Whether a bias is added.");
 
         private static readonly SpecTable Pooling = Table.When(Type, "max-pool", "average-pool");
-        public static readonly SpecField<int> PoolingKernel = Pooling.Integer("kernel", 1, 31, 2, "Side of the window.");
-        public static readonly SpecField<int?> PoolingStride = Pooling.Integer("stride", 1, 16, "Stride of the window; its side by default.");
+        public static readonly SpecField<int> PoolingKernel = Pooling.Integer("kernel", 1, 31, 2, "Kernel size.");
+        public static readonly SpecField<int?> PoolingStride = Pooling.Integer("stride", 1, 16, "The stride; the kernel size by default.");
 
         public static readonly SpecField<double> Rate = Table.When(Type, "dropout").Number("rate", 0, 0.95, 0.5, "The dropout rate.");
 
@@ -101,7 +101,7 @@ public sealed record LayerSpec(string Type)
                 return layer with { Rate = reader.Read(Fields.Rate) };
             case "residual":
                 if (depth == 4)
-                    reader.Fault(null, "Residual blocks are nested 4 deep at most.");
+                    reader.Fault(null, "Residual blocks can be nested at most 4 deep.");
                 else
                     return layer with { Layers = ReadAll(reader.Read(Fields.Layers), depth + 1) };
                 break;

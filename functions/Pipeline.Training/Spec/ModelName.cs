@@ -10,7 +10,7 @@ internal static class ModelName
     /// <summary>What is wrong with a name; null if nothing is.</summary>
     public static string? Fault(string name) =>
         name.Length is 0 or > MaxLength || !char.IsAsciiLetterOrDigit(name[0]) || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')
-            ? $"A model's name has 1 to {MaxLength} letters, digits, '-' and '_', and starts with a letter or a digit."
+            ? $"A model name must have 1 to {MaxLength} letters, digits, '-' or '_', and start with a letter or a digit."
             : null;
 
     /// <summary>What a reference names: a model, or <c>model/version</c>.</summary>

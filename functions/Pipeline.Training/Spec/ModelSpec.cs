@@ -2,20 +2,20 @@ using System.Text.Json;
 
 namespace Pipeline.Training;
 
-/// <summary>A network: its layers, whether written out or from a preset.</summary>
+/// <summary>A network: its layers, listed explicitly or taken from a preset.</summary>
 /// <param name="Layers">The layers, first to last.</param>
 public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
 {
-    /// <summary>The model whose layers and weights it starts with, as <c>name</c> or <c>name/version</c>; null for new ones.</summary>
+    /// <summary>The pretrained model that it starts from, as <c>name</c> or <c>name/version</c>; null to train from scratch.</summary>
     public string? From { get; init; }
 
-    /// <summary>How many of the layers, from the first, keep the weights of <see cref="From"/>.</summary>
+    /// <summary>The number of leading layers that are frozen at the weights of <see cref="From"/>.</summary>
     public int Freeze { get; init; }
 
-    /// <summary>The <see cref="TrainingProgram"/> whose network, loss or steps it has; null for none.</summary>
+    /// <summary>The <see cref="TrainingProgram"/> that supplies its network, loss or optimiser; null for none.</summary>
     public string? Program { get; init; }
 
-    /// <summary>The program's parameters, as the spec writes them.</summary>
+    /// <summary>The program's parameters, as given in the spec.</summary>
     public JsonElement? Parameters { get; init; }
 
     private static readonly LayerSpec Relu = new("relu");
@@ -27,13 +27,13 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
     internal static class Fields
     {
         public static readonly SpecTable Table = new();
-        public static readonly SpecField<string?> Preset = Table.Choice("preset", Presets, "A ready-made network, instead of layers.");
+        public static readonly SpecField<string?> Preset = Table.Choice("preset", Presets, "A predefined network, instead of layers.");
         public static readonly SpecField<IReadOnlyList<SpecReader>> Layers = LayerSpec.Fields.In(Table, required: false);
         public static readonly SpecField<string?> From = Table.Text("from",
-            "A model to continue or to fine-tune, such as digits/3, instead of layers; without a version the promoted one, or else the newest.", maxLength: ModelName.MaxLength + 11);
-        public static readonly SpecField<string?> Program = Table.Text("program", "A network, a loss or an optimiser of your own: the name of a TrainingProgram that is registered on every host.", maxLength: 100);
+            "A model to resume or fine-tune, such as digits/3, instead of layers. Default version: the promoted one, or else the latest.", maxLength: ModelName.MaxLength + 11);
+        public static readonly SpecField<string?> Program = Table.Text("program", "A custom network, loss or optimiser: the name of a TrainingProgram registered on every host.", maxLength: 100);
         public static readonly SpecField<SpecReader?> Parameters = Table.Section("parameters", SpecTable.Anything, "The program's parameters.");
-        public static readonly SpecField<int> Freeze = Table.Integer("freeze", 0, 200, 0, "With 'from': the number of layers, from the first, that stay as they are.");
+        public static readonly SpecField<int> Freeze = Table.Integer("freeze", 0, 200, 0, "With 'from': the number of leading layers to freeze.");
     }
 
     internal static ModelSpec Read(SpecReader reader)
@@ -42,17 +42,17 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
         var layers = LayerSpec.ReadAll(reader.Read(Fields.Layers));
         var (program, parameters) = (reader.Read(Fields.Program), reader.Read(Fields.Parameters));
         if (program is null && parameters is not null)
-            reader.Fault("parameters", "Only a program has parameters. Name it in 'program'.");
+            reader.Fault("parameters", "Only a program takes parameters. Set 'program'.");
         if (from is not null)
             CheckFrom(from, reader);
         else if (reader.Has("freeze"))
-            reader.Fault("freeze", "Only layers that come from another model can stay as they are. Name it in 'from'.");
+            reader.Fault("freeze", "Only layers from another model can be frozen. Set 'from'.");
         else if (preset is not null && reader.Has("layers"))
-            reader.Fault("layers", "A model has a preset or layers, not both. Remove one.");
+            reader.Fault("layers", "Set either 'preset' or 'layers', not both.");
         else if (preset is null && program is null && !reader.Has("layers"))
             reader.Fault("layers", "The field 'layers' is missing.");
         else if (preset is null && reader.Has("layers") && layers.Count == 0)
-            reader.Fault("layers", "It must have at least one layer.");
+            reader.Fault("layers", "Must have at least one layer.");
         reader.End();
         return new ModelSpec(preset is null ? layers : Preset(preset)) { From = from, Freeze = freeze, Program = program, Parameters = parameters?.Element.Clone() };
     }
@@ -62,10 +62,10 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
         foreach (var other in (string[])["preset", "layers", "program"])
         {
             if (reader.Has(other))
-                reader.Fault(other, "The layers are those of the model in 'from'. Remove one of the two.");
+                reader.Fault(other, "The layers come from the model in 'from'. Remove one of the two.");
         }
         if (ModelName.Fault(ModelName.Split(from).Name) is not null)
-            reader.Fault("from", $"'{from}' is not a model, such as digits, or a version of one, such as digits/3.");
+            reader.Fault("from", $"'{from}' is not a model name, such as digits, or a model version, such as digits/3.");
     }
 
     /// <summary>The layers of a ready-made network.</summary>

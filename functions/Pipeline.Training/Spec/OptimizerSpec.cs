@@ -22,7 +22,7 @@ public sealed record OptimizerSpec(
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<string?> Type = Table.Choice("type", Types, "The optimiser's type.", required: true);
-        public static readonly SpecField<SpecReader?> Schedule = Table.Section("schedule", ScheduleSpec.Fields.Table, "Schedule of the learning rate, where the job itself has a schedule.", shorthand: "type");
+        public static readonly SpecField<SpecReader?> Schedule = Table.Section("schedule", ScheduleSpec.Fields.Table, "Learning-rate schedule, for jobs that themselves run on a schedule.", shorthand: "type");
         public static readonly SgdFields Sgd = new(Table.When(Type, "sgd"));
         public static readonly AdamFields Adam = new(Table.When(Type, "adam"), weightDecay: 0);
         public static readonly AdamFields AdamW = new(Table.When(Type, "adamw"), weightDecay: 0.01);
@@ -43,7 +43,7 @@ public sealed record OptimizerSpec(
     }
 
     private static SpecField<double> LearningRateIn(SpecTable table, double otherwise) =>
-        table.Number("learningRate", 1e-9, 1_000, otherwise, "The learning rate, before the schedule.");
+        table.Number("learningRate", 1e-9, 1_000, otherwise, "The base learning rate.");
 
     private static SpecField<double> WeightDecayIn(SpecTable table, double otherwise) => table.Number("weightDecay", 0, 10, otherwise, "Weight decay.");
 
@@ -52,13 +52,13 @@ public sealed record OptimizerSpec(
         private readonly SpecField<double> _learningRate = LearningRateIn(table, 0.01);
         private readonly SpecField<double> _weightDecay = WeightDecayIn(table, 0);
         private readonly SpecField<double> _momentum = table.Number("momentum", 0, 0.9999, 0.9, "Momentum.");
-        private readonly SpecField<bool> _nesterov = table.Flag("nesterov", false, "Whether the momentum is Nesterov's.");
+        private readonly SpecField<bool> _nesterov = table.Flag("nesterov", false, "Whether to use Nesterov momentum.");
 
         public OptimizerSpec Read(SpecReader reader)
         {
             var optimizer = new OptimizerSpec("sgd", reader.Read(_learningRate), reader.Read(_momentum), reader.Read(_nesterov), reader.Read(_weightDecay));
             if (optimizer is { Nesterov: true, Momentum: 0 })
-                reader.Fault("nesterov", "Nesterov's momentum needs 'momentum' above 0.");
+                reader.Fault("nesterov", "Nesterov momentum requires 'momentum' above 0.");
             return optimizer;
         }
     }

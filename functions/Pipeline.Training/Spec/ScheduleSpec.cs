@@ -32,7 +32,8 @@ public sealed record ScheduleSpec(string Type = "constant", double WarmupEpochs 
         private static readonly SpecTable Step = Table.When(Type, "step");
         public static readonly SpecField<double?> Every = Step.Number("every", 0.01, 10_000, "Epochs between reductions of the rate.", required: true);
         public static readonly SpecField<double> Factor = Step.Number("factor", 1e-6, 1, 0.1, "Factor of each reduction.");
-        public static readonly SpecField<double> Minimum = Table.When(Type, "cosine").Number("minimum", 0, 1, 0, "Final rate, as a share of the full one.");
+        public static readonly SpecField<double> Minimum = Table.When(Type, "cosine").Number("minimum", 0, 1, 0,
+            "Final rate, as a fraction of the base rate.");
     }
 
     internal static ScheduleSpec Read(SpecReader reader)

@@ -10,7 +10,8 @@ public sealed record StoppingSpec(string Metric, int Patience, double MinimumCha
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<string> Metric = Table.Choice("metric", ["loss", .. Metrics.All.Select(m => m.Name)], "loss", "What to monitor: the loss, or one of the spec's metrics.");
-        public static readonly SpecField<int?> Patience = Table.Integer("patience", 1, 10_000, "Epochs without improvement before it stops.", required: true);
+        public static readonly SpecField<int?> Patience = Table.Integer("patience", 1, 10_000,
+            "Epochs without improvement before training stops.", required: true);
         public static readonly SpecField<double> MinimumChange = Table.Number("minimumChange", 0, 1e9, 0, "Smallest change that counts as an improvement.");
     }
 
@@ -18,7 +19,7 @@ public sealed record StoppingSpec(string Metric, int Patience, double MinimumCha
     {
         var stopping = new StoppingSpec(reader.Read(Fields.Metric), reader.Read(Fields.Patience) ?? 1, reader.Read(Fields.MinimumChange));
         if (stopping.Metric != "loss" && !metrics.Contains(stopping.Metric))
-            reader.Fault("metric", $"'{stopping.Metric}' is not measured. Name one of: loss, {string.Join(", ", metrics)}; or add it to 'metrics'.");
+            reader.Fault("metric", $"'{stopping.Metric}' is not computed. Use one of: loss, {string.Join(", ", metrics)}; or add it to 'metrics'.");
         reader.End();
         return stopping;
     }

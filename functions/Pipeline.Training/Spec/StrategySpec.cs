@@ -41,18 +41,21 @@ public sealed record StrategySpec(
         public static readonly SpecTable Table = new();
         public static readonly SpecField<string?> Type = Table.Choice("type", [Synchronous, LocalSgd, Federated],
             "Whether workers sum gradients at every step, average weights periodically, or train federated, each on its own data.", required: true);
-        public static readonly SpecField<int> Accumulate = Table.When(Type, Synchronous).Integer("accumulate", 1, 1_000, 1, "Batches before gradients are exchanged.");
+        public static readonly SpecField<int> Accumulate = Table.When(Type, Synchronous).Integer("accumulate", 1, 1_000, 1,
+            "Batches to accumulate before gradients are exchanged.");
         public static readonly SpecField<int> LocalSteps = Table.When(Type, LocalSgd).Integer("steps", 1, 10_000, 8, "Steps before weights are averaged.");
 
         private static readonly SpecTable Rounds = Table.When(Type, Federated);
-        public static readonly SpecField<int> LocalEpochs = Rounds.Integer("localEpochs", 1, 100, 1, "Passes of a worker over its own data per round.");
-        public static readonly SpecField<double> Fraction = Rounds.Number("fraction", 0.001, 1, 1, "The share of workers that take part in a round.");
+        public static readonly SpecField<int> LocalEpochs = Rounds.Integer("localEpochs", 1, 100, 1, "Local epochs of each worker per round.");
+        public static readonly SpecField<double> Fraction = Rounds.Number("fraction", 0.001, 1, 1,
+            "The fraction of workers that take part in a round.");
         public static readonly SpecField<double> Proximal = Rounds.Number("proximal", 0, 100, 0, "Proximal term of FedProx; 0 is FedAvg.");
         public static readonly SpecField<double?> DeadlineSeconds = Rounds.Number("deadlineSeconds", 0.1, 86_400, "Seconds after which a round continues without slow workers. By default it waits for all.");
         public static readonly SpecField<string> Aggregate = Rounds.Choice("aggregate", ["mean", "median", "trimmed-mean"], "mean", "How a round combines the workers' weights.");
-        public static readonly SpecField<double> Trim = Rounds.Number("trim", 0, 0.49, 0.1, "The share that the trimmed mean drops at each end.");
+        public static readonly SpecField<double> Trim = Rounds.Number("trim", 0, 0.49, 0.1,
+            "The fraction that the trimmed mean drops at each end.");
         public static readonly SpecField<string?> ShardBy = Rounds.Text("shardBy",
-            "A column, or an expression over one row: each of its values gets a worker with its rows. By default rows are shared evenly.");
+            "A column or row-level expression: each distinct value gets its own worker. By default rows are distributed evenly.");
     }
 
     internal static StrategySpec Read(SpecReader reader)

@@ -70,19 +70,20 @@ public sealed record TrainingSpec(
         public static readonly SpecField<SpecReader?> Data = Table.Section("data", DataSpec.Fields.Table, "The training data.", required: true);
         public static readonly SpecField<SpecReader?> Model = Table.Section("model", ModelSpec.Fields.Table, "The network.", required: true, shorthand: "preset");
         public static readonly SpecField<string?> Loss = Table.Choice("loss", Losses,
-            "The loss function: cross-entropy for several classes, bce for two, mse or huber for a quantity.", required: true);
+            "The loss function: cross-entropy for several classes, bce for two, mse or huber for regression.", required: true);
         public static readonly SpecField<IReadOnlyList<double>?> ClassWeights = Table.Numbers("classWeights", 0, 1e6, "balanced",
-            "How much each class counts in the loss: a number for each, or 'balanced' for rare ones to count as much as frequent ones.", maxCount: 10_000);
+            "Class weights in the loss: one number per class, or 'balanced' to give rare classes as much weight as frequent ones.", maxCount: 10_000);
         public static readonly SpecField<SpecReader?> Optimizer = Table.Section("optimizer", OptimizerSpec.Fields.Table, "The optimiser; adam by default.", shorthand: "type");
-        public static readonly SpecField<SpecReader?> Schedule = Table.Section("schedule", ScheduleSpec.Fields.Table, "A word or an object is the schedule of the learning rate; constant by default.", shorthand: "type");
+        public static readonly SpecField<SpecReader?> Schedule = Table.Section("schedule", ScheduleSpec.Fields.Table, "Learning-rate schedule: a name or an object; constant by default.", shorthand: "type");
         public static readonly SpecField<double?> ClipNorm = Table.Number("clipNorm", 1e-6, 1e6, "Gradient clipping: the maximum norm.");
-        public static readonly SpecField<SpecReader?> Strategy = Table.Section("strategy", StrategySpec.Fields.Table, "How workers cooperate; synchronously by default.", shorthand: "type");
-        public static readonly SpecField<int> BatchSize = Table.Integer("batchSize", 1, 1_000_000, 64, "Batch size of all workers together; of each, if federated.");
+        public static readonly SpecField<SpecReader?> Strategy = Table.Section("strategy", StrategySpec.Fields.Table,
+            "The distribution strategy; synchronous by default.", shorthand: "type");
+        public static readonly SpecField<int> BatchSize = Table.Integer("batchSize", 1, 1_000_000, 64, "Global batch size; per worker if federated.");
         public static readonly SpecField<int> Epochs = Table.Integer("epochs", 1, 100_000, 10, "Passes over the data; rounds, if federated.");
         public static readonly SpecField<int> Workers = Table.Integer("workers", 1, MostWorkers, 2, "Number of workers.");
         public static readonly SpecField<long> Seed = Table.Integer("seed", 0, long.MaxValue, 1, "Random seed.");
         public static readonly SpecField<IReadOnlyList<string>> Metrics = Training.Metrics.Declare(Table);
-        public static readonly SpecField<SpecReader?> Stopping = Table.Section("earlyStopping", StoppingSpec.Fields.Table, "When to stop early; the best epoch's weights are kept.");
+        public static readonly SpecField<SpecReader?> Stopping = Table.Section("earlyStopping", StoppingSpec.Fields.Table, "Early stopping; the best epoch's weights are retained.");
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> Search = Table.Values("search",
             "Hyperparameter search: lists of values for fields, such as learningRate or batchSize. The best combination becomes the model.", maxCount: 10);
         public static readonly SpecField<SpecReader?> Augment = Table.Section("augment", AugmentSpec.Fields.Table, "Augmentation of training images.");
@@ -91,13 +92,14 @@ public sealed record TrainingSpec(
 
         public static readonly SpecTable OutputTable = new();
         public static readonly SpecField<string?> OutputModel = OutputTable.Text("model", "The model's name: letters, digits, '-' and '_'.", required: true, maxLength: ModelName.MaxLength);
-        public static readonly SpecField<SpecReader?> Output = Table.Section("output", OutputTable, "The resulting model; named like the job by default.", shorthand: "model");
+        public static readonly SpecField<SpecReader?> Output = Table.Section("output", OutputTable,
+            "The resulting model; named after the job by default.", shorthand: "model");
 
         public static readonly SpecTable OptionsTable = new();
         public static readonly SpecField<int?> Slices = OptionsTable.Integer("slices", 1, MostWorkers,
-            "Number of slices of every batch, for any number of workers. By default 8, or as many as the workers need.");
-        public static readonly SpecField<int> CheckpointEvery = OptionsTable.Integer("checkpointEvery", 1, 10_000, 20, "Rounds between checkpoints of a synchronous training.");
-        public static readonly SpecField<SpecReader> Options = Table.SectionOrEmpty("options", OptionsTable, "How it runs.");
+            "Number of slices per batch, independent of the number of workers. By default 8, or as many as the workers need.");
+        public static readonly SpecField<int> CheckpointEvery = OptionsTable.Integer("checkpointEvery", 1, 10_000, 20, "Rounds between checkpoints in synchronous training.");
+        public static readonly SpecField<SpecReader> Options = Table.SectionOrEmpty("options", OptionsTable, "Execution options.");
     }
 
     /// <summary>Reads a spec.</summary>
@@ -116,15 +118,15 @@ public sealed record TrainingSpec(
             data = data with { Label = data.Label with { Classes = ["0", "1"] } };
         var classWeights = reader.Read(Fields.ClassWeights);
         if (classWeights is not null && loss is "mse" or "huber")
-            reader.Fault("classWeights", $"The loss '{loss}' is for quantities, not for classes. Leave 'classWeights' out.");
+            reader.Fault("classWeights", $"The loss '{loss}' is for regression, not classification. Remove 'classWeights'.");
         else if (classWeights is { Count: > 0 } && data is not null && classWeights.Count != data.Label.Classes.Count)
-            reader.Fault("classWeights", $"It has {classWeights.Count} numbers for {data.Label.Classes.Count} classes.");
+            reader.Fault("classWeights", $"There are {classWeights.Count} weights for {data.Label.Classes.Count} classes.");
         ScheduleSpec? schedule = null;
         var optimizer = reader.Read(Fields.Optimizer) is { } optimizerReader ? OptimizerSpec.Read(optimizerReader, out schedule) : new OptimizerSpec("adam", 0.001);
         if (!JobSchedule.IsIn(spec.Document) && reader.Read(Fields.Schedule) is { } scheduleReader)
         {
             if (schedule is not null)
-                reader.Fault("schedule", "The learning rate has two schedules. Leave out this one, or that in 'optimizer'.");
+                reader.Fault("schedule", "The learning rate has two schedules. Remove this one or the one in 'optimizer'.");
             schedule = ScheduleSpec.Read(scheduleReader);
         }
         var clip = reader.Read(Fields.ClipNorm);
@@ -132,13 +134,13 @@ public sealed record TrainingSpec(
         var federated = strategy.Type == StrategySpec.Federated;
         var (batchSize, epochs, workers, seed) = (reader.Read(Fields.BatchSize), reader.Read(Fields.Epochs), reader.Read(Fields.Workers), reader.Read(Fields.Seed));
         if (federated && strategy.ShardBy is not null && reader.Has("workers"))
-            reader.Fault("workers", "With strategy.shardBy there are as many workers as it has values. Leave 'workers' out.");
+            reader.Fault("workers", "With strategy.shardBy there is one worker per distinct value. Remove 'workers'.");
         var classifies = loss is "cross-entropy" or "bce";
         var metrics = Training.Metrics.Check(reader.Read(Fields.Metrics), reader, classifies, data?.Label.Classes.Count ?? 0);
         var stopping = reader.Read(Fields.Stopping) is { } stoppingReader ? StoppingSpec.Read(stoppingReader, metrics) : null;
         var augment = reader.Read(Fields.Augment) is { } augmentReader ? AugmentSpec.Read(augmentReader) : null;
         if (augment is not null && data is { Image: null })
-            reader.Fault("augment", "Only images can be shifted and flipped. Leave 'augment' out.");
+            reader.Fault("augment", "Only images can be shifted and flipped. Remove 'augment'.");
         var exchange = reader.Read(Fields.Exchange) is { } exchangeReader ? ExchangeSpec.Read(exchangeReader) : new ExchangeSpec();
         var output = reader.Read(Fields.Output) is { } outputReader ? ReadOutput(outputReader) : null;
         if (output is not null && ModelName.Fault(output) is { } wrongName)
@@ -150,9 +152,10 @@ public sealed record TrainingSpec(
 
         var parts = slices ?? DefaultSlices(batchSize, workers);
         if (!federated && workers > batchSize)
-            faults.Add(new SpecFault("/workers", $"{workers} workers cannot share a batch of {batchSize} samples. Use fewer workers or a larger 'batchSize'."));
+            faults.Add(new SpecFault("/workers",
+                $"Cannot split a batch of {batchSize} samples across {workers} workers. Use fewer workers or a larger 'batchSize'."));
         else if (!federated && parts > batchSize)
-            faults.Add(new SpecFault("/options/slices", $"A batch of {batchSize} samples cannot be cut into {parts} slices."));
+            faults.Add(new SpecFault("/options/slices", $"A batch of {batchSize} samples cannot be split into {parts} slices."));
         else if (!federated && workers > parts)
             faults.Add(new SpecFault("/options/slices", $"{workers} workers need at least as many slices."));
         return faults.Count == 0
@@ -183,9 +186,9 @@ public sealed record TrainingSpec(
         if (label is null || loss is null)
             return;
         if (loss == "cross-entropy" && label.Classes.Count == 0)
-            faults.Add(new SpecFault("/data/label", "Cross-entropy tells classes apart: give 'classes' (how many there are, labels being 0, 1, …) or 'names' (the labels themselves)."));
+            faults.Add(new SpecFault("/data/label", "Cross-entropy needs classes: set 'classes' (their number, for labels 0, 1, …) or 'names' (the label values)."));
         if (loss is "mse" or "huber" && label.Classes.Count > 0)
-            faults.Add(new SpecFault("/data/label", $"The loss '{loss}' is for quantities, not for classes. Leave out 'classes' and 'names', or use cross-entropy."));
+            faults.Add(new SpecFault("/data/label", $"The loss '{loss}' is for regression, not classification. Remove 'classes' and 'names', or use cross-entropy."));
         if (loss == "bce" && label.Classes.Count is not (0 or 2))
             faults.Add(new SpecFault("/data/label", $"The loss 'bce' is for two classes, not {label.Classes.Count}. Use cross-entropy."));
     }

@@ -18,9 +18,9 @@ public sealed class BadInputTests : IDisposable
     [InlineData("""{ "model": { "layers": [{ "type": "conv2d", "kernel": 99 }] }, "loss": "mse" }""", "/model/layers/0/kernel", "outside 1 to 31")]
     [InlineData("""{ "model": { "layers": [{ "type": "linear", "unit": 3 }] }, "loss": "mse" }""", "/model/layers/0/unit", "Did you mean 'units'?")]
     [InlineData("""{ "model": { "preset": "mlp", "layers": ["linear"] }, "loss": "mse" }""", "/model/layers", "not both")]
-    [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "metrics": ["accuracy", "mae"] }""", "/metrics/1", "not a metric of classes")]
-    [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "metrics": ["top-3"] }""", "/metrics/0", "always right")]
-    [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "workers": 12, "batchSize": 8 }""", "/workers", "cannot share a batch of 8")]
+    [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "metrics": ["accuracy", "mae"] }""", "/metrics/1", "not a classification metric")]
+    [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "metrics": ["top-3"] }""", "/metrics/0", "always 100 %")]
+    [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "workers": 12, "batchSize": 8 }""", "/workers", "Cannot split a batch of 8")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "workers": 8, "options": { "slices": 4 } }""", "/options/slices", "at least as many")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "augment": { "shift": 1 } }""", "/augment", "Only images")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "optimizer": { "type": "adam", "learningRate": -1 } }""", "/optimizer/learningRate", "outside")]
@@ -28,7 +28,7 @@ public sealed class BadInputTests : IDisposable
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "schedule": "cosine", "optimizer": { "type": "adam", "schedule": "cosine" } }""", "/schedule", "two schedules")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "schedule": "0 6 * *" }""", "/schedule", "five fields")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "strategy": { "type": "federated", "deadlineSecond": 3 } }""", "/strategy/deadlineSecond", "Did you mean 'deadlineSeconds'?")]
-    [InlineData("""{ "model": "mlp", "loss": "mse" }""", "/data/label", "for quantities")]
+    [InlineData("""{ "model": "mlp", "loss": "mse" }""", "/data/label", "for regression")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "output": { "model": "../x" } }""", "/output/model", "letters, digits")]
     public void Read_FaultySpec_NamesTheFieldAndTheWayOut(string fields, string pointer, string says)
     {
@@ -56,10 +56,10 @@ public sealed class BadInputTests : IDisposable
     }
 
     [Theory]
-    [InlineData("""{ "features": ["x"], "image": { "column": "p", "width": 2, "height": 2 }, "label": "y" }""", "/data", "one of the two")]
+    [InlineData("""{ "features": ["x"], "image": { "column": "p", "width": 2, "height": 2 }, "label": "y" }""", "/data", "exactly one of")]
     [InlineData("""{ "features": [], "label": "y" }""", "/data/features", "at least one")]
     [InlineData("""{ "features": ["x"], "label": { "column": "y", "classes": 2, "names": ["a", "b"] } }""", "/data/label/classes", "not both")]
-    [InlineData("""{ "features": ["x"], "label": "y", "validation": { "dataset": "d", "fraction": 0.1 } }""", "/data/validation", "one of the two")]
+    [InlineData("""{ "features": ["x"], "label": "y", "validation": { "dataset": "d", "fraction": 0.1 } }""", "/data/validation", "exactly one of")]
     [InlineData("""{ "features": ["x"], "label": "y", "validation": 1.5 }""", "/data/validation/fraction", "outside 0.001 to 0.9")]
     [InlineData("""{ "features": ["x"] }""", "/data/label", "missing")]
     public void Read_FaultyData_NamesTheFieldAndTheWayOut(string data, string pointer, string says)
@@ -73,7 +73,7 @@ public sealed class BadInputTests : IDisposable
     [InlineData("""["x", "z"]""", "/data/features/1", "has no column 'z'")]
     [InlineData("""["x", "[y]"]""", "/data/features/1", "not a number")]
     [InlineData("""["x", { "column": "site", "oneHot": 3 }]""", "/data/features/1", "VARCHAR, not a number")]
-    [InlineData("""["x", "sum(y)"]""", "/data/features/1", "not a value of one row")]
+    [InlineData("""["x", "sum(y)"]""", "/data/features/1", "not a row-level expression")]
     [InlineData("""["x", "sqrt("]""", "/data/features/1", "syntax")]
     public async Task Plan_FeatureThatIsNoNumberOfARow_IsNamed(string features, string pointer, string says)
     {
@@ -98,8 +98,8 @@ public sealed class BadInputTests : IDisposable
     [Theory]
     [InlineData("case when i = 17 then 'nan'::double else i end", "0", "Row 17 of datasets/bad/part-0.parquet: feature 'x' is NaN.")]
     [InlineData("case when i = 17 then null else i end", "0", "Row 17 of datasets/bad/part-0.parquet: feature 'x' is missing (null).")]
-    [InlineData("i", "case when i = 17 then 2 else 1 end", "Row 17 of datasets/bad/part-0.parquet: the label is 2, but 2 classes are numbered 0 to 1.")]
-    [InlineData("i", "case when i = 17 then 0.5 else 1 end", "Row 17 of datasets/bad/part-0.parquet: the label is 0.5, but 2 classes are numbered 0 to 1.")]
+    [InlineData("i", "case when i = 17 then 2 else 1 end", "Row 17 of datasets/bad/part-0.parquet: the label is 2, but the 2 classes are numbered 0 to 1.")]
+    [InlineData("i", "case when i = 17 then 0.5 else 1 end", "Row 17 of datasets/bad/part-0.parquet: the label is 0.5, but the 2 classes are numbered 0 to 1.")]
     [InlineData("i", "case when i = 17 then null else 1 end", "Row 17 of datasets/bad/part-0.parquet: the label 'class' is missing (null).")]
     public async Task Prepare_RowThatCannotBeLearntFrom_IsNamedWithItsFile(string x, string label, string says)
     {
@@ -130,7 +130,7 @@ public sealed class BadInputTests : IDisposable
         var error = await _training.RefusedAsync(MoonSpec.Of().Replace("\"moons\", \"features\": [\"x\", \"y\"]", "\"bad\", \"image\": { \"column\": \"pixels\", \"width\": 4, \"height\": 4 }", StringComparison.Ordinal)
             .Replace("""[{ "type": "linear", "units": 8 }, "tanh", "linear"]""", """["flatten", "linear"]""", StringComparison.Ordinal));
 
-        Assert.Equal("Row 3 of datasets/bad/part-0.parquet: the image 'pixels' has 15 bytes. It is neither PNG nor JPEG, and raw it would have 4 × 4 × 1 = 16.", error.Message);
+        Assert.Equal("Row 3 of datasets/bad/part-0.parquet: the image 'pixels' has 15 bytes. It is not PNG or JPEG, and a raw image would have 4 × 4 × 1 = 16.", error.Message);
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class BadInputTests : IDisposable
 
         var fault = Assert.Single(thrown.Faults);
         Assert.Equal("/batchSize", fault.Pointer);
-        Assert.Contains("Take batches of 214,720 or fewer.", fault.Detail, StringComparison.Ordinal);
+        Assert.Contains("Use a batch size of 214,720 or less.", fault.Detail, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class BadInputTests : IDisposable
 
         var error = await _training.RefusedAsync(MoonSpec.Of().Replace("\"validation\": 0.2", "\"validation\": 0.2, \"where\": \"x > 1000\"", StringComparison.Ordinal));
 
-        Assert.Equal("There is no training sample.", error.Message);
+        Assert.Equal("There are no training samples.", error.Message);
     }
 
     [Fact]
@@ -226,7 +226,7 @@ public sealed class BadInputTests : IDisposable
         for (var round = 0; round < 30 && report.Error is null; round++)
             report = await _training.Activities.TrainRound(LocalTraining.At(job, round), CancellationToken.None);
 
-        Assert.StartsWith("The training diverges: epoch ", report.Error!.Message, StringComparison.Ordinal);
-        Assert.Contains("Lower optimizer.learningRate (it is 900)", report.Error.Advice, StringComparison.Ordinal);
+        Assert.StartsWith("Training diverged: epoch ", report.Error!.Message, StringComparison.Ordinal);
+        Assert.Contains("Lower optimizer.learningRate (currently 900)", report.Error.Advice, StringComparison.Ordinal);
     }
 }

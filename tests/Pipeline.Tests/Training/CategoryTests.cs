@@ -69,7 +69,7 @@ public sealed class CategoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("""["line"]""", """, "classWeights": [1, 2, 3] """, "/classWeights", "3 numbers for 2 classes")]
+    [InlineData("""["line"]""", """, "classWeights": [1, 2, 3] """, "/classWeights", "3 weights for 2 classes")]
     [InlineData("""["line"]""", """, "classWeights": "balance" """, "/classWeights", "is not 'balanced'")]
     [InlineData("""["line"]""", """, "classWeights": [1, -1] """, "/classWeights", "-1 is outside 0 to")]
     [InlineData("""[{ "column": "place", "categories": 5, "oneHot": 5 }]""", "", "/data/features/0/oneHot", "Remove one")]

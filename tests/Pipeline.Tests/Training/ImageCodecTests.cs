@@ -99,7 +99,7 @@ public class ImageCodecTests
 
         var thrown = Assert.Throws<InvalidDataException>(() => ImageCodec.AddTo([], png, Colour));
 
-        Assert.Equal("has 30000 × 20000 pixels; 100,000,000 are the most.", thrown.Message);
+        Assert.Equal("has 30000 × 20000 pixels; the limit is 100,000,000.", thrown.Message);
     }
 
     [Fact]

@@ -82,7 +82,7 @@ public sealed class ModelTests : IDisposable
 
         var card = Encoding.UTF8.GetString(await ReadAsync("moons/1/README.md"));
         Assert.Contains("# moons, version 1", card, StringComparison.Ordinal);
-        Assert.Contains("0 linear: 2 numbers → 8 numbers, 24 weights", card, StringComparison.Ordinal);
+        Assert.Contains("0 linear: 2 values → 8 values, 24 weights", card, StringComparison.Ordinal);
         var metrics = JsonSerializer.Deserialize<ModelMetrics>(await ReadAsync("moons/1/metrics.json"), Responses.Json)!;
         Assert.Equal(6, metrics.Epochs.Count);
         Assert.True(metrics.Final.Metrics["accuracy"] > 0.75, $"{metrics.Final.Metrics["accuracy"]}");
@@ -132,7 +132,7 @@ public sealed class ModelTests : IDisposable
         Assert.Equal(2, (await models.OpenAsync("moons", null, s_ct)).Version);
         await Assert.ThrowsAsync<ConflictException>(() => models.DeleteAsync("moons", 2, s_ct));
         await models.DeleteAsync("moons", 3, s_ct);
-        Assert.Contains("It has: 1, 2.", (await Assert.ThrowsAsync<NotFoundException>(() => models.OpenAsync("moons", 3, s_ct))).Message, StringComparison.Ordinal);
+        Assert.Contains("Available versions: 1, 2.", (await Assert.ThrowsAsync<NotFoundException>(() => models.OpenAsync("moons", 3, s_ct))).Message, StringComparison.Ordinal);
         Assert.Contains("Did you mean 'moons'?", (await Assert.ThrowsAsync<NotFoundException>(() => models.GetAsync("moon", s_ct))).Message, StringComparison.Ordinal);
         await models.DeleteAsync("moons", null, s_ct);
         Assert.Empty(await models.ListAsync(s_ct));

@@ -19,15 +19,15 @@ public class NetworkBuilderTests
 
     public static TheoryData<string, string, string> Misfits => new()
     {
-        { """[{ "type": "conv2d", "filters": 4 }, "linear"]""", "/model/layers/1", "Layer 1 (linear) is given 4 × 6 × 6" },
-        { """["flatten", { "type": "conv2d", "filters": 4 }, "linear"]""", "/model/layers/1", "Layer 1 (conv2d) is given 64 numbers" },
-        { """[{ "type": "max-pool" }, { "type": "conv2d", "filters": 4, "kernel": 5 }, "flatten", "linear"]""", "/model/layers/1", "window of 5 × 5" },
-        { """["flatten", { "type": "linear", "units": 7 }]""", "/model/layers/1", "7 numbers, but the loss needs 3" },
+        { """[{ "type": "conv2d", "filters": 4 }, "linear"]""", "/model/layers/1", "Layer 1 (linear) receives 4 × 6 × 6" },
+        { """["flatten", { "type": "conv2d", "filters": 4 }, "linear"]""", "/model/layers/1", "Layer 1 (conv2d) receives 64 values" },
+        { """[{ "type": "max-pool" }, { "type": "conv2d", "filters": 4, "kernel": 5 }, "flatten", "linear"]""", "/model/layers/1", "kernel of 5 × 5" },
+        { """["flatten", { "type": "linear", "units": 7 }]""", "/model/layers/1", "7 values, but the loss needs 3" },
         { """[{ "type": "residual", "layers": [{ "type": "conv2d", "filters": 4, "kernel": 2 }] }, "flatten", "linear"]""", "/model/layers/0", "cannot be added" },
         { """[{ "type": "residual", "layers": ["flatten", { "type": "conv2d", "filters": 2 }] }, "linear"]""", "/model/layers/0/layers/1", "Layer 0.1 (conv2d)" },
-        { """["flatten", { "type": "linear", "units": 100000 }, { "type": "linear", "units": 100000 }, "linear"]""", "/model/layers/2", "weights up to here" },
-        { $"""[{Widen(1)}, {Widen(1)}, {Widen(1)}, {Widen(1)}, {Widen(2048)}, "layer-norm", "layer-norm", "flatten", "linear"]""", "/model/layers/6", "weights up to here" },
-        { $"""[{Widen(1)}, {Widen(1)}, {Widen(1)}, {Widen(1)}, {Widen(4096)}, "layer-norm", "flatten", "linear"]""", "/model/layers/4", "4096 × 158 × 158 = 102,252,544 values of a sample" },
+        { """["flatten", { "type": "linear", "units": 100000 }, { "type": "linear", "units": 100000 }, "linear"]""", "/model/layers/2", "weights up to this layer" },
+        { $"""[{Widen(1)}, {Widen(1)}, {Widen(1)}, {Widen(1)}, {Widen(2048)}, "layer-norm", "layer-norm", "flatten", "linear"]""", "/model/layers/6", "weights up to this layer" },
+        { $"""[{Widen(1)}, {Widen(1)}, {Widen(1)}, {Widen(1)}, {Widen(4096)}, "layer-norm", "flatten", "linear"]""", "/model/layers/4", "4096 × 158 × 158 = 102,252,544 values per sample" },
     };
 
     private static string Widen(int filters) => $$"""{ "type": "conv2d", "filters": {{filters}}, "kernel": 1, "padding": 15 }""";

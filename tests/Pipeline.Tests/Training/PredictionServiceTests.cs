@@ -8,13 +8,13 @@ namespace Pipeline.Tests.Training;
 public sealed class PredictionServiceTests(PublishedMoons moons) : IClassFixture<PublishedMoons>
 {
     [Theory]
-    [InlineData("""{ "x": 1 }""", "The row has no 'y' (")]
-    [InlineData("""{ "x": 1, "y": "high" }""", "another type")]
+    [InlineData("""{ "x": 1 }""", "The row is missing 'y' (")]
+    [InlineData("""{ "x": 1, "y": "high" }""", "does not match the type")]
     [InlineData("""{ "x": 1, "y": null }""", "Row 0: feature 'y' is missing (null).")]
-    [InlineData("""{ "x": 1, "y": [2] }""", "single value")]
+    [InlineData("""{ "x": 1, "y": [2] }""", "scalar value")]
     [InlineData("""[1, 2]""", "a JSON object")]
-    [InlineData("""{ "rows": [] }""", "There are 0 rows")]
-    [InlineData("""{ "rows": [3] }""", "A row is a JSON object")]
+    [InlineData("""{ "rows": [] }""", "rows, not 0.")]
+    [InlineData("""{ "rows": [3] }""", "A row must be a JSON object")]
     public async Task Predict_RowThatDoesNotFit_SaysWhy(string body, string says)
     {
         using var json = JsonDocument.Parse(body);

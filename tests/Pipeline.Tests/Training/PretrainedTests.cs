@@ -58,11 +58,11 @@ public sealed class PretrainedTests : IDisposable
 
     [Theory]
     [InlineData("""{ "from": "bas" }""", "/model/from", "Did you mean 'base'?")]
-    [InlineData("""{ "from": "base/2" }""", "/model/from", "has no version 2. It has: 3.")]
-    [InlineData("""{ "from": "base/3", "freeze": 4 }""", "/model/freeze", "3 may be frozen at most")]
+    [InlineData("""{ "from": "base/2" }""", "/model/from", "has no version 2. Available versions: 3.")]
+    [InlineData("""{ "from": "base/3", "freeze": 4 }""", "/model/freeze", "at most 3 can be frozen")]
     [InlineData("""{ "from": "base/x" }""", "/model/from", "'base/x' is not a model")]
     [InlineData("""{ "from": "base", "preset": "mlp" }""", "/model/preset", "Remove one")]
-    [InlineData("""{ "preset": "mlp", "freeze": 1 }""", "/model/freeze", "Name it in 'from'")]
+    [InlineData("""{ "preset": "mlp", "freeze": 1 }""", "/model/freeze", "Set 'from'")]
     public async Task Plan_AModelThatDoesNotFit_IsRefused(string model, string pointer, string says)
     {
         await WriteModelAsync();
@@ -80,7 +80,7 @@ public sealed class PretrainedTests : IDisposable
 
         var thrown = await Assert.ThrowsAsync<SpecException>(() => _training.PlanAsync(Spec("""{ "from": "base" }""").Replace("\"x\", \"y\"", "\"x\"", StringComparison.Ordinal)));
 
-        Assert.Contains("has learnt from 2 inputs, and this data gives 1 input:", thrown.Faults[0].Detail, StringComparison.Ordinal);
+        Assert.Contains("was trained on 2 inputs, but this data has 1 input:", thrown.Faults[0].Detail, StringComparison.Ordinal);
     }
 
     // Never trained: its weights are all that counts here.

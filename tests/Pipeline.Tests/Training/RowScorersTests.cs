@@ -12,8 +12,8 @@ public sealed class RowScorersTests(PublishedMoons moons) : IClassFixture<Publis
 
     [Theory]
     [InlineData("moon", null, "said", "/model", "Did you mean 'moons'?")]
-    [InlineData("moons", 3, "said", "/version", "It has: 1.")]
-    [InlineData("moons", null, "X", "/as", "has a column 'X' already")]
+    [InlineData("moons", 3, "said", "/version", "Available versions: 1.")]
+    [InlineData("moons", null, "X", "/as", "already has a column 'X'")]
     public async Task Open_WhatIsNotThere_SaysWhatIs(string model, int? version, string name, string pointer, string says)
     {
         var thrown = await Assert.ThrowsAsync<SpecException>(() => moons.Training.Get<IRowScorers>().OpenAsync(model, version, name, s_columns, s_ct));

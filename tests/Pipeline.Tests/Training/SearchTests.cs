@@ -33,7 +33,7 @@ public sealed class SearchTests : IDisposable
     [InlineData("""{ "seed": [1, 2] }""", "/search/seed", "can be searched")]
     [InlineData("""{ "model": ["mlp", "mlpp"] }""", "/search/model", "Did you mean 'mlp'?")]
     [InlineData("""{ }""", "/search", "at least one field")]
-    [InlineData("""{ "clipNorm": [1, 2, 3, 4, 5, 6, 7, 8, 9], "learningRate": [1, 2, 3, 4, 5, 6, 7, 8, 9] }""", "/search", "81 combinations; 64 are allowed")]
+    [InlineData("""{ "clipNorm": [1, 2, 3, 4, 5, 6, 7, 8, 9], "learningRate": [1, 2, 3, 4, 5, 6, 7, 8, 9] }""", "/search", "81 combinations; the limit is 64")]
     public void Read_WhatCannotBeSearched_IsNamed(string search, string pointer, string says)
     {
         var fault = Assert.Throws<SpecException>(() => LocalTraining.Read(MoonSpec.Of($""", "search": {search} """))).Faults[0];

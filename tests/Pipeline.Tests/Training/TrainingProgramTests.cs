@@ -54,15 +54,15 @@ public sealed class TrainingProgramTests : IDisposable
         var thrown = await Assert.ThrowsAsync<TrainingException>(() => other.Get<PredictionService>().PredictAsync("moons", null, row, s_ct));
         Assert.Equal("The training program 'towers' is not registered on this host.", thrown.Message);
         Assert.Equal(thrown.Message, (await other.Activities.TrainRound(LocalTraining.At(job, 0), s_ct)).Error!.Message);
-        Assert.Contains("there is no ONNX", (await Assert.ThrowsAsync<NotFoundException>(() => other.Get<ModelStore>().OpenFileAsync("moons", 1, "model.onnx", s_ct))).Message, StringComparison.Ordinal);
+        Assert.Contains("no ONNX export", (await Assert.ThrowsAsync<NotFoundException>(() => other.Get<ModelStore>().OpenFileAsync("moons", 1, "model.onnx", s_ct))).Message, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("""{ "program": "tower" }""", "/model/program", "Did you mean 'towers'?")]
     [InlineData("""{ "program": "towers", "parameters": { "width": 0 } }""", "/model/parameters/width", "outside 1 to")]
     [InlineData("""{ "program": "towers", "parameters": { "widht": 3 } }""", "/model/parameters/widht", "Did you mean 'width'?")]
-    [InlineData("""{ "program": "towers", "preset": "mlp" }""", "/model/program", "Leave out 'layers'")]
-    [InlineData("""{ "preset": "mlp", "parameters": { "width": 3 } }""", "/model/parameters", "Name it in 'program'")]
+    [InlineData("""{ "program": "towers", "preset": "mlp" }""", "/model/program", "Remove 'layers'")]
+    [InlineData("""{ "preset": "mlp", "parameters": { "width": 3 } }""", "/model/parameters", "Set 'program'")]
     public async Task Plan_WhatDoesNotFit_IsNamed(string model, string pointer, string says)
     {
         var fault = Assert.Single((await Assert.ThrowsAsync<SpecException>(() => _training.PlanAsync(Spec("", model)))).Faults);
