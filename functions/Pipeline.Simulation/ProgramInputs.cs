@@ -25,15 +25,15 @@ public sealed class ProgramInputs(IObjectStore store, IReadOnlyDictionary<string
         if (await store.FindAsync(DatasetFolders.Container, path, cancellationToken) is not { } info)
             return null;
         if (info.Length > MaxBytes)
-            throw new StorageException($"'{path}' has {ByteSize.Format(info.Length)}; at most {ByteSize.Format(MaxBytes)} are read.");
+            throw new StorageException($"'{path}' is {ByteSize.Format(info.Length)}; the limit is {ByteSize.Format(MaxBytes)}.");
         if (versions is not null && versions.GetValueOrDefault(path) != info.ETag)
-            throw new StorageException($"'{path}' has changed since the job began. Submit the job again, and leave its files as they are while it runs.");
+            throw new StorageException($"'{path}' has changed since the job started. Submit the job again, and do not modify its files while it runs.");
         var stream = await store.OpenReadAsync(DatasetFolders.Container, path, cancellationToken);
         // What was opened is what was looked at, if it is still the same behind it.
         if ((await store.FindAsync(DatasetFolders.Container, path, cancellationToken))?.ETag != info.ETag)
         {
             await stream.DisposeAsync();
-            throw new StorageException($"'{path}' is being written. Try again when it is there.");
+            throw new StorageException($"'{path}' is being written. Try again when it is complete.");
         }
         _opened[path] = info.ETag;
         return path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) ? new GZipStream(stream, CompressionMode.Decompress) : stream;

@@ -14,7 +14,7 @@ public sealed record RunShape(int Ranks, long? Steps, int InnerSteps, SpecReader
         if (Steps is not { } steps)
             Root.Fault("steps", "The field 'steps' is missing: this program needs the number of time steps.");
         else if (steps % InnerSteps != 0)
-            Root.Fault("steps", $"{steps} steps cannot be divided into supersteps of {InnerSteps} inner steps. Take {steps / InnerSteps * InnerSteps + InnerSteps}.");
+            Root.Fault("steps", $"{steps} steps cannot be divided into supersteps of {InnerSteps} inner steps. Use {steps / InnerSteps * InnerSteps + InnerSteps}.");
         else
             return steps / InnerSteps;
         return 0;

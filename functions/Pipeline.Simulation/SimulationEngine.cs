@@ -72,13 +72,13 @@ public sealed class SimulationEngine
         if (spec.From is not { } from)
             return null;
         if (await _checkpoints.LastAsync(from, cancellationToken) is not { } last)
-            return $"Job '{from}' has no checkpoint to continue from.";
+            return $"Job '{from}' has no checkpoint to resume from.";
         if (last.Program != spec.Program)
             return $"Job '{from}' runs the program '{last.Program}', not '{spec.Program}'.";
         var step = last.Superstep * last.InnerSteps;
         if (step % spec.InnerSteps != 0)
-            return $"The checkpoint of job '{from}' is of step {step}, which {spec.InnerSteps} inner steps do not divide.";
-        return step >= spec.Plan.Supersteps * spec.InnerSteps ? $"Job '{from}' has come to step {step} already, and this one ends there or before. Take more steps." : null;
+            return $"The checkpoint of job '{from}' is at step {step}, not a multiple of {spec.InnerSteps} inner steps.";
+        return step >= spec.Plan.Supersteps * spec.InnerSteps ? $"Job '{from}' already reached step {step}, at or beyond the end of this job. Use more steps." : null;
     }
 
     private async Task<long> CopyCheckpointAsync(JobRun run, SimulationSpec spec, string from, CancellationToken cancellationToken)

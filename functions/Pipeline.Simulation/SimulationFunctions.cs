@@ -11,7 +11,7 @@ namespace Pipeline.Simulation;
 /// <summary>The HTTP API of simulations beyond that of all jobs.</summary>
 public sealed class SimulationFunctions(JobService jobs, SimulationEngine engine, IObjectStore store)
 {
-    /// <summary>Gives an image of a simulation, also while it runs: <c>frames/0.png</c> is the first.</summary>
+    /// <summary>Returns a frame of a simulation, including while it is running: <c>frames/0.png</c> is the first.</summary>
     [Function("GetJobFrame")]
     [RequiresRole(Role.Reader)]
     [Answers(200, "image/png")]
@@ -27,14 +27,14 @@ public sealed class SimulationFunctions(JobService jobs, SimulationEngine engine
         if (!file.EndsWith(".png", StringComparison.Ordinal) || !int.TryParse(file.AsSpan(..^4), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
             throw new NotFoundException($"There is no frame '{file}'. Frames are 0.png, 1.png and so on.");
         var path = await engine.FindFrameAsync(id, number, cancellationToken)
-            ?? throw new NotFoundException($"Job '{id}' has no frame {number}: it has not come so far, or its spec's outputs do not ask for images.");
+            ?? throw new NotFoundException($"Job '{id}' has no frame {number}: it has not got that far, or its spec does not enable outputs.images.");
         return new FileStreamResult(await store.OpenReadAsync(JobFiles.Results, path, cancellationToken), "image/png");
     });
 
-    /// <summary>Gives the figures that a simulation has put out, also while it runs; with <c>after</c>, those behind that superstep alone.</summary>
+    /// <summary>Returns a simulation's metrics, including while it is running; with <c>after</c>, only those after that superstep.</summary>
     [Function("GetJobFigures")]
     [RequiresRole(Role.Reader)]
-    [Query("after", "Only figures after this superstep.", long.MinValue, long.MaxValue)]
+    [Query("after", "Only metrics after this superstep.", long.MinValue, long.MaxValue)]
     [Answers(200, typeof(SimulationFigures))]
     [MayFail(ProblemTypes.Policy)]
     public Task<IActionResult> FiguresAsync(

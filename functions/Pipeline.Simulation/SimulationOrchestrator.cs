@@ -52,7 +52,8 @@ public static class SimulationOrchestrator
         }
         catch (TaskFailedException e)
         {
-            throw progress.Fail(JobOrchestration.ErrorOf(e, e.TaskName, $"It was tried five times. Submit a job with \"from\": \"{job.Id}\" to go on from the last checkpoint."));
+            throw progress.Fail(JobOrchestration.ErrorOf(e, e.TaskName,
+                $"Failed after five attempts. Submit a job with \"from\": \"{job.Id}\" to resume from the last checkpoint."));
         }
     }
 
@@ -90,7 +91,7 @@ public static class SimulationOrchestrator
             return (GoBack(job, state, lost, reports.Any(r => r.CheckpointDamaged), progress), null);
         var first = reports[0];
         if (Array.Exists(reports, r => r.Superstep != first.Superstep || r.Done != first.Done))
-            throw progress.Fail(new JobError($"The hosts ended at different supersteps: {string.Join(", ", reports.Select(r => r.Superstep))}.", Advice: "A program must be done on all ranks in the same superstep: decide by the result of a collective."));
+            throw progress.Fail(new JobError($"The hosts ended at different supersteps: {string.Join(", ", reports.Select(r => r.Superstep))}.", Advice: "All ranks must finish in the same superstep: decide based on the result of a collective."));
 
         var rate = seconds > 0 ? (first.Superstep - state.Superstep) / seconds : 0;
         var kept = leg.Save || first.Done;
@@ -117,7 +118,8 @@ public static class SimulationOrchestrator
     {
         if (state.Failures + 1 >= MaxFailures)
         {
-            throw progress.Fail(new JobError($"The hosts went back to a checkpoint {MaxFailures} times and did not reach the next: {lost.Lost}",
+            throw progress.Fail(new JobError(
+                $"The hosts rolled back to a checkpoint {MaxFailures} times without reaching the next: {lost.Lost}",
                 Advice: $"Ensure that the app can run {state.Shape.Hosts} activities at the same time, one per host, or use fewer hosts or a longer peerTimeoutSeconds; then submit it with \"from\": \"{job.Id}\"."));
         }
         var to = damaged ? state.Previous : state.Checkpoint;

@@ -5,7 +5,7 @@ internal sealed class AdvectionDiffusionDefinition : FivePointDefinition
 {
     public override string Name => "advection-diffusion";
 
-    public override string Summary => "a quantity carried round a periodic square while it spreads, compared with the exact solution";
+    public override string Summary => "advection and diffusion on a periodic square, compared with the exact solution";
 
     protected override GridFields Grid => Fields.Grid;
 

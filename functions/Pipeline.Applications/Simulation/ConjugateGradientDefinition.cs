@@ -11,29 +11,31 @@ internal sealed class ConjugateGradientDefinition : ProgramDefinition
 
     public override string Name => "conjugate-gradient";
 
-    public override string Summary => "a sparse symmetric positive definite system in Matrix Market's format, by conjugate gradients";
+    public override string Summary => "a sparse symmetric positive definite system in Matrix Market format, solved by conjugate gradients";
 
     public override SpecTable Parameters => Fields.Table;
 
     private static class Fields
     {
         public static readonly SpecTable Table = new();
-        public static readonly SpecField<string?> Matrix = Table.Text("matrix", "A Matrix Market file in the container datasets, instead of matrixText.");
-        public static readonly SpecField<string?> MatrixText = Table.Lines("matrixText", "The lines of the matrix in Matrix Market's format.", maxLength: SpecJson.MaxBytes);
-        public static readonly SpecField<string?> Right = Table.Text("right", "A Matrix Market file with the right-hand side; ones by default.");
-        public static readonly SpecField<double> Tolerance = Table.Number("tolerance", 1e-15, 1, 1e-10, "The relative residual at which it ends.");
+        public static readonly SpecField<string?> Matrix = Table.Text("matrix", "A Matrix Market file in the datasets container, instead of matrixText.");
+        public static readonly SpecField<string?> MatrixText = Table.Lines("matrixText", "The lines of the matrix in Matrix Market format.", maxLength: SpecJson.MaxBytes);
+        public static readonly SpecField<string?> Right = Table.Text("right",
+            "A Matrix Market file with the right-hand side; all ones by default.");
+        public static readonly SpecField<double> Tolerance = Table.Number("tolerance", 1e-15, 1, 1e-10, "The relative residual at which to stop.");
         public static readonly SpecField<int?> MostIterations = Table.Integer("maxIterations", 1, MaxIterations, "Maximum number of iterations; ten times the rows by default.");
         public static readonly SpecField<string> Preconditioner = Table.Choice("preconditioner", ["jacobi", "none"], "jacobi", "The preconditioner.");
     }
 
     public override async Task<ProgramPlan?> PlanAsync(SpecReader parameters, RunShape run, ProgramInputs inputs, CancellationToken cancellationToken)
     {
-        run.RefuseSteps("This program ends when the residual is small enough, or after 'maxIterations' of its parameters. Leave 'steps' out.");
+        run.RefuseSteps("This program stops when the residual is small enough, or after the parameter 'maxIterations'. Remove 'steps'.");
         var (file, text, rightFile) = (parameters.Read(Fields.Matrix), parameters.Read(Fields.MatrixText), parameters.Read(Fields.Right));
         var (tolerance, most, preconditioner) = (parameters.Read(Fields.Tolerance), parameters.Read(Fields.MostIterations), parameters.Read(Fields.Preconditioner));
         if ((file is null) == (text is null))
         {
-            parameters.Fault(file is null ? null : "matrixText", "Give the matrix in Matrix Market's format: either 'matrix', a file in the container datasets, or 'matrixText', its lines.");
+            parameters.Fault(file is null ? null : "matrixText", "Provide the matrix in Matrix Market format, "
+                + "as either 'matrix' (a file in the datasets container) or 'matrixText' (inline).");
             return null;
         }
         var matrix = text is not null ? Parse(parameters, "matrixText", new StringReader(text), MatrixMarket.ReadMatrix) : await OpenAsync(parameters, "matrix", file!, inputs, MatrixMarket.ReadMatrix, cancellationToken);
@@ -43,7 +45,7 @@ internal sealed class ConjugateGradientDefinition : ProgramDefinition
         if (right.Length != matrix.Size)
             parameters.Fault("right", $"The right-hand side has {right.Length} elements; the matrix has {matrix.Size} rows.");
         if (run.Ranks > matrix.Size)
-            run.Root.Fault("ranks", $"{run.Ranks} ranks cannot share {matrix.Size} rows. Take {matrix.Size} ranks or fewer.");
+            run.Root.Fault("ranks", $"Cannot split {matrix.Size} rows across {run.Ranks} ranks. Use at most {matrix.Size} ranks.");
         var iterations = most ?? Math.Min(10L * matrix.Size, MaxIterations);
         return new ProgramPlan(() => new ConjugateGradientProgram(matrix, right, tolerance, preconditioner == "jacobi"), 2 * iterations + 1,
             [$"{matrix.Size:N0} rows, {matrix.Values.Length:N0} elements, at most {iterations:N0} iterations of two supersteps"])
@@ -63,7 +65,7 @@ internal sealed class ConjugateGradientDefinition : ProgramDefinition
                 using var reader = new StreamReader(stream, Encoding.UTF8);
                 return Parse(parameters, name, reader, read);
             }
-            parameters.Fault(name, $"There is no file '{path}' in the container datasets.");
+            parameters.Fault(name, $"There is no file '{path}' in the datasets container.");
         }
         catch (StorageException e)
         {

@@ -36,8 +36,8 @@ internal sealed class ConjugateGradientProgram(SparseMatrix matrix, double[] rig
         if (_done)
             return;
         throw new SimulationException(
-            string.Create(CultureInfo.InvariantCulture, $"Conjugate gradients did not converge: after {_solver.Iteration:N0} iterations the residual is {_solver.ResidualNorm:g3}, and {_goal:g3} is wanted."),
-            $"Raise 'maxIterations' or 'tolerance'{(precondition ? "" : ", or set 'preconditioner' to 'jacobi'")}. If more iterations do not help, the matrix is too close to a singular one.");
+            string.Create(CultureInfo.InvariantCulture, $"Conjugate gradients did not converge: after {_solver.Iteration:N0} iterations the residual is {_solver.ResidualNorm:g3}; the target is {_goal:g3}."),
+            $"Raise 'maxIterations' or 'tolerance'{(precondition ? "" : ", or set 'preconditioner' to 'jacobi'")}. If more iterations do not help, the matrix is nearly singular.");
     }
 
     public override void State(IArchive archive)

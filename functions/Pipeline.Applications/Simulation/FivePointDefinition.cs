@@ -18,11 +18,11 @@ internal abstract class FivePointDefinition : ProgramDefinition
         var largest = problem.LargestTimeStep;
         var timeStep = parameters.Read(Grid.TimeStep) ?? 0.9 * largest;
         if (timeStep > largest)
-            parameters.Fault("timeStep", string.Create(CultureInfo.InvariantCulture, $"A time step of {timeStep:g6} s is not stable: waves would grow without bound. The largest stable one is {largest:g6} s."));
+            parameters.Fault("timeStep", string.Create(CultureInfo.InvariantCulture, $"A time step of {timeStep:g6} s is unstable: waves would grow without bound. The stability limit is {largest:g6} s."));
         GridChecks.Check(run, cells, cells, problem.InnerSteps, problem.Periodic);
         problem = problem with { TimeStep = timeStep };
         return Task.FromResult<ProgramPlan?>(new ProgramPlan(() => new FivePointProgram(problem), run.Supersteps(),
-            [string.Create(CultureInfo.InvariantCulture, $"{cells} × {cells} cells, time step {timeStep:g6} s, largest stable one {largest:g6} s")])
+            [string.Create(CultureInfo.InvariantCulture, $"{cells} × {cells} cells, time step {timeStep:g6} s, stability limit {largest:g6} s")])
         {
             Rows = new FieldAxis("y", problem.Coordinate(0), problem.Spacing),
             Columns = new FieldAxis("x", problem.Coordinate(0), problem.Spacing),
@@ -40,8 +40,8 @@ internal abstract class FivePointDefinition : ProgramDefinition
 
         public SpecField<int> Cells { get; } = table.Integer("cells", 4, 32_768, 128, "Cells along each side.");
 
-        public SpecField<double> Amplitude { get; } = table.Number("amplitude", -1e300, 1e300, 1, "The height at the start.");
+        public SpecField<double> Amplitude { get; } = table.Number("amplitude", -1e300, 1e300, 1, "The initial amplitude.");
 
-        public SpecField<double?> TimeStep { get; } = table.Number("timeStep", 1e-300, 1e300, "Time step in seconds; nine tenths of the largest stable one by default.");
+        public SpecField<double?> TimeStep { get; } = table.Number("timeStep", 1e-300, 1e300, "Time step in seconds; 90% of the stability limit by default.");
     }
 }

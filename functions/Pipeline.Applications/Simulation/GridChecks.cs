@@ -15,7 +15,7 @@ internal static class GridChecks
         while (most > 1 && !Fits(most, rows, columns, halo, periodicRows))
             most--;
         run.Root.Fault(most == 1 && halo > Math.Min(rows, columns) ? "innerSteps" : "ranks",
-            $"{run.Ranks} ranks share {rows} × {columns} cells so that some get fewer than {halo} rows or columns, which is how deep their neighbours look for {run.InnerSteps} inner steps. Take {most} ranks or fewer, a finer grid, or fewer inner steps.");
+            $"Splitting {rows} × {columns} cells across {run.Ranks} ranks leaves some with fewer than {halo} rows or columns, the halo width for {run.InnerSteps} inner steps. Use at most {most} ranks, a finer grid, or fewer inner steps.");
     }
 
     private static bool Fits(int ranks, int rows, int columns, int halo, bool periodicRows)

@@ -5,7 +5,7 @@ internal sealed class HeatDefinition : FivePointDefinition
 {
     public override string Name => "heat";
 
-    public override string Summary => "heat in a square plate whose edges are kept at zero, compared with the exact solution";
+    public override string Summary => "heat conduction in a square plate with edges held at zero, compared with the exact solution";
 
     protected override GridFields Grid => Fields.Grid;
 

@@ -20,7 +20,8 @@ internal static class MatrixMarket
         var header = Header(reader, ref number);
         var isVector = header is ["array", "real" or "integer", "general"];
         if (!isVector && header is not ["coordinate", "real" or "integer" or "pattern", "symmetric" or "general"])
-            throw Fault(1, $"this is '{Short(string.Join(' ', header))}'; 'coordinate' with 'real', 'integer' or 'pattern' and 'symmetric' or 'general' is a matrix here, and 'array real general' a vector");
+            throw Fault(1, $"the format is '{Short(string.Join(' ', header))}'; a matrix must be 'coordinate', 'real', "
+                + "'integer' or 'pattern', and 'symmetric' or 'general', and a vector 'array real general'");
         var sizes = Fields(reader, ref number, isVector ? 2 : 3);
         var rows = Whole(sizes[0], number, 1, isVector ? MaxElements : int.MaxValue - 1);
         var columns = Whole(sizes[1], number, 1, int.MaxValue - 1);
@@ -41,7 +42,7 @@ internal static class MatrixMarket
         while (ReadLine(reader, ++number) is { } line)
         {
             if (line.AsSpan().Trim() is { Length: > 0 } rest && rest[0] != '%')
-                throw Fault(number, $"there are more than the {count} elements that the sizes announce");
+                throw Fault(number, $"there are more than the {count} elements declared in the size line");
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
@@ -53,7 +54,8 @@ internal static class MatrixMarket
         var number = 0;
         var header = Header(reader, ref number);
         if (header is not ["coordinate", "real" or "integer" or "pattern", "symmetric" or "general"])
-            throw Fault(1, $"the matrix is '{string.Join(' ', header)}'; 'coordinate', 'real', 'integer' or 'pattern', and 'symmetric' or 'general' are read");
+            throw Fault(1, $"the matrix is '{string.Join(' ', header)}'; it must be 'coordinate', 'real', 'integer' or 'pattern', "
+                + "and 'symmetric' or 'general'");
         var (pattern, mirrored) = (header[1] == "pattern", header[2] == "symmetric");
         var sizes = Fields(reader, ref number, 3);
         var (rows, columns, count) = (Whole(sizes[0], number, 1, int.MaxValue - 1), Whole(sizes[1], number, 1, int.MaxValue - 1), Whole(sizes[2], number, 0, MaxElements));
@@ -86,7 +88,7 @@ internal static class MatrixMarket
         var number = 0;
         var header = Header(reader, ref number);
         if (header is not ["array", "real" or "integer", "general"])
-            throw Fault(1, $"the vector is '{string.Join(' ', header)}'; 'array real general' is read");
+            throw Fault(1, $"the vector is '{string.Join(' ', header)}'; it must be 'array real general'");
         var sizes = Fields(reader, ref number, 2);
         var count = Whole(sizes[0], number, 1, MaxElements);
         if (sizes[1] != "1")
@@ -118,7 +120,7 @@ internal static class MatrixMarket
         var words = (ReadLine(reader, number) ?? "").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         return words is [var banner, var what, ..] && banner == "%%MatrixMarket" && what.Equals("matrix", StringComparison.OrdinalIgnoreCase)
             ? [.. words.Skip(2).Select(w => w.ToLowerInvariant())]
-            : throw Fault(1, "a Matrix Market file starts with '%%MatrixMarket matrix'");
+            : throw Fault(1, "a Matrix Market file must start with '%%MatrixMarket matrix'");
     }
 
     private static string[] Fields(TextReader reader, ref int number, int count)
@@ -127,11 +129,11 @@ internal static class MatrixMarket
         {
             number++;
             if (ReadLine(reader, number) is not { } line)
-                throw Fault(number, "the file ends here, before all that its sizes announce");
+                throw Fault(number, "unexpected end of file; the size line declares more data");
             var fields = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
             if (fields.Length == 0 || fields[0][0] == '%')
                 continue;
-            return fields.Length == count ? fields : throw Fault(number, $"there are {fields.Length} fields where {count} must be");
+            return fields.Length == count ? fields : throw Fault(number, $"expected {count} fields, found {fields.Length}");
         }
     }
 
@@ -153,7 +155,7 @@ internal static class MatrixMarket
 
     private static int Whole(string text, int line, int min, int max) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var value) && value >= min && value <= max ? value
-            : throw Fault(line, $"'{Short(text)}' is not a whole number from {min} to {max}");
+            : throw Fault(line, $"'{Short(text)}' is not an integer between {min} and {max}");
 
     // Fortran writes the exponents of double precision with a D.
     private static double Real(string text, int line) =>

@@ -17,7 +17,7 @@ internal sealed class NasCgDefinition : ProgramDefinition
 
     public override Task<ProgramPlan?> PlanAsync(SpecReader parameters, RunShape run, ProgramInputs inputs, CancellationToken cancellationToken)
     {
-        run.RefuseSteps("This program takes the iterations of its class. Leave 'steps' out.");
+        run.RefuseSteps("The problem class sets the number of iterations. Remove 'steps'.");
         var name = parameters.Read(Fields.Class);
         var problem = NasCgClass.All.First(c => c.Name == name);
         var matrix = new Lazy<SparseMatrix>(problem.Matrix);

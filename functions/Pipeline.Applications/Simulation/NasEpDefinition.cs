@@ -17,7 +17,7 @@ internal sealed class NasEpDefinition : ProgramDefinition
 
     public override Task<ProgramPlan?> PlanAsync(SpecReader parameters, RunShape run, ProgramInputs inputs, CancellationToken cancellationToken)
     {
-        run.RefuseSteps("This program ends when its pairs are drawn. Leave 'steps' out.");
+        run.RefuseSteps("This program stops once all pairs are drawn. Remove 'steps'.");
         var name = parameters.Read(Fields.Class);
         var problem = NasEpClass.All.First(c => c.Name == name);
         return Task.FromResult<ProgramPlan?>(new ProgramPlan(() => new NasEpProgram(problem), BlockSums.Supersteps(problem.Blocks, run.Ranks),

@@ -11,7 +11,7 @@ internal sealed class ShallowWaterDefinition : ProgramDefinition
 
     public override string Name => "shallow-water";
 
-    public override string Summary => "a shallow fluid on the rotating earth, Williamson's test cases 2 and 5";
+    public override string Summary => "the shallow-water equations on the rotating earth, Williamson's test cases 2 and 5";
 
     public override SpecTable Parameters => Fields.Table;
 
@@ -19,11 +19,12 @@ internal sealed class ShallowWaterDefinition : ProgramDefinition
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<int> Case = Table.Integer("case", 2, 5, 5, "Williamson's case: 2 (a steady flow) or 5 (a flow over a mountain).");
-        public static readonly SpecField<double> Tilt = Table.Number("tiltDegrees", -180, 180, 0, "How far the flow of case 2 is tilted.");
+        public static readonly SpecField<double> Tilt = Table.Number("tiltDegrees", -180, 180, 0,
+            "Tilt of the flow in case 2, in degrees.");
         public static readonly SpecField<int> Rows = Table.Integer("rows", 8, 8_192, 64, "Cells from pole to pole.");
-        public static readonly SpecField<int> Columns = Table.Integer("columns", 8, 16_384, 128, "Cells round the equator.");
-        public static readonly SpecField<double?> TimeStep = Table.Number("timeStep", 1e-6, 1e6, "Time step in seconds; a little less than the largest stable one by default.");
-        public static readonly SpecField<double?> Days = Table.Number("days", 1e-6, 36_525, "Days to compute, instead of steps.");
+        public static readonly SpecField<int> Columns = Table.Integer("columns", 8, 16_384, 128, "Cells around the equator.");
+        public static readonly SpecField<double?> TimeStep = Table.Number("timeStep", 1e-6, 1e6, "Time step in seconds; just below the stability limit by default.");
+        public static readonly SpecField<double?> Days = Table.Number("days", 1e-6, 36_525, "Days to simulate, instead of steps.");
     }
 
     public override Task<ProgramPlan?> PlanAsync(SpecReader parameters, RunShape run, ProgramInputs inputs, CancellationToken cancellationToken)
@@ -33,24 +34,24 @@ internal sealed class ShallowWaterDefinition : ProgramDefinition
             parameters.Fault("case", $"Case {number} is not supported; use 2 (a steady flow) or 5 (a flow over a mountain).");
         var tilt = parameters.Read(Fields.Tilt);
         if (tilt != 0 && number != 2)
-            parameters.Fault("tiltDegrees", "Only the flow of case 2 has an axis that can be tilted. Leave it out.");
+            parameters.Fault("tiltDegrees", "Only the flow of case 2 can be tilted. Remove 'tiltDegrees'.");
         var sphere = new Sphere(parameters.Read(Fields.Rows), parameters.Read(Fields.Columns));
         var flow = new WilliamsonCase(number, tilt * Math.PI / 180);
         var largest = LargestTimeStep(sphere, flow);
         var timeStep = parameters.Read(Fields.TimeStep) ?? Math.Floor(0.95 * largest * 1000) / 1000;
         if (timeStep > largest)
-            parameters.Fault("timeStep", string.Create(CultureInfo.InvariantCulture, $"A time step of {timeStep:g6} s is not stable: gravity waves would cross the narrow cells at the poles too fast. The largest stable one is {largest:g6} s."));
+            parameters.Fault("timeStep", string.Create(CultureInfo.InvariantCulture, $"A time step of {timeStep:g6} s is unstable: gravity waves would cross the narrow cells at the poles too fast. The stability limit is {largest:g6} s."));
         var days = parameters.Read(Fields.Days);
         if (days is not null && run.Steps is not null)
-            parameters.Fault("days", "The length is given by 'days' or by 'steps', not by both. Leave one out.");
+            parameters.Fault("days", "Set either 'days' or 'steps', not both.");
         var supersteps = days is { } length ? (long)Math.Ceiling(length * SecondsPerDay / (timeStep * run.InnerSteps)) : run.Supersteps();
         if (supersteps > int.MaxValue)
-            parameters.Fault("days", $"That takes {supersteps:N0} supersteps; {int.MaxValue:N0} are allowed.");
+            parameters.Fault("days", $"This needs {supersteps:N0} supersteps; the limit is {int.MaxValue:N0}.");
         GridChecks.Check(run, sphere.Rows, sphere.Columns, Math.Max(ShallowWaterProgram.Reach * run.InnerSteps, Vector<double>.Count), periodicRows: false);
         var inner = run.InnerSteps;
         var degrees = 180 / Math.PI;
         return Task.FromResult<ProgramPlan?>(new ProgramPlan(() => new ShallowWaterProgram(sphere, flow, timeStep, inner), supersteps,
-            [string.Create(CultureInfo.InvariantCulture, $"{sphere.Rows} × {sphere.Columns} cells, time step {timeStep:g6} s, largest stable one {largest:g6} s, {supersteps * inner * timeStep / SecondsPerDay:g4} days")])
+            [string.Create(CultureInfo.InvariantCulture, $"{sphere.Rows} × {sphere.Columns} cells, time step {timeStep:g6} s, stability limit {largest:g6} s, {supersteps * inner * timeStep / SecondsPerDay:g4} days")])
         {
             Rows = new FieldAxis("latitude", sphere.Latitude(0) * degrees, sphere.LatitudeStep * degrees),
             Columns = new FieldAxis("longitude", sphere.Longitude(0) * degrees, sphere.LongitudeStep * degrees),

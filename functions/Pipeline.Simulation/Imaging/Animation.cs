@@ -69,7 +69,7 @@ internal static class Animation
             }
             else if (!header.AsSpan().SequenceEqual(_header))
             {
-                throw new InvalidDataException("The frames of an animation must have the same size and kind of pixels.");
+                throw new InvalidDataException("The frames of an animation must have the same size and pixel format.");
             }
             // Place and size, how long it shows (a fraction of a second), and that it replaces what was there.
             Chunk("fcTL", [.. Numbers(_sequence++), .. header.AsSpan(0, 8), .. Numbers(0, 0), 0, 1, 0, FramesPerSecond, 0, 0]);

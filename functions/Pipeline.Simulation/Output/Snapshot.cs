@@ -94,7 +94,7 @@ internal sealed class Snapshot
                     continue;
                 var from = part.Window;
                 if (part.Type != MessageBuffer.ElementType<T>.Code || from.Rows != window.Rows || from.Columns != window.Columns)
-                    throw new SimulationException($"The checkpoint's array '{name}' has {from.Rows} × {from.Columns} elements; {window.Rows} × {window.Columns} of type {typeof(T).Name} are wanted. Go on with the parameters that it was made with.");
+                    throw new SimulationException($"The checkpoint's array '{name}' has {from.Rows} × {from.Columns} elements; expected {window.Rows} × {window.Columns} of type {typeof(T).Name}. Resume with the original parameters.");
                 var (top, bottom) = (Math.Max(from.Top, window.Top), Math.Min(from.Top + from.Height, window.Top + window.Height));
                 var (left, right) = (Math.Max(from.Left, window.Left), Math.Min(from.Left + from.Width, window.Left + window.Width));
                 if (top >= bottom || left >= right)
@@ -108,7 +108,7 @@ internal sealed class Snapshot
                 found += (long)(bottom - top) * (right - left);
             }
             if (found != window.Count)
-                throw new SimulationException($"The checkpoint holds {found} of the {window.Count} elements of '{name}' that a rank wants. Go on with the program and parameters that it was made with.");
+                throw new SimulationException($"The checkpoint holds {found} of the {window.Count} elements of '{name}' that a rank needs. Resume with the original program and parameters.");
         }
 
         public void Value<T>(string name, ref T value) where T : unmanaged
@@ -116,12 +116,12 @@ internal sealed class Snapshot
             byte[] all = [.. snapshot.Values.Where(v => v.Name == name && v.Type == MessageBuffer.ElementType<T>.Code).SelectMany(v => v.Data)];
             var size = MessageBuffer.ElementType<T>.Size;
             if (all.Length == 0)
-                throw new SimulationException($"The checkpoint has no value '{name}'. Go on with the program that it was made with.");
+                throw new SimulationException($"The checkpoint has no value '{name}'. Resume with the original program.");
             var saved = all.Length / size;
             if (saved != ranks && !all.AsSpan(size).SequenceEqual(all.AsSpan(..^size)))
             {
-                throw new SimulationException($"The {saved} ranks that saved '{name}' had different values of it, so {ranks} ranks cannot take them over.",
-                    $"Set 'ranks' to {saved}. To go on with any number, the program must save what belongs to a part of the domain by archive.Array.");
+                throw new SimulationException($"The {saved} ranks that saved '{name}' had different values, so it cannot be restored on {ranks} ranks.",
+                    $"Set 'ranks' to {saved}. To resume with any number of ranks, the program must save per-subdomain state with archive.Array.");
             }
             value = MemoryMarshal.Read<T>(all.AsSpan(saved == ranks ? rank * size : 0));
         }

@@ -26,10 +26,11 @@ internal sealed class CollectiveRound(int tag, int size)
             if (other.Data.Superstep != superstep)
                 throw new SimulationException($"In superstep {superstep} rank {Array.IndexOf(Of, started)} started {started.Kind} with tag {tag} and rank {rank} did not. Every rank must start a collective in the same superstep.");
             if (other.Kind != started.Kind || other.Root != started.Root || other.Operation != started.Operation)
-                throw new SimulationException($"In superstep {superstep} ranks differ in the collective with tag {tag}: {Describe(started)} at rank {Array.IndexOf(Of, started)}, {Describe(other)} at rank {rank}.");
+                throw new SimulationException($"In superstep {superstep} ranks disagree on the collective with tag {tag}: "
+                    + $"{Describe(started)} at rank {Array.IndexOf(Of, started)}, {Describe(other)} at rank {rank}.");
             var alike = started.Kind is Collective.Reduce or Collective.AllReduce or Collective.Scan or Collective.Gather;
             if (alike && (other.Data.Length != started.Data.Length || other.Data.Type != started.Data.Type))
-                throw new SimulationException($"In superstep {superstep} ranks give {started.Kind} with tag {tag} data of different length or type: rank {rank} differs from rank 0.");
+                throw new SimulationException($"In superstep {superstep} ranks pass different lengths or types to {started.Kind} with tag {tag}: rank {rank} differs from rank 0.");
         }
     }
 

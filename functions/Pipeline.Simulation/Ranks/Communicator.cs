@@ -22,7 +22,8 @@ internal sealed class Communicator(Mailboxes mailboxes, int rank) : ICommunicato
         CheckRank(destination);
         CheckTag(tag);
         if (Partners is not null && destination != rank && !Partners.Contains(destination))
-            throw new SimulationException($"Rank {rank} sends to rank {destination}, which is none of its partners: {string.Join(", ", Partners.Order())}. Name it there, or name none.");
+            throw new SimulationException($"Rank {rank} sends to rank {destination}, which is not one of its partners: "
+                + $"{string.Join(", ", Partners.Order())}. Add it, or declare no partners.");
         mailboxes.Message(Superstep, rank, destination, tag).Write(Superstep, data);
     }
 
@@ -31,7 +32,8 @@ internal sealed class Communicator(Mailboxes mailboxes, int rank) : ICommunicato
         CheckRank(source);
         CheckTag(tag);
         return Typed<T>(mailboxes.Find(Superstep - 1, source, rank, tag)
-            ?? throw new SimulationException($"Rank {rank} expects a message of rank {source} with tag {tag} in superstep {Superstep}, but none was sent in the superstep before."), $"message of rank {source} with tag {tag}");
+            ?? throw new SimulationException($"Rank {rank} expects a message from rank {source} with tag {tag} in superstep {Superstep}, "
+                + "but none was sent in the previous superstep."), $"message from rank {source} with tag {tag}");
     }
 
     public bool HasMessage(int source, int tag = 0)
@@ -130,7 +132,7 @@ internal sealed class Communicator(Mailboxes mailboxes, int rank) : ICommunicato
             case Collective.AllGather:
                 return Typed<T>(round.Of[from].Data, $"allgather with tag {tag}");
             default:
-                throw new SimulationException($"A {own.Kind} has no parts of single ranks; read its Result.");
+                throw new SimulationException($"{own.Kind} has no per-rank parts; read its Result.");
         }
     }
 
@@ -139,11 +141,11 @@ internal sealed class Communicator(Mailboxes mailboxes, int rank) : ICommunicato
         CheckRank(root);
         CheckTag(tag);
         if (Partners is not null)
-            throw new SimulationException($"Rank {rank} starts {kind}, in which all ranks take part, but names its partners. Name none.");
+            throw new SimulationException($"Rank {rank} starts {kind}, which involves all ranks, but declares partners. Declare none.");
         var round = mailboxes.Round(Superstep, tag);
         var own = round.Of[rank];
         if (own.Data.Superstep == Superstep)
-            throw new SimulationException($"Rank {rank} starts {kind} with tag {tag} in superstep {Superstep}, where it has started {own.Kind} with that tag. Give each its own tag.");
+            throw new SimulationException($"Rank {rank} starts {kind} with tag {tag} in superstep {Superstep}, but already started {own.Kind} with that tag. Use distinct tags.");
         own.Set(kind, operation, root);
         own.Data.Write(Superstep, data);
         return round;
@@ -156,13 +158,15 @@ internal sealed class Communicator(Mailboxes mailboxes, int rank) : ICommunicato
         var own = round.Of[rank];
         return own.Data.Superstep == Superstep - 1
             ? (round, own)
-            : throw new SimulationException($"Rank {rank} expects the result of a collective with tag {tag} in superstep {Superstep}, but started none in the superstep before.");
+            : throw new SimulationException($"Rank {rank} expects the result of a collective with tag {tag} in superstep {Superstep}, "
+                + "but started none in the previous superstep.");
     }
 
     private void SendEqualParts<T>(ReadOnlySpan<T> data, int tag, string name) where T : unmanaged
     {
         if (data.Length % Size != 0)
-            throw new SimulationException($"{name} cannot divide {data.Length} elements by {Size} ranks; {name}V takes a count for each.");
+            throw new SimulationException(
+                $"{name} cannot divide {data.Length} elements evenly among {Size} ranks; use {name}V with a count per rank.");
         Span<int> counts = stackalloc int[Size];
         counts.Fill(data.Length / Size);
         SendParts(data, counts, tag);
@@ -175,12 +179,12 @@ internal sealed class Communicator(Mailboxes mailboxes, int rank) : ICommunicato
         for (var to = 0; to < Size; to++)
         {
             if (counts[to] < 0 || counts[to] > data.Length)
-                throw new SimulationException($"The counts do not add up to the data: rank {to} is to get {counts[to]} of {data.Length} elements that are left.");
+                throw new SimulationException($"The counts do not match the data length: rank {to} would get {counts[to]} of {data.Length} remaining elements.");
             mailboxes.Message(Superstep, rank, to, PartTags - tag).Write(Superstep, data[..counts[to]]);
             data = data[counts[to]..];
         }
         if (data.Length > 0)
-            throw new SimulationException($"The counts do not add up to the data: {data.Length} elements are left.");
+            throw new SimulationException($"The counts do not match the data length: {data.Length} elements are left over.");
     }
 
     private ReadOnlySpan<T> Part<T>(int from, int tag) where T : unmanaged =>
@@ -209,7 +213,8 @@ internal sealed class Communicator(Mailboxes mailboxes, int rank) : ICommunicato
     private void CheckRoot(Contribution own, int tag)
     {
         if (own.Root != rank)
-            throw new SimulationException($"The result of {own.Kind} with tag {tag} is at rank {own.Root} only; rank {rank} wants it.");
+            throw new SimulationException(
+                $"The result of {own.Kind} with tag {tag} is only available on rank {own.Root}, not on rank {rank}.");
     }
 
     private void CheckRank(int other)
@@ -221,6 +226,6 @@ internal sealed class Communicator(Mailboxes mailboxes, int rank) : ICommunicato
     private static void CheckTag(int tag)
     {
         if ((uint)tag > ICommunicator.MaxTag)
-            throw new SimulationException($"The tag {tag} is outside 0 to {ICommunicator.MaxTag}.");
+            throw new SimulationException($"Tag {tag} must be between 0 and {ICommunicator.MaxTag}.");
     }
 }

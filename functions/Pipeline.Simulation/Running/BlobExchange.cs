@@ -47,7 +47,7 @@ internal sealed class BlobExchange
         lock (_group.Mailboxes)
             sound = MessageFormat.Read(bytes, _group.Mailboxes, _group.Superstep, from, _leg.Host);
         if (!sound)
-            throw new LostException($"The messages of superstep {_group.Superstep} from host {from} to host {_leg.Host} are damaged (jobs/{path}).");
+            throw new LostException($"The messages of superstep {_group.Superstep} from host {from} to host {_leg.Host} are corrupt (jobs/{path}).");
     }
 
     private async Task<byte[]> WaitAsync(string path, int from, CancellationToken cancellationToken)
@@ -58,12 +58,13 @@ internal sealed class BlobExchange
             if (await _store.TryReadAsync(path, cancellationToken) is { } bytes)
                 return bytes;
             if (_time.GetElapsedTime(start) > _patience)
-                throw new LostException($"Host {_leg.Host} waited {_patience.TotalSeconds:0} s for the messages of superstep {_group.Superstep} from host {from}.");
+                throw new LostException($"Host {_leg.Host} timed out after {_patience.TotalSeconds:0} s waiting for the messages of "
+                    + $"superstep {_group.Superstep} from host {from}.");
             if (_time.GetElapsedTime(looked) > Look)
             {
                 looked = _time.GetTimestamp();
                 if (await _store.TryReadAsync(SimulationFiles.Stopped(_leg.JobId, _leg.Run, _leg.Attempt), cancellationToken) is not null)
-                    throw new LostException($"Host {_leg.Host} waits for host {from}, and a host has stopped.");
+                    throw new LostException($"Host {_leg.Host} was waiting for host {from} when a host stopped.");
             }
             await Task.Delay(pause, _time, cancellationToken);
             pause = pause * 1.5 < LongestPause ? pause * 1.5 : LongestPause;

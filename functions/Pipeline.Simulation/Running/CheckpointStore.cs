@@ -22,11 +22,11 @@ internal sealed class CheckpointStore(IObjectStore store)
             wanted = int.Parse(blob.Path.AsSpan(blob.Path.LastIndexOf('-') + 1), System.Globalization.CultureInfo.InvariantCulture);
             parts.Add(await store.TryReadAsync(blob.Path, cancellationToken) is { } bytes && SnapshotFormat.Read(bytes) is { } part
                 ? part
-                : throw new LostException($"The checkpoint {blob.Container}/{blob.Path} is damaged.", checkpoint: true));
+                : throw new LostException($"The checkpoint {blob.Container}/{blob.Path} is corrupt.", checkpoint: true));
         }
         return parts.Count == wanted
             ? Snapshot.Join(parts)
-            : throw new LostException($"The checkpoint of superstep {superstep} has {parts.Count} of its parts.", checkpoint: true);
+            : throw new LostException($"The checkpoint of superstep {superstep} has only {parts.Count} of its parts.", checkpoint: true);
     }
 
     /// <summary>Names the job's last whole checkpoint.</summary>

@@ -70,7 +70,7 @@ internal sealed class LegRunner(IObjectStore store, CheckpointStore checkpoints,
         var (first, count) = spec.RanksOf(leg.Host);
         var group = new RankGroup(spec.Plan.Create, spec.Ranks, first, count);
         if (group.StateBytes > MaxStateBytes)
-            throw new SimulationException($"The {count} ranks of host {leg.Host} have {ByteSize.Format(group.StateBytes)} of state; {ByteSize.Format(MaxStateBytes)} go into its checkpoint. Take more hosts, or a coarser grid.");
+            throw new SimulationException($"The {count} ranks of host {leg.Host} have {ByteSize.Format(group.StateBytes)} of state; the checkpoint limit is {ByteSize.Format(MaxStateBytes)}. Use more hosts, or a coarser grid.");
         if (leg.Checkpoint > 0)
             group.Restore(await checkpoints.ReadAsync(leg.JobId, leg.Run, leg.Checkpoint, cancellationToken));
         group.Begin();
@@ -93,8 +93,8 @@ internal sealed class LegRunner(IObjectStore store, CheckpointStore checkpoints,
             group.Step();
         }
         var step = group.Superstep * spec.InnerSteps;
-        return await FailAsync(leg, watch, 0, string.Create(CultureInfo.InvariantCulture, $"After step {step} (superstep {group.Superstep}, time {group.Time:g6}) {where}: the computation is no longer finite."),
-            "Take a smaller time step or smoother initial values; the outputs up to there are in the result's folder.", cancellationToken);
+        return await FailAsync(leg, watch, 0, string.Create(CultureInfo.InvariantCulture, $"After step {step} (superstep {group.Superstep}, time {group.Time:g6}) {where}: the simulation has diverged."),
+            "Use a smaller time step or smoother initial values; the outputs so far are in the result folder.", cancellationToken);
     }
 
     private async Task<LegReport> FailAsync(LegTask leg, Stopwatch watch, long computed, string message, string? advice, CancellationToken cancellationToken)

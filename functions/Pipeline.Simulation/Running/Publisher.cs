@@ -56,7 +56,7 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
             var path = SimulationFiles.Output(task.JobId, task.Run, superstep, host);
             parts.Add(await store.TryReadAsync(path, cancellationToken) is { } bytes && SnapshotFormat.Read(bytes) is { } part
                 ? part
-                : throw new InvalidDataException($"The output of superstep {superstep} from host {host} is missing or damaged (jobs/{path})."));
+                : throw new InvalidDataException($"The output of superstep {superstep} from host {host} is missing or corrupt (jobs/{path})."));
         }
         var snapshot = Snapshot.Join(parts);
         if (spec.Outputs.Fields)
@@ -82,7 +82,7 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
     private async Task WriteFrameAsync(SimulationSpec spec, PublishTask task, Snapshot snapshot, FrameStyle style, CancellationToken cancellationToken)
     {
         if (snapshot.Assemble<double>(style.Field) is not { } field)
-            throw new InvalidDataException($"The program puts out no field '{style.Field}' to draw.");
+            throw new InvalidDataException($"The program outputs no field '{style.Field}' to draw.");
         // All frames share the colours of the first, unless the program says better.
         var path = SimulationFiles.ColourRange(task.JobId, task.Run);
         if (await store.TryReadAsync(path, cancellationToken) is not { } json)

@@ -67,7 +67,7 @@ internal sealed class RankGroup
         {
             var done = _programs.Count(p => p.IsDone);
             return done == 0 || done == Count ? done > 0
-                : throw new SimulationException($"After superstep {Superstep} {done} of the ranks {First} to {First + Count - 1} say that they are done and the others do not. Ranks must decide together: by the result of a collective.");
+                : throw new SimulationException($"After superstep {Superstep} {done} of the ranks {First} to {First + Count - 1} are done and the others are not. Ranks must stop together, based on the result of a collective.");
         }
     }
 

@@ -16,9 +16,9 @@ public sealed record CheckpointSpec(long? Supersteps, double Seconds)
     {
         var (steps, seconds) = (reader.Read(Fields.Steps), reader.Read(Fields.Seconds));
         if (steps is not null && seconds is not null)
-            reader.Fault("seconds", "Checkpoints go by steps or by seconds, not by both. Leave one out.");
+            reader.Fault("seconds", "Set either 'steps' or 'seconds', not both.");
         if (steps % innerSteps is > 0)
-            reader.Fault("steps", $"A checkpoint is written between supersteps, which have {innerSteps} inner steps each. Take a multiple of {innerSteps}.");
+            reader.Fault("steps", $"A checkpoint is written between supersteps, which have {innerSteps} inner steps each. Use a multiple of {innerSteps}.");
         reader.End();
         return new CheckpointSpec(steps / innerSteps, seconds ?? 30);
     }

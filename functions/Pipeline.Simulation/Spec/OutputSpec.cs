@@ -15,7 +15,7 @@ public sealed record OutputSpec(long Every, bool Fields, bool Images)
     internal static class OutputFields
     {
         public static readonly SpecTable Table = new();
-        public static readonly SpecField<int?> Every = Table.Integer("every", 1, int.MaxValue, "Steps between outputs; a fiftieth of all by default.");
+        public static readonly SpecField<int?> Every = Table.Integer("every", 1, int.MaxValue, "Steps between outputs; 1/50 of the total by default.");
         public static readonly SpecField<bool> Images = Table.Flag("images", false, "Whether to draw frames and an animation of them.");
         public static readonly SpecField<bool> Parquet = Table.Flag("fields", false, "Whether to write fields as Parquet.");
     }
@@ -25,16 +25,16 @@ public sealed record OutputSpec(long Every, bool Fields, bool Images)
         var supersteps = Math.Max(1, plan?.Supersteps ?? 1);
         var steps = reader.Read(OutputFields.Every);
         if (steps % innerSteps is > 0)
-            reader.Fault("every", $"Outputs are written between supersteps, which have {innerSteps} inner steps each. Take a multiple of {innerSteps}.");
+            reader.Fault("every", $"Outputs are written between supersteps, which have {innerSteps} inner steps each. Use a multiple of {innerSteps}.");
         var images = reader.Read(OutputFields.Images);
         var every = steps / innerSteps ?? Math.Max(1, (supersteps + 49) / 50);
         if (every < 1)
             every = 1;
         var most = images ? MaxImages : MaxOutputs;
         if (supersteps / every > most)
-            reader.Fault("every", $"That makes {supersteps / every:N0} outputs; {most:N0} are allowed{(images ? " with images" : "")}. Take {(supersteps / most + 1) * innerSteps} or more.");
+            reader.Fault("every", $"This gives {supersteps / every:N0} outputs; the limit is {most:N0}{(images ? " with images" : "")}. Use {(supersteps / most + 1) * innerSteps} or more.");
         if (images && plan is { Frame: null })
-            reader.Fault("images", "This program draws no images. Leave it out.");
+            reader.Fault("images", "This program does not render images. Remove 'images'.");
         var fields = reader.Read(OutputFields.Parquet);
         reader.End();
         return new OutputSpec(every, fields, images);

@@ -35,15 +35,17 @@ public sealed record SimulationSpec(
     internal sealed class Fields(SpecTable table, IReadOnlyCollection<ProgramDefinition> programs)
     {
         public readonly SpecField<string?> Program = table.Choice("program", [.. programs.Select(p => p.Name).Order(StringComparer.Ordinal)], "The program.", required: true);
-        public readonly SpecField<int> Ranks = table.Integer("ranks", 1, MaxRanks, DefaultRanks, "Number of parts of the domain; the fields are bit-identical for any number.");
-        public readonly SpecField<int> Hosts = table.Integer("hosts", 1, MaxHosts, 1, "Number of activities that the ranks are spread over.");
-        public readonly SpecField<int> InnerSteps = table.Integer("innerSteps", 1, 1_000, 1, "Time steps per superstep; the exchanged borders are as many times deeper.");
-        public readonly SpecField<int?> Steps = table.Integer("steps", 1, int.MaxValue, "Time steps in all, for programs that have them.");
-        public readonly SpecField<string?> From = table.Text("from", "A job whose last checkpoint this one continues from.", maxLength: JobId.MaxLength);
+        public readonly SpecField<int> Ranks = table.Integer("ranks", 1, MaxRanks, DefaultRanks, "Number of ranks (subdomains); the fields are bit-identical for any number.");
+        public readonly SpecField<int> Hosts = table.Integer("hosts", 1, MaxHosts, 1,
+            "Number of activities that the ranks are distributed across.");
+        public readonly SpecField<int> InnerSteps = table.Integer("innerSteps", 1, 1_000, 1, "Time steps per superstep; the halo width grows by the same factor.");
+        public readonly SpecField<int?> Steps = table.Integer("steps", 1, int.MaxValue,
+            "Total number of time steps, for programs that use them.");
+        public readonly SpecField<string?> From = table.Text("from", "A job whose last checkpoint this one resumes from.", maxLength: JobId.MaxLength);
         public readonly SpecField<SpecReader> Checkpoints = table.SectionOrEmpty("checkpoints", CheckpointSpec.Fields.Table, "When checkpoints are written, by steps or by seconds.");
         public readonly SpecField<int> PeerTimeout = table.Integer("peerTimeoutSeconds", 1, 3_600, 300,
-            "Seconds that a host waits for another's messages before all hosts return to the last checkpoint.");
-        public readonly SpecField<SpecReader> Outputs = table.SectionOrEmpty("outputs", OutputSpec.OutputFields.Table, "Outputs during the run. Figures are always written.");
+            "Timeout in seconds for messages from another host, after which all hosts roll back to the last checkpoint.");
+        public readonly SpecField<SpecReader> Outputs = table.SectionOrEmpty("outputs", OutputSpec.OutputFields.Table, "Outputs during the run. Metrics are always written.");
     }
 
     /// <summary>The fields of such specs: each program has parameters of its own.</summary>
@@ -66,7 +68,7 @@ public sealed record SimulationSpec(
         var program = reader.Read(fields.Program);
         var (ranks, hosts, inner, steps) = (reader.Read(fields.Ranks), reader.Read(fields.Hosts), reader.Read(fields.InnerSteps), reader.Read(fields.Steps));
         if (hosts > ranks)
-            reader.Fault("hosts", $"{ranks} ranks cannot be spread over {hosts} hosts. Take {ranks} hosts or fewer.");
+            reader.Fault("hosts", $"Cannot distribute {ranks} ranks across {hosts} hosts. Use at most {ranks} hosts.");
         var from = reader.Read(fields.From);
         if (from is not null && JobId.Fault(from) is { } fault)
             reader.Fault("from", fault);

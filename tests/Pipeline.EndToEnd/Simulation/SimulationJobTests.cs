@@ -63,7 +63,7 @@ public sealed class SimulationJobTests(OneApp one) : IClassFixture<OneApp>
             """);
 
         Assert.Equal(["/parameters/colums", "/parameters/timeStep", "/ranks"], problem.Errors!.Select(e => e.Pointer).Order(StringComparer.Ordinal));
-        Assert.Contains("The largest stable one is", problem.Errors!.First(e => e.Pointer == "/parameters/timeStep").Detail, StringComparison.Ordinal);
+        Assert.Contains("The stability limit is", problem.Errors!.First(e => e.Pointer == "/parameters/timeStep").Detail, StringComparison.Ordinal);
         var unknown = await _app.RefusedAsync("""{ "kind": "simulation", "name": "x", "program": "heat", "steps": 10, "from": "nobody" }""");
         Assert.Equal("/from", Assert.Single(unknown.Errors!).Pointer);
     }

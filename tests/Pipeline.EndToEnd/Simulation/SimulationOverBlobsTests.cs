@@ -30,7 +30,7 @@ public sealed class SimulationOverBlobsTests(AzuriteFixture azurite) : IClassFix
         await using var app = await RunningApp.StartAsync(connectionString);
         var (status, answer) = await PutAsync(app, Laplacian(40).Replace("\n2 1 ", "\n2 x ", StringComparison.Ordinal));
         Assert.Equal(HttpStatusCode.BadRequest, status);
-        Assert.Contains("Line 4: 'x' is not a whole number from 1 to 40", answer, StringComparison.Ordinal);
+        Assert.Contains("Line 4: 'x' is not an integer between 1 and 40", answer, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.Created, (await PutAsync(app, Laplacian(40))).Status);
         return [.. (await app.RunAsync(Spec)).Rows.Select(row => row.GetRawText())];
     }

@@ -34,7 +34,7 @@ public class CommunicatorTests
     {
         var e = Assert.Throws<SimulationException>(() => Run(1, _ => { }, c => c.Receive<int>(0, tag: 3)));
 
-        Assert.Equal("Rank 0 expects a message of rank 0 with tag 3 in superstep 1, but none was sent in the superstep before.", e.Message);
+        Assert.Equal("Rank 0 expects a message from rank 0 with tag 3 in superstep 1, but none was sent in the previous superstep.", e.Message);
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public class CommunicatorTests
             if (c.Rank == 1)
                 Assert.Equal([0, 1, 2], c.Result<int>(0).ToArray());
             else
-                Assert.Contains("is at rank 1 only", Assert.Throws<SimulationException>(() => c.Result<int>(0)).Message, StringComparison.Ordinal);
+                Assert.Contains("is only available on rank 1", Assert.Throws<SimulationException>(() => c.Result<int>(0)).Message, StringComparison.Ordinal);
             if (c.Rank == 2)
                 Assert.Equal(2, c.ResultOf<int>(2, 1).Length);
             Assert.Equal([0, 0, 1, -1, 2, -2], c.Result<int>(2).ToArray());
@@ -151,7 +151,7 @@ public class CommunicatorTests
     {
         var e = Assert.Throws<SimulationException>(() => Run(4, rank => [rank ^ 1], c => c.Send<int>((c.Rank + 2) % 4, [1])));
 
-        Assert.Equal("Rank 0 sends to rank 2, which is none of its partners: 1. Name it there, or name none.", e.Message);
+        Assert.Equal("Rank 0 sends to rank 2, which is not one of its partners: 1. Add it, or declare no partners.", e.Message);
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public class CommunicatorTests
     {
         var e = Assert.Throws<SimulationException>(() => Run(2, rank => [1 - rank], c => c.Barrier()));
 
-        Assert.Equal("Rank 0 starts Barrier, in which all ranks take part, but names its partners. Name none.", e.Message);
+        Assert.Equal("Rank 0 starts Barrier, which involves all ranks, but declares partners. Declare none.", e.Message);
     }
 
     [Fact]

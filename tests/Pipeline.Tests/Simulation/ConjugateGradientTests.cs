@@ -73,11 +73,11 @@ public class ConjugateGradientTests
     }
 
     [Theory]
-    [InlineData("2 2 1", "Line 1: a Matrix Market file starts with")]
+    [InlineData("2 2 1", "Line 1: a Matrix Market file must start with")]
     [InlineData("%%MatrixMarket matrix array real general\n2 2\n", "Line 1: the matrix is 'array real general'")]
     [InlineData("%%MatrixMarket matrix coordinate real general\n2 3 1\n1 1 1", "Line 2: the matrix has 2 rows and 3 columns")]
-    [InlineData("%%MatrixMarket matrix coordinate real general\n% a remark\n2 2 2\n1 1 1\n", "Line 5: the file ends here")]
-    [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 1\n1 3 1\n", "Line 3: '3' is not a whole number from 1 to 2")]
+    [InlineData("%%MatrixMarket matrix coordinate real general\n% a remark\n2 2 2\n1 1 1\n", "Line 5: unexpected end of file")]
+    [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 1\n1 3 1\n", "Line 3: '3' is not an integer between 1 and 2")]
     [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 1\n1 1 NaN\n", "Line 3: 'NaN' is not a finite number")]
     [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 3\n1 1 2\n2 2 2\n1 2 1\n", "The matrix is not symmetric: element (1, 2) differs from (2, 1).")]
     [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 2\n1 1 2\n2 2 -1\n", "The matrix is not positive definite: element (2, 2) of its diagonal is -1.")]
@@ -104,19 +104,19 @@ public class ConjugateGradientTests
 
         Assert.Equal([3, 2], Simulations.Run(plan, 2).Field("x"));
         var (_, faults) = await Simulations.CheckAsync(new ConjugateGradientDefinition(), """{ "matrix": "systems/c.mtx" }""", store: store);
-        Assert.Equal("There is no file 'systems/c.mtx' in the container datasets.", Assert.Single(faults).Detail);
+        Assert.Equal("There is no file 'systems/c.mtx' in the datasets container.", Assert.Single(faults).Detail);
     }
 
     [Theory]
     [InlineData("%%MatrixMarket matrix coordinate real symmetric\n2 2 1\n1 1 2\n\n% the end\n", null)]
     [InlineData("%%MatrixMarket matrix coordinate pattern general\r\n% c\r\n2 3 1\r\n1 3\r\n", null)]
     [InlineData("%%MatrixMarket matrix array real general\n2 1\n6\n8", null)]
-    [InlineData("", "Line 1: a Matrix Market file starts with '%%MatrixMarket matrix'.")]
-    [InlineData("%%MatrixMarket matrix coordinate complex general\n1 1 0\n", "Line 1: this is 'coordinate complex general'")]
-    [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 1\n3 1 1\n", "Line 3: '3' is not a whole number from 1 to 2.")]
+    [InlineData("", "Line 1: a Matrix Market file must start with '%%MatrixMarket matrix'.")]
+    [InlineData("%%MatrixMarket matrix coordinate complex general\n1 1 0\n", "Line 1: the format is 'coordinate complex general'")]
+    [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 1\n3 1 1\n", "Line 3: '3' is not an integer between 1 and 2.")]
     [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 1\n1 1 nan\n", "Line 3: 'nan' is not a finite number.")]
-    [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 1\n1 1 1\n2 2 1\n", "Line 4: there are more than the 1 elements that the sizes announce.")]
-    [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 2000000000\n", "Line 2: '2000000000' is not a whole number from 0 to 200000000.")]
+    [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 1\n1 1 1\n2 2 1\n", "Line 4: there are more than the 1 elements declared in the size line.")]
+    [InlineData("%%MatrixMarket matrix coordinate real general\n2 2 2000000000\n", "Line 2: '2000000000' is not an integer between 0 and 200000000.")]
     [InlineData("%%MatrixMarket matrix array real general\n2 2\n1\n2\n3\n4\n", "Line 2: the vector has 2 columns; it must have one.")]
     public void Check_AFile_IsReadOrRefusedWithItsLine(string text, string? words)
     {

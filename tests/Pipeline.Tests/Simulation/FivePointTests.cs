@@ -73,8 +73,8 @@ public class FivePointTests
     }
 
     [Theory]
-    [InlineData("heat", """{ "cells": 49, "timeStep": 0.001 }""", "The largest stable one is 0.0001 s.")]
-    [InlineData("advection-diffusion", """{ "cells": 10, "diffusivity": 0.001, "timeStep": 0.01 }""", "The largest stable one is 0.0016 s.")]
+    [InlineData("heat", """{ "cells": 49, "timeStep": 0.001 }""", "The stability limit is 0.0001 s.")]
+    [InlineData("advection-diffusion", """{ "cells": 10, "diffusivity": 0.001, "timeStep": 0.01 }""", "The stability limit is 0.0016 s.")]
     public async Task Plan_UnstableTimeStep_IsRefusedWithTheLargestStableOne(string program, string parameters, string words)
     {
         var (_, faults) = await Simulations.CheckAsync(Definition(program), parameters, steps: 1);
@@ -91,7 +91,7 @@ public class FivePointTests
 
         var fault = Assert.Single(faults);
         Assert.Equal("/ranks", fault.Pointer);
-        Assert.Contains("Take 9 ranks or fewer", fault.Detail, StringComparison.Ordinal);
+        Assert.Contains("Use at most 9 ranks", fault.Detail, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -34,7 +34,7 @@ public sealed class OwnValuesTests
     {
         var e = Assert.Throws<SimulationException>(() => Host(ranks, 0, ranks).Restore(Checkpoint(steps: 3)));
 
-        Assert.Equal($"The 5 ranks that saved 'own' had different values of it, so {ranks} ranks cannot take them over.", e.Message);
+        Assert.Equal($"The 5 ranks that saved 'own' had different values, so it cannot be restored on {ranks} ranks.", e.Message);
         Assert.StartsWith("Set 'ranks' to 5.", e.Advice, StringComparison.Ordinal);
     }
 

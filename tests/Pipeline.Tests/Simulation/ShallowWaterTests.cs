@@ -66,7 +66,7 @@ public class ShallowWaterTests
 
         var fault = Assert.Single(faults);
         Assert.Equal("/parameters/timeStep", fault.Pointer);
-        Assert.Matches(@"The largest stable one is 2\d\.\d+ s\.", fault.Detail);
+        Assert.Matches(@"The stability limit is 2\d\.\d+ s\.", fault.Detail);
     }
 
     [Fact]

@@ -168,7 +168,7 @@ public sealed class SimulationFaultTests
         var e = await Assert.ThrowsAsync<JobFailedException>(() => _hub.RunAsync(
             """{ "kind": "simulation", "name": "n", "program": "conjugate-gradient", "parameters": { "matrix": "matrices/a.mtx" }, "ranks": 2, "checkpoints": { "steps": 1 } }"""));
 
-        Assert.Contains("'matrices/a.mtx' has changed since the job began.", e.Error.Message, StringComparison.Ordinal);
+        Assert.Contains("'matrices/a.mtx' has changed since the job started.", e.Error.Message, StringComparison.Ordinal);
 
         void Put(string matrix) => _hub.Store.WriteAsync(
             "datasets", "matrices/a.mtx", new MemoryStream(Encoding.ASCII.GetBytes("%%MatrixMarket matrix coordinate real symmetric\n" + matrix)), WriteCondition.None, CancellationToken.None).GetAwaiter().GetResult();
@@ -200,7 +200,7 @@ public sealed class SimulationFaultTests
 
         var e = await Assert.ThrowsAsync<JobFailedException>(() => _hub.RunAsync(s_impatient));
 
-        Assert.Contains("went back to a checkpoint 5 times", e.Message, StringComparison.Ordinal);
+        Assert.Contains("rolled back to a checkpoint 5 times", e.Message, StringComparison.Ordinal);
         Assert.Equal(e.Error, _hub.Shown!.Error);
     }
 
@@ -233,7 +233,7 @@ public sealed class SimulationFaultTests
             """));
 
         // From ones, two iterations leave 4 in two rows and 1 in eight: the root of 40.
-        Assert.Equal("Conjugate gradients did not converge: after 2 iterations the residual is 6.32, and 3.46e-10 is wanted.", e.Error.Message);
+        Assert.Equal("Conjugate gradients did not converge: after 2 iterations the residual is 6.32; the target is 3.46e-10.", e.Error.Message);
         Assert.StartsWith("Raise 'maxIterations' or 'tolerance'.", e.Error.Advice, StringComparison.Ordinal);
     }
 
@@ -263,7 +263,7 @@ public sealed class SimulationFaultTests
     {
         var e = await Assert.ThrowsAsync<JobFailedException>(() => _hub.RunAsync(Spec.Replace("\"ranks\"", "\"from\": \"nobody\", \"ranks\"", StringComparison.Ordinal)));
 
-        Assert.Contains("Job 'nobody' has no checkpoint to continue from.", e.Message, StringComparison.Ordinal);
+        Assert.Contains("Job 'nobody' has no checkpoint to resume from.", e.Message, StringComparison.Ordinal);
     }
 
     private static string Message(int superstep, string way) => $"/messages/0000/{superstep:D12}/{way}";
