@@ -9,7 +9,7 @@ namespace Pipeline.Grid;
 /// <summary>Administration of volunteers' hosts.</summary>
 public sealed class GridAdminFunctions(IGridScheduler scheduler)
 {
-    /// <summary>Lists hosts, those with the most credit first.</summary>
+    /// <summary>Lists hosts by credit, highest first.</summary>
     [Function("ListGridHosts")]
     [RequiresRole(Role.Operator)]
     [Query("top", "Maximum number of hosts.", 1, 1_000, 100)]
@@ -19,7 +19,7 @@ public sealed class GridAdminFunctions(IGridScheduler scheduler)
         CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
             Responses.Ok(new HostList(await scheduler.HostsAsync(Responses.Top(request.Query, 100, 1_000), cancellationToken))));
 
-    /// <summary>Bars a host: it gets no more work, and what it has is given to others.</summary>
+    /// <summary>Bans a host: it gets no more work, and its tasks are reassigned.</summary>
     [Function("BanGridHost")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
@@ -28,7 +28,7 @@ public sealed class GridAdminFunctions(IGridScheduler scheduler)
         string id,
         CancellationToken cancellationToken) => SetAsync(id, banned: true, cancellationToken);
 
-    /// <summary>Lets a barred host in again.</summary>
+    /// <summary>Lifts the ban on a host.</summary>
     [Function("ReadmitGridHost")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]

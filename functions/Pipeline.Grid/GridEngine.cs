@@ -52,7 +52,8 @@ public sealed class GridEngine
         await RegisterAsync(run, shape, cancellationToken);
         var views = await _shards.ExecuteAsync((t, _, _) => ShardView.Of(t, run), cancellationToken);
         if (views.Any(v => v is null))
-            return new GridStep(Tally.None, [], [], false, null, new JobError("The job is no longer open: it was closed, or another run of it has begun."));
+            return new GridStep(Tally.None, [], [], false, null, new JobError(
+                "The job is no longer open: it was closed, or another run of it has started."));
         var tally = views.Aggregate(Tally.None, (sum, v) => sum + v!.Tally);
         var ready = views.SelectMany(v => v!.Ready).Order().ToList();
         // Full parts, and what is left when all units have been decided. What waits for its part takes the place of units that could be sent:

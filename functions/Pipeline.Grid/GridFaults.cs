@@ -7,7 +7,7 @@ internal static class GridFaults
 {
     public static JobError? Describe(Exception exception, string task) => exception switch
     {
-        InvalidDataException e => new JobError(e.Message, task, Advice: "Correct the input or the spec, and submit it again."),
+        InvalidDataException e => new JobError(e.Message, task, Advice: "Fix the input or the spec, and submit it again."),
         _ => JobFaults.Describe(exception, task),
     };
 }

@@ -14,7 +14,7 @@ namespace Pipeline.Grid;
 /// <summary>The files of the grid: inputs and shared files go out by ranges, results come in by parts.</summary>
 public sealed class GridFileFunctions(GridGate gate, GridLimits limits, IGridScheduler scheduler, IObjectStore store, ResultUploads uploads)
 {
-    /// <summary>Gives an input or a shared file, whole or a range of it.</summary>
+    /// <summary>Downloads an input or a shared file, in full or as a byte range.</summary>
     [Function("GetGridFile")]
     [RequiresRole(Role.Volunteer)]
     [Answers(200, "application/octet-stream")]
@@ -26,7 +26,7 @@ public sealed class GridFileFunctions(GridGate gate, GridLimits limits, IGridSch
         CancellationToken cancellationToken) => gate.HostAsync(request, async host =>
     {
         if (!GridNames.IsInputPath(path) && !GridNames.IsFilePath(path))
-            throw new NotFoundException("There are only inputs/{job}/{unit} and files/{sha256} here.");
+            throw new NotFoundException("The path must be inputs/{job}/{unit} or files/{sha256}.");
         var info = await store.FindAsync(GridFiles.Container, path, cancellationToken) ?? throw new NotFoundException("No such file. Its job may have ended.");
         // Given back with the request, also where the answer is never sent.
         request.HttpContext.Response.RegisterForDispose(limits.EnterDownload(host.HostId));
@@ -37,10 +37,10 @@ public sealed class GridFileFunctions(GridGate gate, GridLimits limits, IGridSch
         };
     });
 
-    /// <summary>Tells how far the upload of a result is.</summary>
+    /// <summary>Returns the progress of a result upload.</summary>
     [Function("GetGridUpload")]
     [RequiresRole(Role.Volunteer)]
-    [Query("sha256", "The SHA-256 of all the file's bytes, in lower-case hexadecimal.", Required = true)]
+    [Query("sha256", "The SHA-256 of the whole file, in lower-case hexadecimal.", Required = true)]
     [Answers(204, Headers = ["Upload-Offset: Number of bytes received.", "Upload-Complete: Whether the upload is complete: ?1 or ?0."])]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.TooManyRequests)]
     public Task<IActionResult> UploadStateAsync(
@@ -49,11 +49,11 @@ public sealed class GridFileFunctions(GridGate gate, GridLimits limits, IGridSch
         CancellationToken cancellationToken) => OpenResultAsync(request, id, async (_, assignment, sha256) =>
             await uploads.StateAsync(assignment, sha256, cancellationToken), cancellationToken);
 
-    /// <summary>Takes a part of a result's file.</summary>
+    /// <summary>Uploads a part of a result file.</summary>
     [Function("PutGridUpload")]
     [RequiresRole(Role.Volunteer)]
     [Takes("application/octet-stream")]
-    [Query("sha256", "The SHA-256 of all the file's bytes, in lower-case hexadecimal.", Required = true)]
+    [Query("sha256", "The SHA-256 of the whole file, in lower-case hexadecimal.", Required = true)]
     [Answers(200, typeof(UploadState), Headers = ["Upload-Offset: Number of bytes received.", "Upload-Complete: Whether the upload is complete: ?1 or ?0."])]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.TooManyRequests, ProblemTypes.StorageFull)]
     public Task<IActionResult> UploadAsync(
@@ -61,7 +61,8 @@ public sealed class GridFileFunctions(GridGate gate, GridLimits limits, IGridSch
         string id) => OpenResultAsync(request, id, async (host, assignment, sha256) =>
     {
         if (UploadRange.Parse(request.Headers.ContentRange) is not { } range)
-            throw new UploadRefusedException(StatusCodes.Status400BadRequest, "Say which bytes these are: Content-Range: bytes FIRST-LAST/TOTAL.");
+            throw new UploadRefusedException(StatusCodes.Status400BadRequest,
+                "Specify the byte range with Content-Range: bytes FIRST-LAST/TOTAL.");
         return await uploads.PutAsync(host, assignment, sha256, range, request.Body, CancellationToken.None);
     }, CancellationToken.None); // A connection that breaks ends the body; what came of it before is worth keeping.
 
@@ -70,7 +71,7 @@ public sealed class GridFileFunctions(GridGate gate, GridLimits limits, IGridSch
     {
         var sha256 = request.Query["sha256"].ToString();
         if (!GridNames.IsSha256(sha256))
-            throw new UploadRefusedException(StatusCodes.Status400BadRequest, "Say which file it is: ?sha256= with the SHA-256 of all its bytes in lower-case hexadecimal.");
+            throw new UploadRefusedException(StatusCodes.Status400BadRequest, "Set ?sha256= to the SHA-256 of the whole file, in lower-case hexadecimal.");
         if (!GridNames.IsId(id) || await scheduler.AssignmentAsync(host, id, cancellationToken) is not { } assignment)
             throw new NotFoundException("This host has no open result with that id.");
         // Telling how far it is may read all of a file, too.

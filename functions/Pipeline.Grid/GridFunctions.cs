@@ -27,7 +27,7 @@ public sealed class GridFunctions(
     // After work, and after an answer that waited for some, there is nothing to wait for.
     private static readonly TimeSpan s_soon = TimeSpan.FromSeconds(1);
 
-    /// <summary>Makes a volunteer's account.</summary>
+    /// <summary>Registers a volunteer.</summary>
     [Function("RegisterVolunteer")]
     [OpenToAll]
     [Takes(typeof(VolunteerRequest))]
@@ -42,7 +42,7 @@ public sealed class GridFunctions(
         return GridGate.Ok(await registry.RegisterVolunteerAsync(wish, cancellationToken), StatusCodes.Status201Created);
     });
 
-    /// <summary>Makes a host's account; the volunteer's token says whose.</summary>
+    /// <summary>Registers a host for the volunteer identified by the token.</summary>
     [Function("RegisterGridHost")]
     [RequiresRole(Role.Volunteer)]
     [Takes(typeof(HostRequest))]
@@ -60,7 +60,7 @@ public sealed class GridFunctions(
         return GridGate.Ok(new HostAnswer(host.HostId, token, key.Public.ToAnswer()), StatusCodes.Status201Created);
     });
 
-    /// <summary>What is known of the host that asks.</summary>
+    /// <summary>Returns the statistics of the calling host.</summary>
     [Function("GetOwnGridHost")]
     [RequiresRole(Role.Volunteer)]
     [Answers(200, typeof(HostStatistics))]
@@ -68,9 +68,10 @@ public sealed class GridFunctions(
     public Task<IActionResult> OwnHostAsync(
         [HttpTrigger(AuthorizationLevel.Anonymous, "get", Route = "api/grid/host")] HttpRequest request,
         CancellationToken cancellationToken) => gate.HostAsync(request, async host =>
-            GridGate.Ok(await scheduler.HostAsync(host, cancellationToken) ?? throw new NotFoundException("The scheduler does not know this host. Register it with PUT /api/grid/host.")));
+            GridGate.Ok(await scheduler.HostAsync(host, cancellationToken) ?? throw new NotFoundException(
+                "This host is not registered with the scheduler. Register it with PUT /api/grid/host.")));
 
-    /// <summary>Tells anew what the host is.</summary>
+    /// <summary>Updates the details of the calling host.</summary>
     [Function("PutOwnGridHost")]
     [RequiresRole(Role.Volunteer)]
     [Takes(typeof(HostRequest))]
@@ -85,7 +86,7 @@ public sealed class GridFunctions(
         return new NoContentResult();
     });
 
-    /// <summary>Hands out work; the answer may wait for some to come up.</summary>
+    /// <summary>Assigns tasks to the calling host; may long-poll until work is available.</summary>
     [Function("RequestGridWork")]
     [RequiresRole(Role.Volunteer)]
     [Takes(typeof(WorkRequest))]
@@ -101,7 +102,7 @@ public sealed class GridFunctions(
         return GridGate.Ok(new WorkAnswer(await SignAsync(host, assignments, cancellationToken), again.TotalSeconds, time.GetUtcNow()));
     });
 
-    /// <summary>Takes what became of results.</summary>
+    /// <summary>Reports the outcome of tasks.</summary>
     [Function("ReportGridResults")]
     [RequiresRole(Role.Volunteer)]
     [Takes(typeof(ReportRequest))]
@@ -120,7 +121,7 @@ public sealed class GridFunctions(
         return GridGate.Ok(new ReportAnswers([.. reports.Select(report => refusals.GetValueOrDefault(report.ResultId) ?? answers.Dequeue())]));
     });
 
-    /// <summary>Hears how far a host is, and tells it what to give up and what to take up again.</summary>
+    /// <summary>Reports a host's progress, and returns the tasks to abort and any resent tasks.</summary>
     [Function("GridHeartbeat")]
     [RequiresRole(Role.Volunteer)]
     [Takes(typeof(HeartbeatRequest))]
@@ -135,7 +136,7 @@ public sealed class GridFunctions(
         return GridGate.Ok(new HeartbeatAnswer(answer.Abort, await SignAsync(host, answer.Resend, cancellationToken), time.GetUtcNow(), limits.HeartbeatEvery.TotalSeconds));
     });
 
-    /// <summary>The project's applications, signed.</summary>
+    /// <summary>Lists the project's signed applications.</summary>
     [Function("ListGridApplications")]
     [OpenToAll]
     [Answers(200, typeof(ApplicationList))]
@@ -149,7 +150,7 @@ public sealed class GridFunctions(
         return GridGate.Ok(new ApplicationList([.. versions.Select(version => new SignedApplication(version, key.Sign(SignedContent.Of(version))))]));
     });
 
-    /// <summary>The project's public key.</summary>
+    /// <summary>Returns the project's public key.</summary>
     [Function("GetGridKey")]
     [OpenToAll]
     [Answers(200, typeof(ProjectKeyAnswer))]
@@ -158,7 +159,7 @@ public sealed class GridFunctions(
         [HttpTrigger(AuthorizationLevel.Anonymous, "get", Route = "api/grid/key")] HttpRequest request,
         CancellationToken cancellationToken) => gate.AnybodyAsync(request, async () => GridGate.Ok((await keys.GetAsync(cancellationToken)).Public.ToAnswer()));
 
-    /// <summary>Figures about all live jobs, or about one.</summary>
+    /// <summary>Returns statistics for all open jobs, or for one.</summary>
     [Function("GetGridStatistics")]
     [OpenToAll]
     [Query("job", "The job; all open ones by default.")]
@@ -174,7 +175,7 @@ public sealed class GridFunctions(
         return Responses.Ok(await scheduler.StatisticsAsync(string.IsNullOrEmpty(job) ? null : job, cancellationToken));
     });
 
-    /// <summary>Volunteers by credit.</summary>
+    /// <summary>Lists volunteers by credit.</summary>
     [Function("GetGridLeaderboard")]
     [OpenToAll]
     [Query("top", "Maximum number of volunteers.", 1, 100, 20)]

@@ -83,7 +83,8 @@ public sealed class GridGate(GridLimits limits, VolunteerRegistry registry)
 
     // Whose token it is was asked before the request came here; a host's and a volunteer's open different routes.
     private static IActionResult OtherToken(string whose) =>
-        Responses.Problem(ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest, $"This requires the token of {whose}, as 'Authorization: Bearer TOKEN'; the token belongs to another.");
+        Responses.Problem(ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest,
+            $"This requires the token of {whose}, as 'Authorization: Bearer TOKEN'; a different kind of token was sent.");
 
     private static Task<IActionResult> GuardAsync(Func<Task<IActionResult>> handler) => Responses.GuardAsync(async () =>
     {

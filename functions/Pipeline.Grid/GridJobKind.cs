@@ -29,9 +29,11 @@ public sealed class GridJobKind(GridEngine engine, IObjectStore store) : IJobKin
         var compute = new PlanStage("compute", [], units, 0, 0, 0,
         [
             $"{units:N0} work units of {read.Application.Name} version {read.Application.Version}, about {Quantity(flops / Math.Max(1, units))} operations and up to {ByteSize.Format(memory)} of memory each",
-            $"{policy.TargetResults} results a unit, of which {policy.MinQuorum} must agree; {Duration.Format(policy.DelayBound)} for each",
+            $"{policy.TargetResults} results per work unit, of which {policy.MinQuorum} must agree; "
+                + $"deadline {Duration.Format(policy.DelayBound)} each",
             policy.Adaptive is { } adaptive
-                ? string.Create(CultureInfo.InvariantCulture, $"a host with {adaptive.After} valid results in a row needs no second result, except for {adaptive.SpotCheck:0.#%} spot checks")
+                ? string.Create(CultureInfo.InvariantCulture, $"a host with {adaptive.After} consecutive valid results needs no second "
+                    + $"result, except for {adaptive.SpotCheck:0.#%} spot checks")
                 : "every result needs a quorum",
         ]);
         return new JobPlan(spec.Kind, spec.Name, $"Volunteers compute {units:N0} work units of {read.Application.Name}.", [compute], [], []);

@@ -64,7 +64,7 @@ public static class GridOrchestrator
         }
         catch (TaskFailedException e)
         {
-            var error = JobOrchestration.ErrorOf(e, doing, "It was tried eight times. If the cause is resolved, submit the job again.");
+            var error = JobOrchestration.ErrorOf(e, doing, "Failed after eight attempts. Once the cause is fixed, submit the job again.");
             await CloseAsync(context, state);
             throw progress.Fail(error);
         }
@@ -114,7 +114,7 @@ public static class GridOrchestrator
         if (state.Columns is null)
         {
             throw progress.Fail(new JobError(
-                $"All {counts.Units:N0} work units were given up.{(state.Reason is null ? "" : $" One failed with: {state.Reason}")}", "compute", state.Failures.Count > 0 ? state.Failures[0] : null, "See the list for the reasons: hosts failed, disagreed, or did not answer."));
+                $"All {counts.Units:N0} work units failed.{(state.Reason is null ? "" : $" One failed with: {state.Reason}")}", "compute", state.Failures.Count > 0 ? state.Failures[0] : null, "See the list for the reasons: hosts failed, disagreed, or did not respond."));
         }
         await CloseAsync(context, state);
         return new JobOutput(

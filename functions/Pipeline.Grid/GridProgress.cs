@@ -23,9 +23,9 @@ internal sealed class GridProgress(TaskOrchestrationContext context)
         if (counts.Errors > 0)
             notes.Add($"{N(counts.Errors)} errors");
         if (counts.NoReply > 0)
-            notes.Add($"{N(counts.NoReply)} without reply");
+            notes.Add($"{N(counts.NoReply)} timed out");
         if (counts.Failed > 0)
-            notes.Add($"{N(counts.Failed)} units given up");
+            notes.Add($"{N(counts.Failed)} units failed");
         _progress = new JobProgress("compute", 2, 2, (int)(counts.Done + counts.Failed), shape.Units, Note: string.Join(" · ", notes));
         context.SetCustomStatus(new JobState(_progress));
     }

@@ -31,7 +31,7 @@ public sealed record GridSettings(int Shards = 1, int DailyResults = 1_000, int 
                 return standardValue;
             return int.TryParse(text, out var value) && value >= min && value <= max
                 ? value
-                : throw new InvalidOperationException($"The setting {name} is '{text}'. It must be a whole number from {min} to {max}.");
+                : throw new InvalidOperationException($"The setting {name} is '{text}'. It must be an integer between {min} and {max}.");
         }
     }
 }

@@ -80,7 +80,7 @@ public abstract class GridProgram<TUnit, TRow> : IGridApplication
     {
         var type when type == typeof(string) || type == typeof(long) || type == typeof(double) || type == typeof(bool) => type,
         var type when type == typeof(int) => typeof(long),
-        var type => throw new InvalidOperationException($"{typeof(TRow).Name}.{property.Name} is a {type.Name}; a result has texts, whole numbers, numbers and truth values."),
+        var type => throw new InvalidOperationException($"{typeof(TRow).Name}.{property.Name} is a {type.Name}; results support strings, integers, floats and booleans."),
     };
 
     private sealed class Computation : IGridComputation

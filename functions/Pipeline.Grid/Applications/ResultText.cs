@@ -28,9 +28,9 @@ internal static class ResultText
     public static ResultTable Read(IReadOnlyList<ResultField> fields, ReadOnlySpan<byte> bytes, int maxBytes, int maxRows)
     {
         if (bytes.Length > maxBytes)
-            throw new InvalidDataException($"The result has {bytes.Length:N0} bytes; {maxBytes:N0} are allowed.");
+            throw new InvalidDataException($"The result has {bytes.Length:N0} bytes; the limit is {maxBytes:N0}.");
         if (bytes.ContainsAnyExcept(s_allowed))
-            throw new InvalidDataException("The result has bytes that are no visible ASCII.");
+            throw new InvalidDataException("The result contains bytes that are not printable ASCII.");
         if (bytes.IsEmpty)
             throw new InvalidDataException("The result is empty.");
         var header = string.Join('\t', fields.Select(field => field.Name));
@@ -39,11 +39,11 @@ internal static class ResultText
         {
             var end = bytes.IndexOf((byte)'\n');
             if (end < 0)
-                throw new InvalidDataException("The result's last line has no end.");
+                throw new InvalidDataException("The result's last line is not terminated.");
             var values = Encoding.ASCII.GetString(bytes[..end]);
             bytes = bytes[(end + 1)..];
             if (line == 0 && values != header)
-                throw new InvalidDataException("The result does not begin with its columns' names.");
+                throw new InvalidDataException("The result does not start with its column names.");
             if (line == 0)
                 continue;
             if (rows.Count == maxRows)
@@ -63,7 +63,7 @@ internal static class ResultText
         {
             row[i] = texts[i] == Nothing ? null : Value(fields[i].Type, texts[i]);
             if (Text(row[i]) != texts[i])
-                throw new InvalidDataException($"Row {number} of the result: '{Shown(texts[i])}' is not a {fields[i].Name}.");
+                throw new InvalidDataException($"Row {number} of the result: '{Shown(texts[i])}' is not a valid {fields[i].Name}.");
         }
         return row;
     }
@@ -76,7 +76,7 @@ internal static class ResultText
             return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var whole) ? whole : null;
         if (type == typeof(double))
             return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number) ? number : null;
-        return type == typeof(bool) ? text == "true" : throw new ArgumentException($"Results have no values of type {type}.", nameof(type));
+        return type == typeof(bool) ? text == "true" : throw new ArgumentException($"Results do not support type {type}.", nameof(type));
     }
 
     private static string Text(object? value) => value switch

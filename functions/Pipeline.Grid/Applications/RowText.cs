@@ -28,7 +28,7 @@ internal static class RowText
     {
         var header = Header(fields);
         if (!result.StartsWith(header))
-            throw new InvalidDataException("The result does not begin with its columns' names.");
+            throw new InvalidDataException("The result does not start with its column names.");
         var rows = new List<object?[]>();
         for (var rest = result[header.Length..]; !rest.IsEmpty;)
         {
@@ -67,14 +67,16 @@ internal static class RowText
     {
         var texts = line.Split('\t', fields.Count + 1);
         if (texts.Length != fields.Count)
-            throw new InvalidDataException($"Line {number} of the output has {(texts.Length > fields.Count ? "more" : texts.Length)} values between tabs; there are {fields.Count} columns.");
+            throw new InvalidDataException($"Line {number} of the output has {(texts.Length > fields.Count ? "more" : texts.Length)} "
+                + $"tab-separated values; there are {fields.Count} columns.");
         var row = new object?[fields.Count];
         for (var i = 0; i < row.Length; i++)
         {
             if (texts[i] == Nothing)
                 continue;
             row[i] = Value(fields[i].Type, texts[i])
-                ?? throw new InvalidDataException($"Line {number} of the output: '{(texts[i].Length <= 40 ? texts[i] : texts[i][..40] + "…")}' is not a value for the column '{fields[i].Name}'.");
+                ?? throw new InvalidDataException($"Line {number} of the output: "
+                    + $"'{(texts[i].Length <= 40 ? texts[i] : texts[i][..40] + "…")}' is not a valid value for column '{fields[i].Name}'.");
         }
         return row;
     }

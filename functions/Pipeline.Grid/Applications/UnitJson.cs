@@ -23,14 +23,14 @@ internal static class UnitJson
     public static T Read<T>(ReadOnlySpan<byte> bytes, string what) where T : class
     {
         if (bytes.Length > MaxBytes)
-            throw new InvalidDataException($"The {what} has {ByteSize.Format(bytes.Length)}; at most {ByteSize.Format(MaxBytes)} are read.");
+            throw new InvalidDataException($"The {what} is {ByteSize.Format(bytes.Length)}; the limit is {ByteSize.Format(MaxBytes)}.");
         try
         {
             return JsonSerializer.Deserialize<T>(bytes, s_options) ?? throw new InvalidDataException($"The {what} is empty.");
         }
         catch (JsonException e)
         {
-            throw new InvalidDataException($"The {what} is damaged: {e.Message}", e);
+            throw new InvalidDataException($"The {what} is corrupt: {e.Message}", e);
         }
     }
 }

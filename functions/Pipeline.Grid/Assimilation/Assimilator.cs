@@ -80,7 +80,7 @@ internal sealed class Assimilator(IObjectStore store, UnitPages parts, ResultFil
             if (await results.TryReadAsync(application, job, unit, result, cancellationToken) is { } found)
                 return found.Table;
         }
-        throw new InvalidDataException($"No file of unit '{unit.Setup.Name}' is what was validated any more: they were changed or removed from the container '{GridFiles.Container}'.");
+        throw new InvalidDataException($"All validated files of work unit '{unit.Setup.Name}' were modified or deleted in the container '{GridFiles.Container}'.");
     }
 
     private static IReadOnlyList<string> ErrorsOf(WorkUnit unit) => [.. unit.Results.Select(r => r.Error).OfType<string>().Distinct(StringComparer.Ordinal)];

@@ -33,7 +33,7 @@ internal sealed class ResultFile : IAsyncDisposable
         foreach (var row in rows)
         {
             if (row.Length != _fields.Count)
-                throw new InvalidDataException($"A row of unit '{unit}' has {row.Length} values; there are {_fields.Count} columns.");
+                throw new InvalidDataException($"A row of work unit '{unit}' has {row.Length} values; there are {_fields.Count} columns.");
             _units.Add(unit);
             _rows.Add(row);
         }
@@ -70,7 +70,7 @@ internal sealed class ResultFile : IAsyncDisposable
         : field.Type == typeof(long) ? new DataField<long?>(field.Name)
         : field.Type == typeof(double) ? new DataField<double?>(field.Name)
         : field.Type == typeof(bool) ? new DataField<bool?>(field.Name)
-        : throw new InvalidDataException($"Column '{field.Name}' has the type {field.Type.Name}; results have texts, whole numbers, numbers and truth values.");
+        : throw new InvalidDataException($"Column '{field.Name}' has the type {field.Type.Name}; results support strings, integers, floats and booleans.");
 
     private static string SqlType(Type type) => type == typeof(string) ? "VARCHAR" : type == typeof(long) ? "BIGINT" : type == typeof(double) ? "DOUBLE" : "BOOLEAN";
 }

@@ -49,6 +49,6 @@ public sealed record GridLimitSettings(
             return usual;
         return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && number is >= 0.1 and <= 1e6
             ? number
-            : throw new InvalidOperationException($"The setting {setting} must be a number from 0.1 to 1000000; this is '{text}'.");
+            : throw new InvalidOperationException($"The setting {setting} must be a number between 0.1 and 1000000, not '{text}'.");
     }
 }

@@ -28,18 +28,18 @@ public sealed class GridLimits(GridLimitSettings settings, TimeProvider time)
     /// <exception cref="GridBusyException">Its address asks too much, or too much is in hand.</exception>
     internal IDisposable Enter(HttpRequest request)
     {
-        Take(_addresses, AddressOf(request), "requests come from this address");
+        Take(_addresses, AddressOf(request), "requests from this address");
         return _requests.TryTake("") ?? throw Full("requests");
     }
 
     /// <summary>Counts a request of a host.</summary>
     /// <exception cref="GridBusyException">The host asks too much.</exception>
-    internal void CountHost(string hostId) => Take(_hosts, hostId, "requests come from this host");
+    internal void CountHost(string hostId) => Take(_hosts, hostId, "requests from this host");
 
     /// <summary>Counts a new account.</summary>
     /// <param name="whose">An address or a volunteer.</param>
     /// <exception cref="GridBusyException">There are too many.</exception>
-    internal void CountRegistration(string whose) => Take(_registrations, whose, "accounts are made");
+    internal void CountRegistration(string whose) => Take(_registrations, whose, "registrations");
 
     /// <summary>A place for a request that waits for work; null where it must be answered at once.</summary>
     internal IDisposable? TryWait(string hostId) => _waits.TryTake(hostId);
@@ -68,7 +68,7 @@ public sealed class GridLimits(GridLimitSettings settings, TimeProvider time)
     private static void Take(TokenBuckets buckets, string key, string what)
     {
         if (buckets.Take(key) is { } wait)
-            throw new GridBusyException($"Too many requests: more {what} than allowed. Try again after the time in Retry-After, and less often.", wait, isCallersOwn: true);
+            throw new GridBusyException($"Rate limit exceeded: too many {what}. Retry after the time in Retry-After, at a lower rate.", wait, isCallersOwn: true);
     }
 
     private static GridBusyException Full(string what) => new($"This instance is at its limit of concurrent {what}. Try again shortly.", s_soon, isCallersOwn: false);

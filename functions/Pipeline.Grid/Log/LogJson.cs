@@ -22,7 +22,7 @@ internal sealed partial class LogJson : JsonSerializerContext
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
-            throw new InvalidDataException($"'{GridFiles.Container}/{path}' of the grid's log is damaged: {e.Message} Restore it from a backup.", e);
+            throw new InvalidDataException($"'{GridFiles.Container}/{path}' of the grid's log is corrupt: {e.Message} Restore it from a backup.", e);
         }
     }
 

@@ -165,7 +165,7 @@ internal sealed class LogWriter(CommitLog log, TimeProvider time, ILogger logger
         }
         catch (Exception e)
         {
-            logger.LogWarning(e, "Snapshot {Number} of the grid's log could not be written. It is tried again after {Commits} more commits.", number, CommitsPerSnapshot);
+            logger.LogWarning(e, "Snapshot {Number} of the grid's log could not be written. Retrying after {Commits} more commits.", number, CommitsPerSnapshot);
         }
     }
 }

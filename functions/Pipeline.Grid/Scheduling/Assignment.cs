@@ -1,18 +1,18 @@
 namespace Pipeline.Grid.Scheduling;
 
-/// <summary>One result that a host is to make: an instance of a work unit.</summary>
-/// <param name="ResultId">Names the result.</param>
-/// <param name="JobId">The job that it is for.</param>
+/// <summary>A task: one instance of a work unit, assigned to a host.</summary>
+/// <param name="ResultId">The result id.</param>
+/// <param name="JobId">The job that it belongs to.</param>
 /// <param name="UnitName">The work unit's name within the job.</param>
-/// <param name="Application">What is to run.</param>
+/// <param name="Application">The application to run.</param>
 /// <param name="InputPath">The input, in the container <c>grid</c>.</param>
 /// <param name="InputSha256">SHA-256 of the input, in lower-case hexadecimal.</param>
-/// <param name="SharedFiles">Files that many units share, worth keeping.</param>
+/// <param name="SharedFiles">Files shared by many work units, worth caching.</param>
 /// <param name="Deadline">When the result must be reported.</param>
-/// <param name="Flops">Floating-point operations that it takes, estimated.</param>
+/// <param name="Flops">Estimated floating-point operations.</param>
 /// <param name="MemoryBytes">Memory that it may use.</param>
 /// <param name="DiskBytes">Disk space that it may use.</param>
-/// <param name="MaxResultBytes">Bytes that the result's file may have.</param>
+/// <param name="MaxResultBytes">Maximum size of the result file in bytes.</param>
 public sealed record Assignment(
     string ResultId,
     string JobId,

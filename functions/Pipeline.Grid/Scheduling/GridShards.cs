@@ -69,7 +69,7 @@ internal sealed class GridShards(IObjectStore store, GridSettings settings, Grid
         var text = Encoding.ASCII.GetString(await store.ReadAllAsync(GridFiles.Container, CountPath, cancellationToken));
         var count = int.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture);
         if (count != settings.Shards)
-            logger.LogWarning("The grid has {Count} shards since its first use; the setting PipelineGridShards = {Wanted} is not looked at.", count, settings.Shards);
+            logger.LogWarning("The grid was created with {Count} shards; the setting PipelineGridShards = {Wanted} is ignored.", count, settings.Shards);
         return [.. Enumerable.Range(0, count).Select(n => new GridShard(new CommitLog(store, n.ToString("D2", CultureInfo.InvariantCulture)), settings, wakeups, time, logger))];
     }
 

@@ -18,13 +18,13 @@ internal sealed class HostCommands(Dispatcher dispatcher)
     public static bool Register(GridTransaction transaction, HostKey key, HostFacts facts)
     {
         if (key.HostId is not { Length: > 0 and <= 100 } || key.VolunteerId is not { Length: > 0 and <= 100 })
-            throw new GridRefusedException(GridRefusal.Invalid, "Ids of hosts and volunteers have 1 to 100 characters.");
+            throw new GridRefusedException(GridRefusal.Invalid, "Host and volunteer ids must have 1 to 100 characters.");
         if (!double.IsFinite(facts.FlopsPerSecond) || facts.FlopsPerSecond < 0 || facts.Cores < 1 || facts.MemoryBytes < 0 || facts.DiskBytes < 0 || facts.Platform.Length > 100 || facts.ClientVersion.Length > 100)
-            throw new GridRefusedException(GridRefusal.Invalid, "A host has one core or more, and no negative memory, disk or speed; platform and client version have up to 100 characters.");
+            throw new GridRefusedException(GridRefusal.Invalid, "A host needs at least one core and non-negative memory, disk and speed; platform and client version allow 100 characters.");
         if (transaction.State.Hosts.Find(key.HostId) is { } known)
         {
             if (known.Key != key)
-                throw new GridRefusedException(GridRefusal.UnknownHost, $"There is no host '{key.HostId}' of this volunteer.");
+                throw new GridRefusedException(GridRefusal.UnknownHost, $"There is no host '{key.HostId}' for this volunteer.");
             if (known.Facts == facts)
                 return false;
         }
@@ -52,9 +52,10 @@ internal sealed class HostCommands(Dispatcher dispatcher)
     {
         var host = Open(transaction, key);
         if (host.Banned)
-            throw new GridRefusedException(GridRefusal.Banned, "This host is banned. Ask the project's operator.");
+            throw new GridRefusedException(GridRefusal.Banned, "This host is banned. Contact the project's operator.");
         if (!double.IsFinite(request.Seconds) || request.MaxTasks < 0 || request.Applications.Count > 100 || request.CachedFiles.Count > MostResults || request.HeldResults.Count > MostResults)
-            throw new GridRefusedException(GridRefusal.Invalid, $"A request names up to 100 applications, {MostResults} cached files and {MostResults} results, and asks for a finite number of seconds.");
+            throw new GridRefusedException(GridRefusal.Invalid, "A request can list at most 100 applications, "
+                + $"{MostResults} cached files and {MostResults} results, and must ask for a finite number of seconds.");
         var lost = Lost(transaction, key.HostId, [.. request.HeldResults]).Take(request.MaxTasks).ToList();
         return [.. lost, .. dispatcher.Dispatch(transaction, host, request with { MaxTasks = request.MaxTasks - lost.Count })];
     }
@@ -63,7 +64,7 @@ internal sealed class HostCommands(Dispatcher dispatcher)
     {
         Open(transaction, key);
         if (tasks.Count > MostResults)
-            throw new GridRefusedException(GridRefusal.Invalid, $"A heartbeat names up to {MostResults} tasks.");
+            throw new GridRefusedException(GridRefusal.Invalid, $"A heartbeat can list at most {MostResults} tasks.");
         var abort = new List<string>();
         foreach (var task in tasks)
         {
@@ -116,7 +117,8 @@ internal sealed class HostCommands(Dispatcher dispatcher)
     public static HostRow Open(GridTransaction transaction, HostKey key)
     {
         if (transaction.State.Hosts.Find(key.HostId) is not { } host || host.Key != key)
-            throw new GridRefusedException(GridRefusal.UnknownHost, $"There is no host '{key.HostId}' of this volunteer. Register it first.");
+            throw new GridRefusedException(GridRefusal.UnknownHost,
+                $"There is no host '{key.HostId}' for this volunteer. Register it first.");
         if (transaction.Now - host.LastContactAt > SeenEvery)
             transaction.Emit(new HostSeen(key.HostId, transaction.Now));
         return host;

@@ -1,6 +1,6 @@
 namespace Pipeline.Grid.Scheduling;
 
-/// <summary>Names a machine of a volunteer.</summary>
+/// <summary>Identifies a volunteer's host.</summary>
 /// <param name="VolunteerId">The volunteer.</param>
-/// <param name="HostId">The machine; unique over all volunteers.</param>
+/// <param name="HostId">The host; unique across all volunteers.</param>
 public sealed record HostKey(string VolunteerId, string HostId);

@@ -1,11 +1,11 @@
 namespace Pipeline.Grid.Scheduling;
 
-/// <summary>How a host does with one version of an application.</summary>
+/// <summary>A host's statistics for one version of an application.</summary>
 /// <param name="Application">The application version.</param>
-/// <param name="ConsecutiveValid">Valid results in a row, up to now.</param>
-/// <param name="Reliable">Whether that is enough to be believed without a second host, spot checks aside.</param>
-/// <param name="DailyQuota">Results that it may get a day.</param>
-/// <param name="SentToday">Results that it got today (UTC).</param>
-/// <param name="MeanTurnaround">From dispatch to report, on average; null before the first.</param>
+/// <param name="ConsecutiveValid">The current number of consecutive valid results.</param>
+/// <param name="Reliable">Whether its results are accepted without a quorum, except for spot checks.</param>
+/// <param name="DailyQuota">Maximum number of tasks per day.</param>
+/// <param name="SentToday">Tasks sent to it today (UTC).</param>
+/// <param name="MeanTurnaround">Mean time from dispatch to report; null before the first report.</param>
 public sealed record HostVersionStatistics(
     ApplicationVersion Application, int ConsecutiveValid, bool Reliable, int DailyQuota, int SentToday, TimeSpan? MeanTurnaround);

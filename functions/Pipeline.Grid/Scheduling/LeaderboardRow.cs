@@ -1,9 +1,9 @@
 namespace Pipeline.Grid.Scheduling;
 
-/// <summary>A volunteer's place.</summary>
-/// <param name="Rank">The place, from 1.</param>
+/// <summary>A volunteer's entry in the leaderboard.</summary>
+/// <param name="Rank">The rank, from 1.</param>
 /// <param name="VolunteerId">The volunteer.</param>
-/// <param name="Name">What the volunteer wants to be called; the scheduler knows the id only.</param>
+/// <param name="Name">The volunteer's display name; the scheduler only knows the id.</param>
 /// <param name="Credit">Credit granted for validated work.</param>
 /// <param name="ValidResults">Valid results.</param>
 /// <param name="Hosts">Hosts.</param>

@@ -1,9 +1,9 @@
 namespace Pipeline.Grid.Scheduling;
 
-/// <summary>What was made of a report.</summary>
+/// <summary>The outcome of a report.</summary>
 /// <param name="ResultId">The result.</param>
-/// <param name="State">One of the constants here.</param>
-/// <param name="Reason">Why it was not taken; null where it was.</param>
+/// <param name="State"><c>accepted</c>, <c>known</c> (a duplicate), <c>too-late</c> or <c>refused</c>.</param>
+/// <param name="Reason">Why it was not accepted; null if it was.</param>
 public sealed record ReportAnswer(string ResultId, string State, string? Reason)
 {
     /// <summary>The report is recorded.</summary>

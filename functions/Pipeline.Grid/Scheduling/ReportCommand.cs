@@ -16,7 +16,7 @@ internal static class ReportCommand
     {
         HostCommands.Open(transaction, key);
         if (reports.Count > HostCommands.MostResults)
-            throw new GridRefusedException(GridRefusal.Invalid, $"A call reports up to {HostCommands.MostResults} results.");
+            throw new GridRefusedException(GridRefusal.Invalid, $"A call can report at most {HostCommands.MostResults} results.");
         return [.. reports.Select(report => Report(transaction, key, report))];
     }
 
@@ -29,7 +29,7 @@ internal static class ReportCommand
         if (transaction.State.Find(id) is not var (job, unit, result))
             return new ReportAnswer(report.ResultId, ReportAnswer.TooLate, "Its job has ended, or its work unit was completed by others.");
         if (result.HostId != key.HostId)
-            return Refused(report, "This result is not this host's.");
+            return Refused(report, "This result is not assigned to this host.");
         // A result that comes after its deadline, but before it is replaced, is as good as any.
         var late = result is { State: ServerState.Over, Outcome: ResultOutcome.NoReply } && report.Success && unit.Error == UnitError.None;
         if (result.State == ServerState.Over && !late)
@@ -47,7 +47,7 @@ internal static class ReportCommand
         transaction.Settle(unit.Key);
         return success || !report.Success
             ? new ReportAnswer(report.ResultId, ReportAnswer.Accepted, null)
-            : Refused(report, $"A result of this job has at most {job.Setup.Policy.MaxResultBytes} bytes. It counts as failed.");
+            : Refused(report, $"Results of this job are limited to {job.Setup.Policy.MaxResultBytes} bytes. This one counts as failed.");
     }
 
     // A host may have lost its good name since it was given a unit alone.
@@ -67,8 +67,8 @@ internal static class ReportCommand
         if (!report.Success)
             return null;
         if (report.ResultSha256 is not { Length: 64 } sha || sha.AsSpan().ContainsAnyExcept(Hexadecimal))
-            return "A successful result is reported with the SHA-256 of its file: 64 lower-case hexadecimal digits.";
-        return report.ResultBytes < 0 ? "A result has no negative length." : null;
+            return "A successful result must include the SHA-256 of its file: 64 lower-case hexadecimal digits.";
+        return report.ResultBytes < 0 ? "The result size must not be negative." : null;
     }
 
     private static ReportAnswer Refused(ResultReport report, string reason) => new(report.ResultId, ReportAnswer.Refused, reason);

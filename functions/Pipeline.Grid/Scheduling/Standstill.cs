@@ -21,14 +21,14 @@ internal static class Standstill
             return Others(state, job, index);
         var hosts = state.Hosts.Rows.Where(host => !host.Banned && now - host.LastContactAt <= Lately).ToList();
         if (hosts.Count == 0)
-            return "no volunteer is here: start one with 'pipeline volunteer'";
+            return "no volunteers are connected: start one with 'pipeline volunteer'";
         var unit = state.Units.Find(new UnitKey(job.Setup.JobId, index.Unsent.First(queue => queue.Fresh.Count > 0).Fresh.Min))!;
         if (hosts.Max(host => host.Facts.MemoryBytes) is var memory && memory < unit.Setup.MemoryBytes)
-            return $"a unit needs {ByteSize.Format(unit.Setup.MemoryBytes)} of memory, and the volunteers' hosts have up to {ByteSize.Format(memory)}: make the units smaller, or correct memoryBound";
+            return $"a work unit needs {ByteSize.Format(unit.Setup.MemoryBytes)} of memory, but the hosts have at most {ByteSize.Format(memory)}: make the units smaller, or adjust memoryBound";
         if (hosts.Max(host => host.Facts.DiskBytes) is var disk && disk < unit.Setup.DiskBytes)
-            return $"a unit needs {ByteSize.Format(unit.Setup.DiskBytes)} of disk, and the volunteers' hosts have up to {ByteSize.Format(disk)}: make the units smaller, or correct diskBound";
+            return $"a work unit needs {ByteSize.Format(unit.Setup.DiskBytes)} of disk, but the hosts have at most {ByteSize.Format(disk)}: make the units smaller, or adjust diskBound";
         return hosts.TrueForAll(host => Dispatcher.Seconds(unit.Setup.Flops, host, job.Setup.Application) > job.Setup.Policy.DelayBound.TotalSeconds)
-            ? "no volunteer's host is fast enough to compute a unit before its deadline: make the units smaller, or raise delayBound"
+            ? "no host is fast enough to finish a work unit before its deadline: make the units smaller, or raise delayBound"
             : null;
     }
 
@@ -37,9 +37,10 @@ internal static class Standstill
         var (quorum, units) = (job.Setup.Policy.MinQuorum, index.Unsent.Sum(queue => queue.Begun.Count));
         var first = state.Units.Find(new UnitKey(job.Setup.JobId, index.Unsent.First().Begun.Min))!;
         var had = first.Results.Select(result => result.VolunteerId).OfType<string>().Distinct(StringComparer.Ordinal).Count();
-        var what = $"{units:N0} {(units == 1 ? "unit waits" : "units wait")} for another volunteer";
+        var what = $"{units:N0} {(units == 1 ? "unit is waiting" : "units are waiting")} for another volunteer";
         return first.Replicated && had < quorum
-            ? $"{what}: {quorum} different ones must agree, and {had} {(had == 1 ? "is" : "are")} here. Start more (run --volunteers {quorum}, or pipeline volunteer), or set minQuorum to {had}"
-            : $"{what}: the {had} who had {(units == 1 ? "it" : "them")} did not answer, failed or disagreed. Start one more with 'pipeline volunteer'";
+            ? $"{what}: {quorum} different ones must agree, but only {had} {(had == 1 ? "has" : "have")} joined. "
+                + $"Start more (run --volunteers {quorum}, or pipeline volunteer), or set minQuorum to {had}"
+            : $"{what}: the {had} who received {(units == 1 ? "it" : "them")} timed out, failed or disagreed. Start one more with 'pipeline volunteer'";
     }
 }

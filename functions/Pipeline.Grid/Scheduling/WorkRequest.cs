@@ -1,14 +1,14 @@
 namespace Pipeline.Grid.Scheduling;
 
-/// <summary>A host asks for work.</summary>
-/// <param name="Seconds">Seconds of computing that it wants, over all its processors.</param>
-/// <param name="MaxTasks">Tasks that it takes at most.</param>
+/// <summary>A host's request for work.</summary>
+/// <param name="Seconds">Seconds of work requested, across all its cores.</param>
+/// <param name="MaxTasks">Maximum number of tasks.</param>
 /// <param name="MemoryBytes">Memory that is free for each task.</param>
 /// <param name="DiskBytes">Disk space that is free for all tasks together.</param>
-/// <param name="Applications">The applications that its client has built in.</param>
-/// <param name="CachedFiles">SHA-256 of shared files that it has already: their work comes first.</param>
-/// <param name="HeldResults">Every result that it has on it, running or waiting; those that it ought to have and has not are sent again.</param>
-/// <param name="WaitSeconds">How long the answer may wait for work to come up: 30 at most.</param>
+/// <param name="Applications">The applications built into its client.</param>
+/// <param name="CachedFiles">SHA-256 of each shared file that it has cached; work that uses them is preferred.</param>
+/// <param name="HeldResults">All results that it holds, running or queued; assigned results that are missing here are resent.</param>
+/// <param name="WaitSeconds">How long to wait for work to become available; at most 30.</param>
 public sealed record WorkRequest(
     double Seconds,
     int MaxTasks,

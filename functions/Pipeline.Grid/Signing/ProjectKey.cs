@@ -39,7 +39,7 @@ public sealed class ProjectKey : IDisposable
         catch (Exception e) when (e is FormatException or ArgumentException or CryptographicException or InvalidDataException)
         {
             key.Dispose();
-            throw new InvalidDataException("It is not a private key for ECDSA on the curve P-256. Make one with: openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256", e);
+            throw new InvalidDataException("It is not an ECDSA P-256 private key. Generate one with: openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256", e);
         }
     }
 

@@ -37,11 +37,11 @@ public sealed class ProjectPublicKey : IDisposable
         {
             // A key on this curve has 91 bytes; nothing longer is worth decoding.
             if (text.Length > 400)
-                throw new InvalidDataException("The project's public key is longer than any key is.");
+                throw new InvalidDataException("The project's public key is too long.");
             var bytes = Convert.FromBase64String(text);
             key.ImportSubjectPublicKeyInfo(bytes, out var read);
             if (read != bytes.Length || key.ExportParameters(includePrivateParameters: false).Curve.Oid.Value != NistP256)
-                throw new InvalidDataException("The project's public key is not one on the curve P-256.");
+                throw new InvalidDataException("The project's public key is not a P-256 key.");
             return new ProjectPublicKey(key, bytes);
         }
         catch (Exception e) when (e is FormatException or CryptographicException)

@@ -11,7 +11,8 @@ public sealed record AdaptiveSpec(int After, double SpotCheck)
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<int> After = Table.Integer("after", 1, 1_000, Default.After, "Consecutive valid results after which a host needs no second result.");
-        public static readonly SpecField<double> SpotCheck = Table.Number("spotCheck", 0, 1, Default.SpotCheck, "The share of a reliable host's units that is still checked by others.");
+        public static readonly SpecField<double> SpotCheck = Table.Number("spotCheck", 0, 1, Default.SpotCheck,
+            "The fraction of a reliable host's work units that other hosts still verify.");
     }
 
     internal static AdaptiveSpec Read(SpecReader reader)

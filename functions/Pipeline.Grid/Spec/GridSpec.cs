@@ -24,18 +24,19 @@ public sealed record GridSpec(
             "The job's project: letters, digits, '-' and '_'. Projects share the volunteers equally; 'default' by default.", maxLength: 64);
         public readonly SpecField<string?> Application = table.Choice("application", [.. applications.Select(a => a.Name).Distinct().Order(StringComparer.Ordinal)],
             "The application that volunteers run; it is built into their client.", required: true);
-        public readonly SpecField<int?> Version = table.Integer("version", 1, int.MaxValue, "The application's version; the newest by default.");
-        public readonly SpecField<SpecReader?> Input = table.Section("input", InputTable, "The input, a dataset or a file, unless the parameters give it.", shorthand: "dataset");
+        public readonly SpecField<int?> Version = table.Integer("version", 1, int.MaxValue, "The application's version; the latest by default.");
+        public readonly SpecField<SpecReader?> Input = table.Section("input", InputTable,
+            "The input, a dataset or a file, unless the parameters provide it.", shorthand: "dataset");
         public readonly SpecField<int> Priority = table.Integer("priority", -100, 100, 0, "Jobs of higher priority run first within a project.");
         public readonly UnitPolicy.Fields Policy = new(table);
         public readonly UnitBounds.Fields Bounds = new(table);
         public readonly SpecField<long?> Seed = table.Integer("seed", 0, long.MaxValue,
-            "Random seed of spot checks; by default a secret one. Volunteers who know it can tell which units are not checked.");
+            "Random seed of spot checks; secret by default. Volunteers who know it can predict which work units are not checked.");
     }
 
     private static readonly SpecTable InputTable = new();
     private static readonly SpecField<string?> InputDataset = InputTable.Text("dataset", "A dataset.", maxLength: ObjectName.MaxSegmentBytes);
-    private static readonly SpecField<string?> InputFile = InputTable.Text("file", "A path in the container datasets.", maxLength: ObjectName.MaxPathLength);
+    private static readonly SpecField<string?> InputFile = InputTable.Text("file", "A path in the datasets container.", maxLength: ObjectName.MaxPathLength);
 
     /// <summary>The fields of such specs: each application has parameters of its own, those of its newest version.</summary>
     internal static SpecTable TableOf(IReadOnlyCollection<IGridApplication> applications)
@@ -59,7 +60,7 @@ public sealed record GridSpec(
         var fields = new Fields(new SpecTable(), applications);
         var project = reader.Read(fields.Project) ?? DefaultProject;
         if (JobId.Fault(project) is not null)
-            reader.Fault("project", "A project's name holds letters, digits, '-' and '_' only, and starts with a letter or a digit.");
+            reader.Fault("project", "A project name must contain only letters, digits, '-' and '_', and start with a letter or a digit.");
         var application = FindApplication(reader, reader.Read(fields.Application), reader.Read(fields.Version), applications);
         var source = ReadSource(reader, reader.Read(fields.Input), faults);
         var (priority, policy, bounds, seed) = (reader.Read(fields.Priority), fields.Policy.Read(reader), fields.Bounds.Read(reader), reader.Read(fields.Seed));
@@ -75,7 +76,8 @@ public sealed record GridSpec(
         var versions = applications.Where(a => a.Name == name).OrderBy(a => a.Version).ToList();
         var found = version is null ? versions[^1] : versions.Find(a => a.Version == version);
         if (found is null)
-            reader.Fault("version", $"There is no version {version} of '{name}'. There is: {string.Join(", ", versions.Select(a => a.Version))}.");
+            reader.Fault("version",
+                $"There is no version {version} of '{name}'. Available versions: {string.Join(", ", versions.Select(a => a.Version))}.");
         return found;
     }
 
@@ -83,7 +85,7 @@ public sealed record GridSpec(
     {
         var (dataset, file) = (input?.Read(InputDataset), input?.Read(InputFile));
         if (dataset is not null && file is not null)
-            input!.Fault("file", "The input is a dataset or a file, not both. Leave one out.");
+            input!.Fault("file", "Set either 'dataset' or 'file', not both.");
         Check(dataset, "/input/dataset", ObjectName.CheckSegment, faults);
         Check(file, "/input/file", ObjectName.CheckPath, faults);
         input?.End();

@@ -8,9 +8,10 @@ public sealed record UnitBounds(double? Flops, long? MemoryBytes, long? DiskByte
 {
     internal sealed class Fields(SpecTable table)
     {
-        private readonly SpecField<double?> _flops = table.Number("flopsBound", 1, 1e24, "Floating-point operations of a unit; by default the application's estimate.");
-        private readonly SpecField<long?> _memory = table.Size("memoryBound", 1, 1L << 44, "Memory that a unit needs; by default the application's estimate.");
-        private readonly SpecField<long?> _disk = table.Size("diskBound", 1, 1L << 50, "Disk space that a unit needs; by default the application's estimate.");
+        private readonly SpecField<double?> _flops = table.Number("flopsBound", 1, 1e24,
+            "Floating-point operations per work unit; by default the application's estimate.");
+        private readonly SpecField<long?> _memory = table.Size("memoryBound", 1, 1L << 44, "Memory per work unit; by default the application's estimate.");
+        private readonly SpecField<long?> _disk = table.Size("diskBound", 1, 1L << 50, "Disk space per work unit; by default the application's estimate.");
 
         public UnitBounds Read(SpecReader reader) => new(reader.Read(_flops), reader.Read(_memory), reader.Read(_disk));
     }

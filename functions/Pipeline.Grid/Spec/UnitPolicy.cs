@@ -28,18 +28,20 @@ public sealed record UnitPolicy(
     /// <summary>How many results must agree where a spec does not say.</summary>
     public const int UsualQuorum = 2;
 
-    private const string AdaptiveAbout = "When a host's result is accepted without a quorum; false for never.";
+    private const string AdaptiveAbout = "When a host's result is accepted without a quorum; false to disable.";
 
     internal sealed class Fields(SpecTable table)
     {
-        private readonly SpecField<int> _quorum = table.Integer("minQuorum", 1, MostResults, UsualQuorum, "Number of results of a unit that must agree.");
+        private readonly SpecField<int> _quorum = table.Integer("minQuorum", 1, MostResults, UsualQuorum,
+            "Number of results per work unit that must agree.");
         private readonly SpecField<int?> _target = table.Integer("targetResults", 1, MostResults, "Number of results created at the start; the quorum by default.");
-        private readonly SpecField<int> _errors = table.Integer("maxErrorResults", 0, MostResults, 3, "Maximum number of failed results; with one more, the unit is given up.");
+        private readonly SpecField<int> _errors = table.Integer("maxErrorResults", 0, MostResults, 3, "Maximum number of failed results; one more fails the work unit.");
         private readonly SpecField<int?> _success = table.Integer("maxSuccessResults", 1, MostResults,
             "Maximum number of successful results without a quorum. By default 3 more than targetResults, at least 6.");
-        private readonly SpecField<int?> _total = table.Integer("maxTotalResults", 1, MostResults, "Maximum number of results of a unit; at least 10 by default.");
+        private readonly SpecField<int?> _total = table.Integer("maxTotalResults", 1, MostResults,
+            "Maximum number of results per work unit; at least 10 by default.");
         private readonly SpecField<TimeSpan> _delay = table.Time("delayBound", TimeSpan.FromSeconds(1), TimeSpan.FromDays(60), TimeSpan.FromDays(1), "Time from sending a task to its deadline.");
-        private readonly SpecField<long> _bytes = table.Size("maxResultSize", 1, 1L << 30, 16L << 20, "Maximum size of a result's file.");
+        private readonly SpecField<long> _bytes = table.Size("maxResultSize", 1, 1L << 30, 16L << 20, "Maximum size of a result file.");
         private readonly SpecField<bool?> _isAdaptive = table.Flag("adaptive", AdaptiveAbout);
         private readonly SpecField<SpecReader?> _adaptive = table.Section("adaptive", AdaptiveSpec.Fields.Table, AdaptiveAbout);
 
@@ -50,11 +52,11 @@ public sealed record UnitPolicy(
             var success = reader.Read(_success) ?? Math.Min(MostResults, Math.Max(6, target + 3));
             var total = reader.Read(_total) ?? Math.Min(MostResults, Math.Max(10, success + errors));
             if (target < quorum)
-                reader.Fault("targetResults", $"{target} results cannot make a quorum of {quorum}. Take {quorum} or more.");
+                reader.Fault("targetResults", $"{target} results cannot reach a quorum of {quorum}. Use at least {quorum}.");
             if (success < target)
-                reader.Fault("maxSuccessResults", $"It is less than the {target} results that are made from the start. Take {target} or more.");
+                reader.Fault("maxSuccessResults", $"Must be at least {target}, the initial number of results.");
             if (total < success)
-                reader.Fault("maxTotalResults", $"It is less than the {success} successful results that may come. Take {success} or more.");
+                reader.Fault("maxTotalResults", $"Must be at least {success}, the limit on successful results.");
             return new UnitPolicy(quorum, target, errors, total, success, reader.Read(_delay), reader.Read(_bytes), ReadAdaptive(reader));
         }
 

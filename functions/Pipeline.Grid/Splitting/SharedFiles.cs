@@ -21,7 +21,7 @@ internal sealed class SharedFiles(IObjectStore store)
         if (_places.TryGetValue(path, out var known))
             return known;
         if (_files.Count == MaxFiles)
-            throw new InvalidDataException($"The units share more than {MaxFiles:N0} files. Put what belongs together into one.");
+            throw new InvalidDataException($"The work units share more than {MaxFiles:N0} files. Merge related files.");
         _files.Add(await PublishAsync(path, cancellationToken));
         return _places[path] = _files.Count - 1;
     }
@@ -41,7 +41,7 @@ internal sealed class SharedFiles(IObjectStore store)
         }
         catch (InvalidDataException e)
         {
-            throw new InvalidDataException($"The file '{path}' in the container '{DatasetFolders.Container}' changed while it was copied for volunteers.", e);
+            throw new InvalidDataException($"The file '{path}' in the container '{DatasetFolders.Container}' changed while being copied for volunteers.", e);
         }
         catch (ObjectNotFoundException e)
         {

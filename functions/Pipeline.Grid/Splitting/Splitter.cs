@@ -85,12 +85,13 @@ internal sealed class Splitter(IObjectStore store, UnitPages pages)
     private static void Check(UnitDraft draft, HashSet<string> names)
     {
         if (!GridNames.IsId(draft.Name) || !names.Add(draft.Name))
-            throw new InvalidDataException($"'{draft.Name}' cannot name a work unit: names are made of letters, digits, '-' and '_', and are one of a kind in a job.");
+            throw new InvalidDataException($"'{draft.Name}' is not a valid work unit name: use letters, digits, '-' and '_', unique within the job.");
         if (names.Count > MaxUnits)
-            throw new InvalidDataException($"The input makes more than {MaxUnits:N0} work units. Make them larger, or split the input over several jobs.");
+            throw new InvalidDataException(
+                $"The input yields more than {MaxUnits:N0} work units. Make them larger, or split the input over several jobs.");
         if (draft.Input.Length > MaxInputBytes)
-            throw new InvalidDataException($"The input of unit '{draft.Name}' has {ByteSize.Format(draft.Input.Length)}; {ByteSize.Format(MaxInputBytes)} are allowed. Make units smaller.");
+            throw new InvalidDataException($"The input of unit '{draft.Name}' is {ByteSize.Format(draft.Input.Length)}; the limit is {ByteSize.Format(MaxInputBytes)}. Make units smaller.");
         if (!(draft.Flops > 0) || !double.IsFinite(draft.Flops) || draft.MemoryBytes < 0 || draft.DiskBytes < 0)
-            throw new InvalidDataException($"Unit '{draft.Name}' declares no operations, or negative memory or disk.");
+            throw new InvalidDataException($"Work unit '{draft.Name}' declares no operations, or negative memory or disk.");
     }
 }

@@ -70,11 +70,11 @@ internal sealed partial class GridState
     public double StartOf(string project) => Math.Max(Shares.Find(ShareRow.Clock)?.Given ?? 0, Shares.Find(project)?.Given ?? 0);
 
     private WorkUnit Unit(string jobId, int number) =>
-        Units.Find(new UnitKey(jobId, number)) ?? throw new InvalidDataException($"The log speaks of unit {number} of job '{jobId}', which is not there.");
+        Units.Find(new UnitKey(jobId, number)) ?? throw new InvalidDataException($"The log refers to unknown work unit {number} of job '{jobId}'.");
 
-    private HostRow Host(string id) => Hosts.Find(id) ?? throw new InvalidDataException($"The log speaks of host '{id}', which is not there.");
+    private HostRow Host(string id) => Hosts.Find(id) ?? throw new InvalidDataException($"The log refers to unknown host '{id}'.");
 
-    private JobRow Job(string id) => Jobs.Find(id) ?? throw new InvalidDataException($"The log speaks of job '{id}', which is not there.");
+    private JobRow Job(string id) => Jobs.Find(id) ?? throw new InvalidDataException($"The log refers to unknown job '{id}'.");
 
     private void Set(WorkUnit unit) => Units.Set(unit.Key, unit);
 

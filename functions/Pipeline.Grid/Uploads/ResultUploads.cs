@@ -47,7 +47,7 @@ public sealed class ResultUploads(IObjectStore store, IGridScheduler scheduler, 
     internal async Task<UploadState> PutAsync(HostKey host, Assignment assignment, string sha256, UploadRange range, Stream body, CancellationToken cancellationToken)
     {
         if (range.Total > assignment.MaxResultBytes)
-            throw new UploadRefusedException(StatusCodes.Status413PayloadTooLarge, $"The file has {range.Total} bytes; a result of this work unit may have {assignment.MaxResultBytes}.");
+            throw new UploadRefusedException(StatusCodes.Status413PayloadTooLarge, $"The file has {range.Total} bytes; the limit for this work unit is {assignment.MaxResultBytes}.");
         if (range.Length > MaxPartBytes)
             throw new UploadRefusedException(StatusCodes.Status413PayloadTooLarge, $"The part has {range.Length} bytes; send at most {MaxPartBytes} at a time.");
         var (parts, offset) = await PartsAsync(assignment, sha256, cancellationToken);
@@ -56,7 +56,7 @@ public sealed class ResultUploads(IObjectStore store, IGridScheduler scheduler, 
         if (parts.Count >= MaxParts)
         {
             await RemoveAsync(Folder(assignment), keep: null, cancellationToken);
-            throw new UploadRefusedException(StatusCodes.Status409Conflict, "The upload came in too many small parts and was reset. Start again with larger ones.", 0);
+            throw new UploadRefusedException(StatusCodes.Status409Conflict, "The upload had too many small parts and was reset. Start again with larger ones.", 0);
         }
 
         var (bytes, problem) = await ReadAsync(body, range.Length, cancellationToken);
@@ -95,7 +95,8 @@ public sealed class ResultUploads(IObjectStore store, IGridScheduler scheduler, 
         catch (InvalidDataException)
         {
             await RemoveAsync(Folder(assignment), keep: null, cancellationToken);
-            throw new UploadRefusedException(StatusCodes.Status400BadRequest, $"The bytes do not have the SHA-256 {sha256}. The upload was reset; start again.", 0);
+            throw new UploadRefusedException(StatusCodes.Status400BadRequest,
+                $"The data does not match the SHA-256 {sha256}. The upload was reset; start again.", 0);
         }
         await RemoveAsync(Folder(assignment), keep: null, cancellationToken);
         return new UploadState(assignment.ResultId, length, Complete: true);
@@ -171,11 +172,11 @@ public sealed class ResultUploads(IObjectStore store, IGridScheduler scheduler, 
             }
             return await body.ReadAsync(new byte[1], either.Token) == 0
                 ? (buffer.AsMemory(0, filled), null)
-                : (ReadOnlyMemory<byte>.Empty, $"The body has more than the {length} bytes of its Content-Range.");
+                : (ReadOnlyMemory<byte>.Empty, $"The body is longer than the {length} bytes of its Content-Range.");
         }
         catch (Exception e) when (e is IOException or ConnectionAbortedException or OperationCanceledException or BadHttpRequestException)
         {
-            return (buffer.AsMemory(0, filled), $"The connection broke after {filled} of {length} bytes.");
+            return (buffer.AsMemory(0, filled), $"The connection was lost after {filled} of {length} bytes.");
         }
     }
 }

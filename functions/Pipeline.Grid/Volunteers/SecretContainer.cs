@@ -7,7 +7,7 @@ internal static class SecretContainer
 {
     public const string Name = "grid-secrets";
 
-    private const string About = "The project's signing key, and the hashes of volunteers' tokens. Keep this to yourself.\n";
+    private const string About = "The project's signing key, and the hashes of volunteers' tokens. Keep this private.\n";
 
     /// <inheritdoc cref="SecretObjects.WriteAsync"/>
     public static Task<ObjectInfo> WriteAsync(IObjectStore store, string path, ReadOnlyMemory<byte> content, WriteCondition condition, CancellationToken cancellationToken) =>

@@ -2,6 +2,6 @@ using Pipeline.Grid.Scheduling;
 
 namespace Pipeline.Grid.Wire;
 
-/// <summary>A host tells how far it is.</summary>
-/// <param name="Tasks">Every task that it has on it.</param>
+/// <summary>A host's progress report.</summary>
+/// <param name="Tasks">All tasks that the host holds.</param>
 public sealed record HeartbeatRequest(IReadOnlyList<TaskProgress> Tasks);

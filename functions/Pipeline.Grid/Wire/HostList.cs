@@ -3,5 +3,5 @@ using Pipeline.Grid.Scheduling;
 namespace Pipeline.Grid.Wire;
 
 /// <summary>Hosts, for administration.</summary>
-/// <param name="Hosts">Those with the most credit first.</param>
+/// <param name="Hosts">Ordered by credit, highest first.</param>
 public sealed record HostList(IReadOnlyList<HostStatistics> Hosts);

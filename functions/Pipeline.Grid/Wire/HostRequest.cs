@@ -2,6 +2,6 @@ using Pipeline.Grid.Scheduling;
 
 namespace Pipeline.Grid.Wire;
 
-/// <summary>A machine joins, or what is known of it changes.</summary>
-/// <param name="Facts">What it says of itself.</param>
+/// <summary>Registers a host or updates its details.</summary>
+/// <param name="Facts">Its self-reported details.</param>
 public sealed record HostRequest(HostFacts Facts);

@@ -3,5 +3,5 @@ using Pipeline.Grid.Scheduling;
 namespace Pipeline.Grid.Wire;
 
 /// <summary>The volunteers with the most credit.</summary>
-/// <param name="Rows">The best first.</param>
+/// <param name="Rows">Ordered by credit, highest first.</param>
 public sealed record Leaderboard(IReadOnlyList<LeaderboardRow> Rows);

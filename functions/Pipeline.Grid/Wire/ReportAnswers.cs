@@ -2,6 +2,6 @@ using Pipeline.Grid.Scheduling;
 
 namespace Pipeline.Grid.Wire;
 
-/// <summary>What was made of a host's reports.</summary>
-/// <param name="Answers">One for each, in their order.</param>
+/// <summary>The outcomes of a host's reports.</summary>
+/// <param name="Answers">One per report, in the same order.</param>
 public sealed record ReportAnswers(IReadOnlyList<ReportAnswer> Answers);

@@ -2,6 +2,6 @@ using Pipeline.Grid.Scheduling;
 
 namespace Pipeline.Grid.Wire;
 
-/// <summary>A host tells what became of its results.</summary>
+/// <summary>A host's reports on finished tasks.</summary>
 /// <param name="Reports">1 to 200 reports.</param>
 public sealed record ReportRequest(IReadOnlyList<ResultReport> Reports);

@@ -1,7 +1,7 @@
 namespace Pipeline.Grid.Wire;
 
-/// <summary>How far an upload is.</summary>
+/// <summary>The progress of an upload.</summary>
 /// <param name="ResultId">The result.</param>
-/// <param name="Offset">Bytes that are stored: where the next part begins. Also in the header <c>Upload-Offset</c>.</param>
-/// <param name="Complete">Whether the file is whole and its checksum right. Also in the header <c>Upload-Complete</c>.</param>
+/// <param name="Offset">Bytes stored so far: the offset of the next part. Also in the header <c>Upload-Offset</c>.</param>
+/// <param name="Complete">Whether the file is complete and its checksum matches. Also in the header <c>Upload-Complete</c>.</param>
 public sealed record UploadState(string ResultId, long Offset, bool Complete);

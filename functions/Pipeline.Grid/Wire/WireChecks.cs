@@ -105,7 +105,7 @@ public static class WireChecks
         if (report.Success)
             faults.Sha256(pointer + "/resultSha256", report.ResultSha256);
         else if (report.ResultSha256 is not null)
-            faults.Add(pointer + "/resultSha256", "A result that failed has no file, and must have null here.");
+            faults.Add(pointer + "/resultSha256", "Must be null: a failed result has no file.");
     }
 
     private sealed class Faults
@@ -123,25 +123,25 @@ public static class WireChecks
         public void Number(string pointer, double value, double least, double most)
         {
             if (!(value >= least && value <= most))
-                Add(pointer, string.Create(CultureInfo.InvariantCulture, $"It must be a number from {least} to {most}."));
+                Add(pointer, string.Create(CultureInfo.InvariantCulture, $"Must be a number between {least} and {most}."));
         }
 
         public void Text(string pointer, string? text, int least, int most)
         {
             if (text is null || text.Trim().Length < least || text.Length > most || text.Any(c => char.IsControl(c) || char.IsSurrogate(c) || c is '\u202A' or '\u202B' or '\u202D' or '\u202E'))
-                Add(pointer, $"It must be a text of {least} to {most} printable characters.");
+                Add(pointer, $"Must be a string of {least} to {most} printable characters.");
         }
 
         public void Id(string pointer, string? text)
         {
             if (!GridNames.IsId(text))
-                Add(pointer, $"It must be 1 to {GridNames.MaxIdLength} letters, digits, '-' or '_'.");
+                Add(pointer, $"Must be 1 to {GridNames.MaxIdLength} letters, digits, '-' or '_'.");
         }
 
         public void Sha256(string pointer, string? text)
         {
             if (!GridNames.IsSha256(text))
-                Add(pointer, "It must be a SHA-256 in lower-case hexadecimal: 64 characters.");
+                Add(pointer, "Must be a SHA-256 in lower-case hexadecimal: 64 characters.");
         }
 
         public void Each<T>(string pointer, IReadOnlyList<T> items, int most, Action<string, T> check)
@@ -156,7 +156,7 @@ public static class WireChecks
                 var at = string.Create(CultureInfo.InvariantCulture, $"{pointer}/{i}");
                 // The elements of a list are not held to their annotations by the reader.
                 if (items[i] is null)
-                    Add(at, "It must not be null.");
+                    Add(at, "Must not be null.");
                 else
                     check(at, items[i]);
             }

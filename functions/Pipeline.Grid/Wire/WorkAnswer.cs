@@ -1,7 +1,7 @@
 namespace Pipeline.Grid.Wire;
 
 /// <summary>Work for a host.</summary>
-/// <param name="Assignments">The tasks; empty where there are none now.</param>
+/// <param name="Assignments">The tasks; empty if none are available.</param>
 /// <param name="RetryAfterSeconds">When to ask again.</param>
-/// <param name="ServerTime">The server's clock, which deadlines are by.</param>
+/// <param name="ServerTime">The server's time, which deadlines refer to.</param>
 public sealed record WorkAnswer(IReadOnlyList<SignedAssignment> Assignments, double RetryAfterSeconds, DateTimeOffset ServerTime);

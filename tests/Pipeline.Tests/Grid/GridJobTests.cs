@@ -59,7 +59,7 @@ public sealed class GridJobTests
         await hub.RunAsync(units: 2);
 
         Assert.StartsWith("0 in progress", seen[0], StringComparison.Ordinal);
-        Assert.StartsWith("2 units wait for another volunteer: 2 different ones must agree, and 1 is here.", seen[2], StringComparison.Ordinal);
+        Assert.StartsWith("2 units are waiting for another volunteer: 2 different ones must agree, but only 1 has joined.", seen[2], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -200,7 +200,7 @@ public sealed class GridJobTests
 
         var e = await Assert.ThrowsAsync<JobFailedException>(() => hub.RunAsync(units: 3));
 
-        Assert.Equal("All 3 work units were given up.", e.Error.Message);
+        Assert.Equal("All 3 work units failed.", e.Error.Message);
         Assert.Equal(0, (await hub.Scheduler.StatisticsAsync(null, CancellationToken.None)).Jobs);
     }
 

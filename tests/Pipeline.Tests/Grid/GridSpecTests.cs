@@ -38,13 +38,13 @@ public sealed class GridSpecTests
 
     [Theory]
     [InlineData("\"application\": \"squre\"", "/application: 'squre' is not one of: square. Did you mean 'square'?")]
-    [InlineData("\"application\": \"square\", \"version\": 2", "/version: There is no version 2 of 'square'. There is: 1.")]
-    [InlineData("\"application\": \"square\", \"minQuorum\": 3, \"targetResults\": 2", "/targetResults: 2 results cannot make a quorum of 3. Take 3 or more.")]
-    [InlineData("\"application\": \"square\", \"targetResults\": 5, \"maxSuccessResults\": 4", "/maxSuccessResults: It is less than the 5 results that are made from the start. Take 5 or more.")]
-    [InlineData("\"application\": \"square\", \"maxTotalResults\": 5", "/maxTotalResults: It is less than the 6 successful results that may come. Take 6 or more.")]
+    [InlineData("\"application\": \"square\", \"version\": 2", "/version: There is no version 2 of 'square'. Available versions: 1.")]
+    [InlineData("\"application\": \"square\", \"minQuorum\": 3, \"targetResults\": 2", "/targetResults: 2 results cannot reach a quorum of 3. Use at least 3.")]
+    [InlineData("\"application\": \"square\", \"targetResults\": 5, \"maxSuccessResults\": 4", "/maxSuccessResults: Must be at least 5, the initial number of results.")]
+    [InlineData("\"application\": \"square\", \"maxTotalResults\": 5", "/maxTotalResults: Must be at least 6, the limit on successful results.")]
     [InlineData("\"application\": \"square\", \"delayBound\": \"1ms\"", "/delayBound: 1ms is outside 1s to 60d.")]
     [InlineData("\"application\": \"square\", \"minQuorums\": 3", "/minQuorums: There is no field 'minQuorums' here. Did you mean 'minQuorum'?")]
-    [InlineData("\"application\": \"square\", \"project\": \"../x\"", "/project: A project's name holds letters, digits, '-' and '_' only, and starts with a letter or a digit.")]
+    [InlineData("\"application\": \"square\", \"project\": \"../x\"", "/project: A project name must contain only letters, digits, '-' and '_', and start with a letter or a digit.")]
     public void Read_Fault_IsToldWithItsPlace(string fields, string expected) =>
         Assert.Contains(expected, Assert.Throws<SpecException>(() => Read($$"""{ "kind": "grid", "name": "n", {{fields}} }""")).Message, StringComparison.Ordinal);
 

@@ -59,7 +59,7 @@ public sealed class AlignmentApplication : IGridApplication
         await foreach (var read in ReadsAsync(source, parameters, scoring, store, ct))
         {
             if (read.Codes.Length > scoring.MaxQuery)
-                throw new InvalidDataException($"The read '{read.Name}' has {read.Codes.Length:N0} letters; with this scoring, at most {scoring.MaxQuery:N0} are aligned. Cut it, or choose another scoring.");
+                throw new InvalidDataException($"The read '{read.Name}' has {read.Codes.Length:N0} letters; the limit with this scoring is {scoring.MaxQuery:N0}. Trim it, or change the scoring.");
             if (reads.Count == parameters.ReadsPerUnit || letters + read.Codes.Length > MaxUnitLetters)
             {
                 yield return Draft(number++, Unit(), letters);
@@ -90,10 +90,10 @@ public sealed class AlignmentApplication : IGridApplication
     {
         var unit = AlignmentUnit.Parse(payload.Input.Span);
         if (!payload.SharedFilePaths.TryGetValue(unit.Reference, out var path))
-            throw new InvalidDataException($"The work unit '{payload.UnitName}' came without its reference '{unit.Reference}'.");
+            throw new InvalidDataException($"The work unit '{payload.UnitName}' is missing its reference '{unit.Reference}'.");
         var file = new FileInfo(path);
         if (file.Length > FastaParser.MaxBytes)
-            throw new InvalidDataException($"The reference '{unit.Reference}' has {ByteSize.Format(file.Length)}; at most {ByteSize.Format(FastaParser.MaxBytes)} are read.");
+            throw new InvalidDataException($"The reference '{unit.Reference}' is {ByteSize.Format(file.Length)}; the limit is {ByteSize.Format(FastaParser.MaxBytes)}.");
         var reference = FastaParser.Parse(File.ReadAllBytes(path), unit.Scoring.ToScoring().Alphabet, unit.Reference);
         return new AlignmentComputation(unit, payload.Input.Span, reference, checkpoint.Span, width, step);
     }
@@ -127,7 +127,8 @@ public sealed class AlignmentApplication : IGridApplication
                 throw new InvalidDataException($"Row {row} of {path}: a read needs a name and a sequence.");
             var (name, text) = (reader.GetString(0), reader.GetString(1));
             if (name.Length is 0 or > FastaParser.MaxName || name.AsSpan().ContainsAnyExceptInRange('!', '~'))
-                throw new InvalidDataException($"Row {row} of {path}: a read's name has 1 to {FastaParser.MaxName} visible ASCII characters and no blanks.");
+                throw new InvalidDataException(
+                    $"Row {row} of {path}: a read name must be 1 to {FastaParser.MaxName} printable ASCII characters, no spaces.");
             letters += text.Length;
             if (letters > FastaParser.MaxBytes)
                 throw new InvalidDataException($"{path} has more than {ByteSize.Format(FastaParser.MaxBytes)} of sequences. Split it.");
@@ -148,7 +149,7 @@ public sealed class AlignmentApplication : IGridApplication
         var info = await store.FindAsync(DatasetFolders.Container, path, ct)
             ?? throw new InvalidDataException($"There is no file '{path}' in '{DatasetFolders.Container}'. Upload it.");
         if (info.Length > FastaParser.MaxBytes)
-            throw new InvalidDataException($"FASTA file '{path}' has {ByteSize.Format(info.Length)}; at most {ByteSize.Format(FastaParser.MaxBytes)} are read. Split it.");
+            throw new InvalidDataException($"FASTA file '{path}' is {ByteSize.Format(info.Length)}; the limit is {ByteSize.Format(FastaParser.MaxBytes)}. Split it.");
         return await store.ReadAllAsync(DatasetFolders.Container, path, ct);
     }
 }

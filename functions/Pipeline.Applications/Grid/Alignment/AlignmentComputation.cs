@@ -45,7 +45,7 @@ internal sealed class AlignmentComputation : IGridComputation
         foreach (var read in _reads)
         {
             if (read.Codes.Length == 0 || read.Codes.Length > _scoring.MaxQuery)
-                throw new InvalidDataException($"The read '{read.Name}' has {read.Codes.Length:N0} letters; with this scoring, 1 to {_scoring.MaxQuery:N0} are aligned.");
+                throw new InvalidDataException($"The read '{read.Name}' has {read.Codes.Length:N0} letters; this scoring supports 1 to {_scoring.MaxQuery:N0}.");
         }
         _order = [.. Enumerable.Range(0, _reads.Count).OrderBy(i => _reads[i].Codes.Length)];
         _readsPerBatch = unit.BothStrands ? BatchQueries / 2 : BatchQueries;
@@ -130,14 +130,14 @@ internal sealed class AlignmentComputation : IGridComputation
     private void Continue(AlignmentCheckpoint checkpoint)
     {
         if (checkpoint.Input != _input || checkpoint.Rows.Count > _reads.Count || checkpoint.Rows.Count < _reads.Count && checkpoint.Rows.Count % _readsPerBatch != 0)
-            throw new InvalidDataException("The checkpoint is of another work unit.");
+            throw new InvalidDataException("The checkpoint belongs to another work unit.");
         _rows.AddRange(checkpoint.Rows);
         BeginBatch();
         var inReference = checkpoint.Sequence == _reference.Count ? checkpoint.Column == 0
             : checkpoint.Sequence >= 0 && checkpoint.Sequence < _reference.Count && checkpoint.Column >= 0 && checkpoint.Column < _reference[checkpoint.Sequence].Codes.Length;
         if (!inReference || checkpoint.Standings.Count != _standings.Length || checkpoint.Standings.Any(s => s.Score < 0 || s.Score > LaneElements.MaxScore
             || s.Sequence < 0 || s.Sequence >= _reference.Count || s.End < 0 || s.End >= _reference[s.Sequence].Codes.Length))
-            throw new InvalidDataException("The checkpoint is damaged: it names places that are not in the reference.");
+            throw new InvalidDataException("The checkpoint is corrupt: it refers to positions outside the reference.");
         (_sequence, _column) = (checkpoint.Sequence, checkpoint.Column);
         checkpoint.Standings.ToArray().CopyTo(_standings, 0);
     }

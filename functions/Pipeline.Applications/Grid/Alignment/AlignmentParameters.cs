@@ -13,26 +13,28 @@ internal sealed record AlignmentParameters(
     public static class Fields
     {
         public static readonly SpecTable Table = new();
-        public static readonly SpecField<string?> Reference = Table.Text("reference", "The reference: a FASTA file, as a path in the container datasets.", required: true);
+        public static readonly SpecField<string?> Reference = Table.Text("reference", "The reference: a FASTA file, as a path in the datasets container.", required: true);
         public static readonly SpecField<SpecReader> Scoring = Table.SectionOrEmpty("scoring", ScoringSpec.Fields.Table, "How alignments are scored.");
         public static readonly SpecField<string?> Strands = Table.Choice("strands", ["both", "forward"], "Which strands of DNA are searched; both by default.");
 
         public static readonly SpecTable Simulated = new();
         public static readonly SpecField<long> Seed = Simulated.Integer("seed", long.MinValue, long.MaxValue, 1, "Random seed.");
         public static readonly SpecField<int> Length = Simulated.Integer("length", 1, 4_096, 100, "Length of a read in letters of the reference.");
-        public static readonly SpecField<double> Substitutions = Simulated.Number("substitutions", 0, 1, 0.02, "The share of letters that are substituted.");
+        public static readonly SpecField<double> Substitutions = Simulated.Number("substitutions", 0, 1, 0.02,
+            "The fraction of letters that are substituted.");
         public static readonly SpecField<double> Insertions = Simulated.Number("insertions", 0, 0.5, 0.005, "Inserted letters, per letter of the reference.");
-        public static readonly SpecField<double> Deletions = Simulated.Number("deletions", 0, 0.9, 0.005, "The share of letters that are deleted.");
-        public static readonly SpecField<int?> Count = Simulated.Integer("count", 1, 100_000_000, "How many.", required: true);
+        public static readonly SpecField<double> Deletions = Simulated.Number("deletions", 0, 0.9, 0.005,
+            "The fraction of letters that are deleted.");
+        public static readonly SpecField<int?> Count = Simulated.Integer("count", 1, 100_000_000, "Number of reads.", required: true);
         public static readonly SpecField<SpecReader?> Reads = Table.Section("reads", Simulated, "Reads simulated from the reference, instead of an input.");
 
         public static readonly SpecTable ColumnTable = new();
-        public static readonly SpecField<string?> NameColumn = ColumnTable.Text("name", "The column of names; 'name' by default.");
-        public static readonly SpecField<string?> SequenceColumn = ColumnTable.Text("sequence", "The column of sequences; 'sequence' by default.");
+        public static readonly SpecField<string?> NameColumn = ColumnTable.Text("name", "The name column; 'name' by default.");
+        public static readonly SpecField<string?> SequenceColumn = ColumnTable.Text("sequence", "The sequence column; 'sequence' by default.");
         public static readonly SpecField<SpecReader?> Columns = Table.Section("columns", ColumnTable, "The columns of a dataset of reads.");
 
         public static readonly SpecField<int> MinScore = Table.Integer("minScore", 1, LaneElements.MaxScore, 1, "The lowest score that is reported.");
-        public static readonly SpecField<int> ReadsPerUnit = Table.Integer("readsPerUnit", 1, MaxReadsPerUnit, 256, "Reads of a work unit.");
+        public static readonly SpecField<int> ReadsPerUnit = Table.Integer("readsPerUnit", 1, MaxReadsPerUnit, 256, "Reads per work unit.");
     }
 
     public static AlignmentParameters Read(GridSource source, ICollection<SpecFault> faults)
@@ -45,7 +47,7 @@ internal sealed record AlignmentParameters(
         var scoring = ScoringSpec.Read(spec.Read(Fields.Scoring));
         var strands = spec.Read(Fields.Strands);
         if (strands == "both" && !scoring.IsDna)
-            spec.Fault("strands", "Proteins have no other strand. Leave it out.");
+            spec.Fault("strands", "Proteins have no reverse strand. Remove 'strands'.");
         var reads = spec.Read(Fields.Reads);
         var columns = spec.Read(Fields.Columns);
         var parameters = new AlignmentParameters(reference, scoring, scoring.IsDna && strands != "forward",
@@ -56,7 +58,8 @@ internal sealed record AlignmentParameters(
         columns?.End();
         spec.End();
         if (found.Count == 0 && parameters.Simulated is { } simulated && simulated.Length > scoring.ToScoring().MaxQuery / 2)
-            found.Add(new SpecFault("/parameters/reads/length", $"With this scoring, reads are simulated with up to {scoring.ToScoring().MaxQuery / 2:N0} letters."));
+            found.Add(new SpecFault("/parameters/reads/length",
+                $"With this scoring, simulated reads can have at most {scoring.ToScoring().MaxQuery / 2:N0} letters."));
         CheckInput(source, parameters.Simulated is not null, columns is not null, found);
         foreach (var fault in found)
             faults.Add(fault);
@@ -70,8 +73,8 @@ internal sealed record AlignmentParameters(
     {
         var inputs = (source.Dataset is null ? 0 : 1) + (source.File is null ? 0 : 1) + (simulated ? 1 : 0);
         if (inputs != 1)
-            faults.Add(new SpecFault("/input", $"The reads come from one of 'input.file' (FASTA), 'input.dataset' (Parquet) and 'parameters.reads' (simulated); here are {inputs} of them."));
+            faults.Add(new SpecFault("/input", $"Set exactly one of 'input.file' (FASTA), 'input.dataset' (Parquet) and 'parameters.reads' (simulated); found {inputs}."));
         if (columns && source.Dataset is null)
-            faults.Add(new SpecFault("/parameters/columns", "Only a dataset has columns. Leave it out, or name a dataset."));
+            faults.Add(new SpecFault("/parameters/columns", "Only a dataset has columns. Remove this field, or set 'input.dataset'."));
     }
 }

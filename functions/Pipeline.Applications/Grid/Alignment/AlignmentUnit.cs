@@ -17,9 +17,9 @@ internal sealed record AlignmentUnit(string Reference, ScoringSpec Scoring, bool
     {
         var unit = UnitJson.Read<AlignmentUnit>(input, "work unit's input");
         if (unit.Count is < 1 or > AlignmentParameters.MaxReadsPerUnit || unit.First < 0 || unit.MinScore < 1 || (unit.Reads is null) == (unit.Simulated is null) || unit.Reads is { } reads && reads.Count != unit.Count)
-            throw new InvalidDataException("The work unit's input is damaged: it does not say which reads it has.");
+            throw new InvalidDataException("The work unit's input is corrupt: it does not specify its reads.");
         if (unit.Simulated is { } simulated && (simulated.Length is < 1 or > 4_096 || simulated.Substitutions is not (>= 0 and <= 1) || simulated.Insertions is not (>= 0 and <= 0.5) || simulated.Deletions is not (>= 0 and <= 0.9)))
-            throw new InvalidDataException("The work unit's input is damaged: its simulated reads are out of bounds.");
+            throw new InvalidDataException("The work unit's input is corrupt: its simulated reads are out of bounds.");
         return unit;
     }
 }

@@ -28,7 +28,7 @@ internal static class FastaParser
         if (text is [0x1F, 0x8B, ..])
             text = Unpack(text, file);
         if (text.Length > MaxBytes)
-            throw Wrong(file, $"it has {ByteSize.Format(text.Length)}; at most {ByteSize.Format(MaxBytes)} are read. Split it.");
+            throw Wrong(file, $"it is {ByteSize.Format(text.Length)}; the limit is {ByteSize.Format(MaxBytes)}. Split it.");
         if (text.StartsWith(Encoding.UTF8.Preamble))
             text = text[Encoding.UTF8.Preamble.Length..];
         var sequences = new List<Sequence>();
@@ -42,7 +42,7 @@ internal static class FastaParser
             var line = end < 0 ? text : text[..end];
             text = end < 0 ? [] : text[(end + 1)..];
             if (line.Length > MaxLine)
-                throw Wrong(file, $"line {number} has {ByteSize.Format(line.Length)}; at most {ByteSize.Format(MaxLine)} are read.");
+                throw Wrong(file, $"line {number} is {ByteSize.Format(line.Length)}; the limit is {ByteSize.Format(MaxLine)}.");
             line = line.TrimEnd("\r \t"u8);
             if (line.IsEmpty)
                 continue;
@@ -64,7 +64,7 @@ internal static class FastaParser
                 continue;
             }
             if (name is null)
-                throw Wrong(file, $"line {number} stands before the first header. A FASTA file begins with a line such as '>name'.");
+                throw Wrong(file, $"line {number} comes before the first header. A FASTA file must start with a line such as '>name'.");
             for (var column = 0; column < line.Length; column++)
             {
                 if (!alphabet.TryCode(line[column], out var code))
@@ -73,7 +73,7 @@ internal static class FastaParser
             }
         }
         Close(file, sequences, name, codes, mayBeEmpty);
-        return sequences.Count > 0 ? sequences : throw Wrong(file, "there is no sequence in it.");
+        return sequences.Count > 0 ? sequences : throw Wrong(file, "it contains no sequences.");
     }
 
     private static byte[] Unpack(ReadOnlySpan<byte> packed, string file)
@@ -85,9 +85,9 @@ internal static class FastaParser
         }
         catch (InvalidDataException e)
         {
-            throw Wrong(file, $"it cannot be unpacked ({e.Message.TrimEnd('.')}).");
+            throw Wrong(file, $"it cannot be decompressed ({e.Message.TrimEnd('.')}).");
         }
-        return text ?? throw Wrong(file, $"it has more than {ByteSize.Format(MaxBytes)} when unpacked, which is the most that is read. Split it.");
+        return text ?? throw Wrong(file, $"it exceeds the limit of {ByteSize.Format(MaxBytes)} when decompressed. Split it.");
     }
 
     private static void Close(string file, List<Sequence> sequences, string? name, List<byte> codes, bool mayBeEmpty)
@@ -110,9 +110,9 @@ internal static class FastaParser
         if (word.IsEmpty)
             throw Wrong(file, $"the header in line {line} has no name. Write '>name'.");
         if (word.Length > MaxName)
-            throw Wrong(file, $"the name in line {line} has {word.Length} characters; {MaxName} are allowed.");
+            throw Wrong(file, $"the name in line {line} has {word.Length} characters; the limit is {MaxName}.");
         return !word.ContainsAnyExceptInRange((byte)'!', (byte)'~') ? Encoding.ASCII.GetString(word)
-            : throw Wrong(file, $"the name in line {line} has characters other than visible ASCII.");
+            : throw Wrong(file, $"the name in line {line} has characters other than printable ASCII.");
     }
 
     private static string Shown(byte letter) => letter is > 32 and < 127 ? $"'{(char)letter}'" : $"the byte 0x{letter:x2}";

@@ -14,17 +14,18 @@ internal sealed record ScoringSpec(string Matrix, int Match, int Mismatch, int G
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<string> Matrix = Table.Choice("matrix", [.. Scoring.Matrices], Scoring.DnaMatrix, "Substitution matrix: DNA, or a published matrix for proteins.");
-        public static readonly SpecField<int> Match = Table.Integer("match", 1, Scoring.MaxPenalty, 2, "The score of equal bases; DNA only.");
-        public static readonly SpecField<int> Mismatch = Table.Integer("mismatch", -Scoring.MaxPenalty, 0, -3, "The score of different bases; DNA only.");
+        public static readonly SpecField<int> Match = Table.Integer("match", 1, Scoring.MaxPenalty, 2, "Match score; DNA only.");
+        public static readonly SpecField<int> Mismatch = Table.Integer("mismatch", -Scoring.MaxPenalty, 0, -3, "Mismatch score; DNA only.");
         public static readonly Gaps Dna = new(Table.When(Matrix, Scoring.DnaMatrix), 5, 2);
         public static readonly Gaps Protein = new(Table.When(Matrix, [.. Scoring.Matrices.Where(m => m != Scoring.DnaMatrix)]), 11, 1);
     }
 
     public sealed class Gaps(SpecTable table, int open, int extend)
     {
-        public SpecField<int> Open { get; } = table.Integer("gapOpen", 0, Scoring.MaxPenalty, open, "Cost of opening a gap.");
+        public SpecField<int> Open { get; } = table.Integer("gapOpen", 0, Scoring.MaxPenalty, open, "Gap open penalty.");
 
-        public SpecField<int> Extend { get; } = table.Integer("gapExtend", 1, Scoring.MaxPenalty, extend, "Cost of each letter of a gap.");
+        public SpecField<int> Extend { get; } = table.Integer("gapExtend", 1, Scoring.MaxPenalty, extend,
+            "Gap extension penalty, per letter.");
     }
 
     public static ScoringSpec Read(SpecReader spec)
@@ -46,7 +47,7 @@ internal sealed record ScoringSpec(string Matrix, int Match, int Mismatch, int G
     {
         if (!Scoring.Matrices.Contains(Matrix) || Match is < 1 or > Scoring.MaxPenalty || Mismatch is < -Scoring.MaxPenalty or > 0
             || GapOpen is < 0 or > Scoring.MaxPenalty || GapExtend is < 1 or > Scoring.MaxPenalty)
-            throw new InvalidDataException("The work unit's scoring is not one that there is.");
+            throw new InvalidDataException("The work unit's scoring is not supported.");
         return IsDna ? Scoring.Dna(Match, Mismatch, GapOpen, GapExtend) : Scoring.Protein(Matrix, GapOpen, GapExtend);
     }
 }

@@ -22,7 +22,7 @@ internal sealed record Detection(string Kind, long Transform, double Frequency, 
 
     public static Detection From(object?[] row) => row is [string kind, long transform, double frequency, double drift, double time, var width, double power, double threshold]
         ? new Detection(kind, transform, frequency, drift, time, (double?)width, power, threshold)
-        : throw new InvalidDataException("A detection lacks a value.");
+        : throw new InvalidDataException("A detection is missing a value.");
 
     public object?[] Values() => [Kind, Transform, Frequency, Drift, Time, Width, Power, Threshold];
 }

@@ -52,7 +52,8 @@ public sealed class SignalApplication : IGridApplication
         }
         var (rate, count, file) = source.File is null ? (parameters.Rate!.Value, parameters.Samples, null) : await WavAsync(store, source.File, ct);
         if (count < parameters.Block)
-            throw new InvalidDataException($"The recording has {count:N0} samples, less than a block of {parameters.Block:N0}. Take a smaller block.");
+            throw new InvalidDataException(
+                $"The recording has {count:N0} samples, fewer than one block of {parameters.Block:N0}. Use a smaller block.");
         for (var first = 0L; first + parameters.Block <= count; first += parameters.Block)
         {
             foreach (var draft in Units(parameters, rate, first, file, null, count * WavFile.Frame))
@@ -70,7 +71,7 @@ public sealed class SignalApplication : IGridApplication
         if (unit.File is not null)
         {
             if (!payload.SharedFilePaths.TryGetValue(unit.File, out var path))
-                throw new InvalidDataException($"The work unit '{payload.UnitName}' came without its recording '{unit.File}'.");
+                throw new InvalidDataException($"The work unit '{payload.UnitName}' is missing its recording '{unit.File}'.");
             using var stream = File.OpenRead(path);
             var head = new byte[(int)Math.Min(stream.Length, WavFile.HeadBytes)];
             stream.ReadExactly(head);
@@ -113,7 +114,8 @@ public sealed class SignalApplication : IGridApplication
     {
         var info = await store.FindAsync(DatasetFolders.Container, file, ct) ?? throw new InvalidDataException($"There is no file '{file}' in '{DatasetFolders.Container}'. Upload it.");
         if (info.Length > WavFile.MaxBytes)
-            throw new InvalidDataException($"'{file}' has {ByteSize.Format(info.Length)}; a WAV file has at most {ByteSize.Format(WavFile.MaxBytes)}.");
+            throw new InvalidDataException(
+                $"'{file}' is {ByteSize.Format(info.Length)}; the limit for WAV files is {ByteSize.Format(WavFile.MaxBytes)}.");
         var head = new byte[(int)Math.Min(info.Length, WavFile.HeadBytes)];
         await store.ReadRangeAsync(DatasetFolders.Container, file, 0, head, info.ETag, ct);
         var wav = WavFile.Parse(head, info.Length, file);
@@ -136,7 +138,8 @@ public sealed class SignalApplication : IGridApplication
             }
         }
         if (first == 0)
-            throw new InvalidDataException($"Dataset '{dataset}' has {filled:N0} samples, less than a block of {parameters.Block:N0}. Take a smaller block.");
+            throw new InvalidDataException(
+                $"Dataset '{dataset}' has {filled:N0} samples, fewer than one block of {parameters.Block:N0}. Use a smaller block.");
     }
 
     private static List<(double, double)> Rows(DbDataReader reader, string path)
@@ -146,7 +149,7 @@ public sealed class SignalApplication : IGridApplication
         while (reader.Read())
         {
             if (reader.IsDBNull(0) || reader.IsDBNull(1) || !double.IsFinite(reader.GetDouble(0)) || !double.IsFinite(reader.GetDouble(1)))
-                throw new InvalidDataException($"Row {rows.Count} of {path}: a sample needs two numbers, in phase and in quadrature.");
+                throw new InvalidDataException($"Row {rows.Count} of {path}: a sample needs two numbers, in-phase and quadrature.");
             if (rows.Count == Most)
                 throw new InvalidDataException($"{path} has more than {Most:N0} rows. Split it.");
             rows.Add((reader.GetDouble(0), reader.GetDouble(1)));

@@ -27,7 +27,7 @@ internal sealed class SignalComputation : IGridComputation
             return;
         var saved = UnitJson.Read<SignalCheckpoint>(checkpoint, "checkpoint");
         if (saved.Input != _input || saved.Done < 0 || saved.Done > Total)
-            throw new InvalidDataException("The checkpoint is of another work unit.");
+            throw new InvalidDataException("The checkpoint belongs to another work unit.");
         _done = saved.Done;
         foreach (var detection in saved.Found)
             Keep(detection);

@@ -13,14 +13,14 @@ internal sealed record SignalParameters(
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<double?> Rate = Table.Number("rate", 1, 1e9, "Samples per second; a WAV file has its own.");
-        public static readonly SpecField<int?> Block = Power("block", "Samples per unit, a power of two; 262144 by default.");
+        public static readonly SpecField<int?> Block = Power("block", "Samples per work unit, a power of two; 262144 by default.");
         public static readonly SpecField<int?> Shortest = Power("shortestTransform", "The shortest transform, a power of two up to the block; 1024 by default.");
         public static readonly SpecField<int?> Longest = Power("longestTransform", "The longest transform, a power of two from the shortest to the block; a quarter of the block by default.");
 
         public static readonly SpecTable DriftTable = new();
         public static readonly SpecField<double> DriftStep = DriftTable.Number("step", 1e-9, 1e6, 0.1, "Step between drift rates.");
-        public static readonly SpecField<double> DriftFrom = DriftTable.Number("from", -1e6, 1e6, 0, "The least.");
-        public static readonly SpecField<double> DriftTo = DriftTable.Number("to", -1e6, 1e6, 0, "The greatest.");
+        public static readonly SpecField<double> DriftFrom = DriftTable.Number("from", -1e6, 1e6, 0, "The lowest drift rate.");
+        public static readonly SpecField<double> DriftTo = DriftTable.Number("to", -1e6, 1e6, 0, "The highest drift rate.");
         public static readonly SpecField<SpecReader> Drift = Table.SectionOrEmpty("drift", DriftTable, "Drift rates to search, in Hz per second.");
 
         public static readonly SpecTable ThresholdTable = new();
@@ -36,9 +36,10 @@ internal sealed record SignalParameters(
         public static readonly SpecField<SpecReader> Columns = Table.SectionOrEmpty("columns", ColumnTable, "The columns of a dataset with a recording.");
 
         public static readonly SpecTable RecordingTable = new();
-        public static readonly SpecField<long?> Samples = RecordingTable.Integer("samples", SignalUnit.LeastTransform, 1L << 40, "How many samples it has: at least a block.", required: true);
+        public static readonly SpecField<long?> Samples = RecordingTable.Integer("samples", SignalUnit.LeastTransform, 1L << 40, "Number of samples; at least one block.", required: true);
         public static readonly SpecField<long> Seed = RecordingTable.Integer("seed", long.MinValue, long.MaxValue, 1, "Random seed of the noise.");
-        public static readonly SpecField<IReadOnlyList<SpecReader>> Signals = RecordingTable.Sections("signals", SyntheticSignal.Fields.Table, "Its carriers.", MostSignals);
+        public static readonly SpecField<IReadOnlyList<SpecReader>> Signals = RecordingTable.Sections(
+            "signals", SyntheticSignal.Fields.Table, "The carrier signals.", MostSignals);
         public static readonly SpecField<SpecReader?> Recording = Table.Section("recording", RecordingTable, "A synthetic recording, instead of an input.");
 
         private static SpecField<int?> Power(string name, string about) => Table.Integer(name, SignalUnit.LeastTransform, SignalUnit.MaxBlock, about);
@@ -56,9 +57,9 @@ internal sealed record SignalParameters(
         var (from, to) = (drifts.Read(Fields.DriftFrom), drifts.Read(Fields.DriftTo));
         var (first, last) = (Math.Round(from / step), Math.Round(to / step));
         if (last < first)
-            drifts.Fault("to", "It is less than 'from'.");
+            drifts.Fault("to", "Must not be less than 'from'.");
         else if (Math.Max(Math.Abs(first), Math.Abs(last)) > SignalUnit.MaxDrifts || last - first >= SignalUnit.MaxDrifts)
-            drifts.Fault("step", $"That makes more than {SignalUnit.MaxDrifts:N0} drift rates. Take a larger step.");
+            drifts.Fault("step", $"This gives more than {SignalUnit.MaxDrifts:N0} drift rates. Use a larger step.");
         else
             last = Math.Min(last, first + SignalUnit.MaxDrifts - 1);
         drifts.End();
@@ -74,16 +75,16 @@ internal sealed record SignalParameters(
         var seed = recording?.Read(Fields.Seed) ?? 1;
         var signals = recording?.Read(Fields.Signals).Select(signal => SyntheticSignal.Read(signal, rate ?? 1e9)).ToList();
         if (samples > 0 && samples < block)
-            recording!.Fault("samples", $"{samples} samples make no block of {block}. Take more, or a smaller 'block'.");
+            recording!.Fault("samples", $"{samples} samples do not fill a block of {block}. Use more samples or a smaller 'block'.");
         recording?.End();
         spec.End();
         var inputs = (source.Dataset is null ? 0 : 1) + (source.File is null ? 0 : 1) + (recording is null ? 0 : 1);
         if (inputs != 1)
-            found.Add(new SpecFault("/input", $"The recording is one of 'input.file' (WAV), 'input.dataset' (Parquet) and 'parameters.recording' (synthetic); here are {inputs} of them."));
+            found.Add(new SpecFault("/input", $"Set exactly one of 'input.file' (WAV), 'input.dataset' (Parquet) and 'parameters.recording' (synthetic); found {inputs}."));
         if (source.File is null && rate is null)
-            found.Add(new SpecFault("/parameters/rate", "The field 'rate' is missing: how many samples a second there are."));
+            found.Add(new SpecFault("/parameters/rate", "The field 'rate' is missing: the number of samples per second."));
         else if (source.File is not null && rate is not null)
-            found.Add(new SpecFault("/parameters/rate", "A WAV file says itself how many samples a second it has. Leave it out."));
+            found.Add(new SpecFault("/parameters/rate", "A WAV file specifies its own sample rate. Remove 'rate'."));
         foreach (var fault in found)
             faults.Add(fault);
         return new SignalParameters(rate, samples, recording is null ? null : new SyntheticRecording(seed, signals!), block, transforms, (int)first, (int)(last - first) + 1, step, perUnit, spike, gaussian, inPhase, quadrature);
@@ -103,13 +104,13 @@ internal sealed record SignalParameters(
             return null;
         if (number < min || number > max)
         {
-            spec.Fault(field.Name, $"{number} is outside {min} to {max}.");
+            spec.Fault(field.Name, $"{number} is not between {min} and {max}.");
             return null;
         }
         if (BitOperations.IsPow2(number))
             return number;
         var above = BitOperations.RoundUpToPowerOf2((uint)number);
-        spec.Fault(field.Name, $"{number} is not a power of two. Take {above / 2} or {above}.");
+        spec.Fault(field.Name, $"{number} is not a power of two. Use {above / 2} or {above}.");
         return null;
     }
 }

@@ -49,14 +49,14 @@ internal sealed record SignalUnit(
     public static (SignalUnit Unit, Samples? Samples) Parse(ReadOnlySpan<byte> input)
     {
         if (input.Length < 4 || BinaryPrimitives.ReadInt32LittleEndian(input) is var length && (length < 0 || length > input.Length - 4))
-            throw new InvalidDataException("The work unit's input is cut off.");
+            throw new InvalidDataException("The work unit's input is truncated.");
         var unit = UnitJson.Read<SignalUnit>(input.Slice(4, length), "work unit's input");
         var rest = input[(4 + length)..];
         if (unit.Count < LeastTransform || unit.Count > MaxBlock || !BitOperations.IsPow2(unit.Count) || unit.First < 0 || unit.Rate is not (> 0 and <= 1e9)
             || unit.Transforms.Count is 0 or > 16 || unit.Transforms.Any(t => t < LeastTransform || t > unit.Count || !BitOperations.IsPow2(t)) || unit.Transforms.Distinct().Count() != unit.Transforms.Count
             || unit.Drifts is < 1 or > MaxDrifts || Math.Abs((long)unit.FirstDrift) > MaxDrifts || unit.DriftStep is not (> 0 and <= 1e6) || unit.Spike is not (> 0 and <= 1e9) || unit.Gaussian is not (> 0 and <= 1e9)
             || unit.Synthetic is not null && unit.File is not null || rest.Length != (unit.Synthetic is null && unit.File is null ? unit.Count * 8 : 0))
-            throw new InvalidDataException("The work unit's input is damaged: what it asks for is out of bounds.");
+            throw new InvalidDataException("The work unit's input is corrupt: its parameters are out of range.");
         return (unit, rest.IsEmpty ? null : Pairs(rest));
     }
 
@@ -65,6 +65,6 @@ internal sealed record SignalUnit(
         var (real, imaginary) = (new double[bytes.Length / 8], new double[bytes.Length / 8]);
         for (var i = 0; i < real.Length; i++)
             (real[i], imaginary[i]) = (BinaryPrimitives.ReadSingleLittleEndian(bytes[(i * 8)..]), BinaryPrimitives.ReadSingleLittleEndian(bytes[(i * 8 + 4)..]));
-        return real.Concat(imaginary).All(double.IsFinite) ? new Samples(real, imaginary) : throw new InvalidDataException("The work unit's input has samples that are no numbers.");
+        return real.Concat(imaginary).All(double.IsFinite) ? new Samples(real, imaginary) : throw new InvalidDataException("The work unit's input has NaN or infinite samples.");
     }
 }

@@ -40,7 +40,7 @@ internal sealed class SignalValidator(Func<ReadOnlyMemory<byte>, ResultTable> re
             // Places are reckoned from whole numbers, without rounding that could differ.
             var d = Detection.From(row);
             if (!found.TryAdd((d.Kind, d.Transform, d.Frequency, d.Drift, d.Time, d.Width), d))
-                throw new InvalidDataException("A detection is there twice.");
+                throw new InvalidDataException("The result has a duplicate detection.");
         }
         return found;
     }

@@ -16,7 +16,7 @@ internal sealed record SyntheticSignal(double Frequency, double Drift, double Po
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<double?> Frequency = Table.Number("frequency", -HighestFrequency, HighestFrequency,
-            "Its frequency at the start, in Hz, up to half the rate either way.", required: true);
+            "The initial frequency in Hz, within plus or minus half the sample rate.", required: true);
         public static readonly SpecField<double> Drift = Table.Number("drift", -1e6, 1e6, 0, "Its drift rate, in Hz per second.");
         public static readonly SpecField<double?> Power = Table.Number("power", 0, 1e6, "Its peak power, relative to the noise.", required: true);
         public static readonly SpecField<double?> Time = Table.Number("time", 0, 1e9, "Time of its peak in seconds; constant by default.");
@@ -28,9 +28,10 @@ internal sealed record SyntheticSignal(double Frequency, double Drift, double Po
         var signal = new SyntheticSignal(
             spec.Read(Fields.Frequency) ?? 0, spec.Read(Fields.Drift), spec.Read(Fields.Power) ?? 0, spec.Read(Fields.Time), spec.Read(Fields.Width));
         if (Math.Abs(signal.Frequency) > rate / 2)
-            spec.Fault("frequency", string.Create(CultureInfo.InvariantCulture, $"{signal.Frequency} is outside {-rate / 2} to {rate / 2}."));
+            spec.Fault("frequency", string.Create(CultureInfo.InvariantCulture,
+                $"{signal.Frequency} is not between {-rate / 2} and {rate / 2}."));
         if (signal.Time is null != signal.Width is null)
-            spec.Fault(signal.Time is null ? "time" : "width", "A signal that comes and goes has a 'time' and a 'width'; one that stays has neither.");
+            spec.Fault(signal.Time is null ? "time" : "width", "Set both 'time' and 'width' for a transient signal, or neither for a constant one.");
         spec.End();
         return signal;
     }

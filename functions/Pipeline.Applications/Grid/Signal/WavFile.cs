@@ -25,7 +25,7 @@ internal sealed record WavFile(int Rate, long Offset, long Count)
     public static WavFile Parse(ReadOnlySpan<byte> head, long length, string file)
     {
         if (head.Length < 12 || !head.StartsWith("RIFF"u8) || !head[8..].StartsWith("WAVE"u8))
-            throw Wrong(file, "it does not begin as one");
+            throw Wrong(file, "it has no WAV header");
         var rate = 0;
         for (var at = 12L; at + 8 <= head.Length;)
         {
@@ -35,7 +35,7 @@ internal sealed record WavFile(int Rate, long Offset, long Count)
             if (chunk.StartsWith("data"u8))
             {
                 var whole = Math.Min(size, length - at) / Frame;
-                return rate > 0 && whole > 0 ? new WavFile(rate, at, whole) : throw Wrong(file, rate > 0 ? "there are no samples in it" : "its samples stand before their format");
+                return rate > 0 && whole > 0 ? new WavFile(rate, at, whole) : throw Wrong(file, rate > 0 ? "it contains no samples" : "its data chunk precedes its format chunk");
             }
             if (chunk.StartsWith("fmt "u8))
                 rate = Format(chunk[8..], size, file);
@@ -62,13 +62,13 @@ internal sealed record WavFile(int Rate, long Offset, long Count)
     private static int Format(ReadOnlySpan<byte> format, uint length, string file)
     {
         if (length < 16 || format.Length < 16)
-            throw Wrong(file, "its format is cut off");
+            throw Wrong(file, "its format chunk is truncated");
         var (channels, bits) = (BinaryPrimitives.ReadUInt16LittleEndian(format[2..]), BinaryPrimitives.ReadUInt16LittleEndian(format[14..]));
         var (kind, rate) = (BinaryPrimitives.ReadUInt16LittleEndian(format), BinaryPrimitives.ReadUInt32LittleEndian(format[4..]));
         if (kind is not (1 or 0xFFFE) || channels != 2 || bits != 16 || rate is 0 or > 1_000_000_000)
-            throw Wrong(file, $"it has {channels} channels of {bits} bits; two of 16 bits are read, in phase and in quadrature");
+            throw Wrong(file, $"it has {channels} channels of {bits} bits; expected two 16-bit channels, in-phase and quadrature");
         return (int)rate;
     }
 
-    private static InvalidDataException Wrong(string file, string what) => new($"'{file}' is not a WAV file that can be searched: {what}.");
+    private static InvalidDataException Wrong(string file, string what) => new($"'{file}' is not a supported WAV file: {what}.");
 }

@@ -71,7 +71,7 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
         ArgumentNullException.ThrowIfNull(payload);
         var unit = ModuleUnit.Parse(payload.Input);
         if (!payload.SharedFilePaths.TryGetValue(unit.Module, out var path))
-            throw new InvalidDataException($"The work unit '{payload.UnitName}' came without its module '{unit.Module}'.");
+            throw new InvalidDataException($"The work unit '{payload.UnitName}' is missing its module '{unit.Module}'.");
         return (sandbox ?? throw new NotSupportedException("Modules run on volunteers' machines only.")).Open(path, unit, payload);
     }
 
@@ -83,7 +83,7 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
         var info = await store.FindAsync(DatasetFolders.Container, path, ct)
             ?? throw new InvalidDataException($"There is no file '{path}' in '{DatasetFolders.Container}'. Upload the module.");
         if (info.Length > MaxModuleBytes)
-            throw new InvalidDataException($"The module '{path}' has {ByteSize.Format(info.Length)}; at most {ByteSize.Format(MaxModuleBytes)} are run. Build it with optimisation and without debug information.");
+            throw new InvalidDataException($"The module '{path}' is {ByteSize.Format(info.Length)}; the limit is {ByteSize.Format(MaxModuleBytes)}. Build it with optimisation and without debug information.");
         var start = new byte[Math.Min(ModuleFile.StartBytes, info.Length)];
         var read = await store.ReadRangeAsync(DatasetFolders.Container, path, 0, start, null, ct);
         return ModuleFile.Fault(start.AsSpan(0, read)) is { } fault ? throw new InvalidDataException($"'{path}': {fault}") : info.Length;
@@ -102,7 +102,8 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
         {
             var length = (await store.FindAsync(DatasetFolders.Container, file, ct))?.Length ?? throw new InvalidDataException($"There is no file '{file}' in '{DatasetFolders.Container}'. Upload it.");
             if (length > RecordReader.MaxBytes)
-                throw new InvalidDataException($"'{file}' has {ByteSize.Format(length)}; a work unit can have {ByteSize.Format(RecordReader.MaxBytes)}. Divide it by 'records'.");
+                throw new InvalidDataException($"'{file}' is {ByteSize.Format(length)}; "
+                    + $"the work unit limit is {ByteSize.Format(RecordReader.MaxBytes)}. Split it with 'records'.");
             yield return await store.ReadAllAsync(DatasetFolders.Container, file, ct);
             yield break;
         }
@@ -130,7 +131,7 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
             if (++rows == rowsPerUnit || text.Length > RecordReader.FullBytes)
                 Close();
             if (total > MaxFileBytes)
-                throw new InvalidDataException($"{path} has more than {ByteSize.Format(MaxFileBytes)} in these columns. Divide it into more files.");
+                throw new InvalidDataException($"{path} has more than {ByteSize.Format(MaxFileBytes)} in these columns. Split it into more files.");
         }
         if (text.Length > 0)
             Close();

@@ -17,21 +17,23 @@ internal sealed record ModuleParameters(
     public static class Fields
     {
         public static readonly SpecTable Table = new();
-        public static readonly SpecField<string?> Module = Table.Text("module", "The WebAssembly module (WASI preview 1), as a path in the container datasets.", required: true, maxLength: ObjectName.MaxPathLength);
-        public static readonly SpecField<string?> Arguments = Table.Lines("arguments", "Its arguments.", maxLength: 32_000);
-        public static readonly SpecField<string> Records = Table.Choice("records", ["lines", Fasta, WholeFile], "lines", "What the input file is divided into.");
+        public static readonly SpecField<string?> Module = Table.Text("module", "The WebAssembly module (WASI preview 1), as a path in the datasets container.", required: true, maxLength: ObjectName.MaxPathLength);
+        public static readonly SpecField<string?> Arguments = Table.Lines("arguments", "The module's arguments.", maxLength: 32_000);
+        public static readonly SpecField<string> Records = Table.Choice("records", ["lines", Fasta, WholeFile], "lines",
+            "How the input file is split into records.");
         public static readonly SpecField<int> RecordsPerUnit = Table.Integer("recordsPerUnit", 1, 100_000_000, 1_000, "Records of the file, or rows of the dataset, per work unit.");
-        public static readonly SpecField<IReadOnlyList<string>> InputColumns = Table.Texts("inputColumns", "The columns of a dataset that the module reads, with tabs between them.");
+        public static readonly SpecField<IReadOnlyList<string>> InputColumns = Table.Texts("inputColumns", "The dataset columns that the module reads, passed tab-separated.");
 
         public static readonly SpecTable RangeTable = new();
         public static readonly SpecField<long?> From = RangeTable.Integer("from", long.MinValue, long.MaxValue, "The first number.", required: true);
         public static readonly SpecField<long?> To = RangeTable.Integer("to", long.MinValue, long.MaxValue, "The last number.", required: true);
-        public static readonly SpecField<long?> PerUnit = RangeTable.Integer("perUnit", 1, long.MaxValue, "Numbers per work unit; by default a hundredth of all.");
-        public static readonly SpecField<SpecReader?> Range = Table.Section("range", RangeTable, "Whole numbers, instead of an input: each unit gets its first and last one in a line.");
+        public static readonly SpecField<long?> PerUnit = RangeTable.Integer("perUnit", 1, long.MaxValue, "Numbers per work unit; 1/100 of the range by default.");
+        public static readonly SpecField<SpecReader?> Range = Table.Section("range", RangeTable,
+            "An integer range, instead of an input: each work unit gets its first and last number on one line.");
 
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, string>>> Columns = Table.TextMap("columns",
-            "The columns of the output, whose lines have tabs between the values: text, integer, number or boolean. By default, a line is one text.");
-        public static readonly SpecField<TimeSpan> TimeLimit = Table.Time("timeLimit", TimeSpan.FromSeconds(1), TimeSpan.FromDays(7), TimeSpan.FromHours(1), "How long a unit may compute.");
+            "The columns of the tab-separated output: text, integer, number or boolean. By default, each line is one string.");
+        public static readonly SpecField<TimeSpan> TimeLimit = Table.Time("timeLimit", TimeSpan.FromSeconds(1), TimeSpan.FromDays(7), TimeSpan.FromHours(1), "Time limit per work unit.");
     }
 
     public static ModuleParameters Read(GridSource source, ICollection<SpecFault> faults)
@@ -45,7 +47,7 @@ internal sealed record ModuleParameters(
             module, spec.Read(Fields.Arguments)?.Split('\n') ?? [], spec.Read(Fields.Records), spec.Read(Fields.RecordsPerUnit), spec.Read(Fields.InputColumns),
             ReadRange(spec.Read(Fields.Range)), ReadColumns(spec), spec.Read(Fields.TimeLimit));
         if (parameters.Arguments.Any(argument => argument.Contains('\0', StringComparison.Ordinal)))
-            spec.Fault("arguments", "An argument cannot contain the character NUL.");
+            spec.Fault("arguments", "An argument cannot contain a NUL character.");
         CheckInput(source, spec, parameters.InputColumns.Count > 0);
         spec.End();
         foreach (var fault in found)
@@ -59,7 +61,7 @@ internal sealed record ModuleParameters(
             return null;
         var (from, to, perUnit) = (range.Read(Fields.From) ?? 0, range.Read(Fields.To) ?? 0, range.Read(Fields.PerUnit));
         if (to < from)
-            range.Fault("to", "It is less than 'from'.");
+            range.Fault("to", "Must not be less than 'from'.");
         range.End();
         return NumberRange.Of(from, Math.Max(from, to), perUnit);
     }
@@ -68,7 +70,7 @@ internal sealed record ModuleParameters(
     {
         var columns = spec.Read(Fields.Columns).Select(column => new ModuleColumn(column.Key, column.Value)).ToList();
         if (columns.Find(column => !ModuleColumn.Types.Contains(column.Type)) is { } wrong)
-            spec.Fault("columns", $"'{wrong.Name}' is '{wrong.Type}'; a column is one of: {string.Join(", ", ModuleColumn.Types)}.");
+            spec.Fault("columns", $"'{wrong.Name}' has type '{wrong.Type}'; must be one of: {string.Join(", ", ModuleColumn.Types)}.");
         if (columns.Select(column => column.Name).Distinct(StringComparer.OrdinalIgnoreCase).Count() < columns.Count)
             spec.Fault("columns", "Two columns have the same name.");
         return columns.Count > 0 ? columns : [ModuleColumn.Line];
@@ -78,8 +80,10 @@ internal sealed record ModuleParameters(
     {
         var inputs = (source.Dataset is null ? 0 : 1) + (source.File is null ? 0 : 1) + (spec.Has("range") ? 1 : 0);
         if (inputs != 1)
-            spec.Fault("range", $"A module works on one of 'input.file', 'input.dataset' and 'parameters.range'; here are {inputs} of them.");
+            spec.Fault("range", $"Set exactly one of 'input.file', 'input.dataset' and 'parameters.range'; found {inputs}.");
         if (hasColumns != source.Dataset is not null)
-            spec.Fault("inputColumns", source.Dataset is null ? "Only a dataset has columns. Leave it out, or name a dataset." : "Name the columns of the dataset that the module reads.");
+            spec.Fault("inputColumns", source.Dataset is null
+                ? "Only a dataset has columns. Remove this field, or set 'input.dataset'."
+                : "List the dataset columns that the module reads.");
     }
 }

@@ -18,7 +18,7 @@ internal sealed record ModuleUnit(string Module, IReadOnlyList<string> Arguments
     {
         var end = bytes.Span.IndexOf((byte)'\n');
         if (end < 0)
-            throw new InvalidDataException("The work unit is damaged: its first line has no end.");
+            throw new InvalidDataException("The work unit is corrupt: its first line is not terminated.");
         return UnitJson.Read<ModuleUnit>(bytes.Span[..end], "work unit") with { Input = bytes[(end + 1)..] };
     }
 }

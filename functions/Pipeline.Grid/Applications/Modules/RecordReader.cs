@@ -31,7 +31,7 @@ internal static class RecordReader
         {
             total += line.Length;
             if (total > MaxUnpacked)
-                throw new InvalidDataException($"'{name}' has more than {ByteSize.Format(MaxUnpacked)}. Split it.");
+                throw new InvalidDataException($"'{name}' is larger than {ByteSize.Format(MaxUnpacked)}. Split it.");
             if (!isFasta || line[0] == '>')
             {
                 if (records == perPiece || piece.WrittenCount >= FullBytes)
@@ -90,5 +90,5 @@ internal static class RecordReader
         return packed ? PipeReader.Create(new GZipStream(reader.AsStream(), CompressionMode.Decompress), options) : reader;
     }
 
-    private static InvalidDataException TooLong(string name) => new($"A record of '{name}' has more than {ByteSize.Format(MaxBytes)}, the most that a work unit can have.");
+    private static InvalidDataException TooLong(string name) => new($"A record of '{name}' exceeds the work unit limit of {ByteSize.Format(MaxBytes)}.");
 }

@@ -38,15 +38,15 @@ public class FastaParserTests
         Alphabet.Protein.Decode(FastaParser.Parse(">p\nARNDCQEGHILKMFPSTWYVBZX*JOU"u8, Alphabet.Protein, "p.fasta")[0].Codes));
 
     [Theory]
-    [InlineData("", "there is no sequence")]
-    [InlineData("ACGT\n", "line 1 stands before the first header")]
+    [InlineData("", "it contains no sequences")]
+    [InlineData("ACGT\n", "line 1 comes before the first header")]
     [InlineData(">a\nAC1T\n", "line 2, column 3: '1' is not a DNA letter")]
     [InlineData(">a\nACGT\n\nAC T\n", "line 4, column 3: the byte 0x20 is not a DNA letter")]
     [InlineData(">a\nACGTE\n", "'E' is not a DNA letter")]
     [InlineData(">a\n>b\nACGT\n", "the sequence 'a' is empty")]
     [InlineData(">a\n", "the sequence 'a' is empty")]
     [InlineData("> \nACGT\n", "the header in line 1 has no name")]
-    [InlineData(">na\u00EFve\nACGT\n", "visible ASCII")]
+    [InlineData(">na\u00EFve\nACGT\n", "printable ASCII")]
     public void Parse_WhatIsNoFasta_IsRefusedWithItsPlace(string text, string part) =>
         Assert.Contains(part, Assert.Throws<InvalidDataException>(() => Parse(text)).Message, StringComparison.Ordinal);
 

@@ -146,7 +146,7 @@ public sealed class SignalApplicationTests : IDisposable
     {
         await PutAsync("mono.wav", Wav(8000, 1, new short[1000]));
         await PutAsync("none.wav", "RIFF????WAVEnope"u8.ToArray());
-        foreach (var (file, part) in new[] { ("mono.wav", "1 channels of 16 bits; two of 16 bits are read"), ("none.wav", "it has no samples") })
+        foreach (var (file, part) in new[] { ("mono.wav", "1 channels of 16 bits; expected two 16-bit channels"), ("none.wav", "it has no samples") })
         {
             var e = await Assert.ThrowsAsync<InvalidDataException>(() => SplitAsync(new GridSource(null, file, Json("{}"))));
             Assert.Contains(part, e.Message, StringComparison.Ordinal);

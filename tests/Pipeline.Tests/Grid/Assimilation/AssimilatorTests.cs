@@ -46,7 +46,7 @@ public sealed class AssimilatorTests : IDisposable
         await PutAsync(0, SquareApplication.Answer(6));
         await PutAsync(1, SquareApplication.Answer(6));
 
-        Assert.Contains("what was validated", (await Assert.ThrowsAsync<InvalidDataException>(() => AssimilateAsync(grid))).Message, StringComparison.Ordinal);
+        Assert.Contains("were modified or deleted", (await Assert.ThrowsAsync<InvalidDataException>(() => AssimilateAsync(grid))).Message, StringComparison.Ordinal);
     }
 
     // A unit with two valid results.

@@ -97,10 +97,10 @@ public sealed class ModuleApplicationTests : IDisposable
     }
 
     [Theory]
-    [InlineData("n\tm\nx\t1\n", "'x' is not a value for the column 'n'")]
-    [InlineData("n\tm\n1\n", "Line 1 of the output has 1 values between tabs")]
-    [InlineData("n\tm\n1\t2\n1\t2\t3\n", "Line 2 of the output has more values")]
-    [InlineData("other\n1\n", "columns' names")]
+    [InlineData("n\tm\nx\t1\n", "'x' is not a valid value for column 'n'")]
+    [InlineData("n\tm\n1\n", "Line 1 of the output has 1 tab-separated values")]
+    [InlineData("n\tm\n1\t2\n1\t2\t3\n", "Line 2 of the output has more tab-separated values")]
+    [InlineData("other\n1\n", "column names")]
     public void Read_OutputOfAnotherForm_IsRefusedWithItsLine(string output, string said) =>
         Assert.Contains(said, Assert.Throws<InvalidDataException>(() => For("""{ "n": "integer", "m": "integer" }""").Read(Encoding.UTF8.GetBytes(output))).Message, StringComparison.Ordinal);
 

@@ -19,7 +19,7 @@ public sealed class StandstillTests
         Work(grid, 0, 1);
 
         Assert.Equal(
-            "3 units wait for another volunteer: 2 different ones must agree, and 1 is here. Start more (run --volunteers 2, or pipeline volunteer), or set minQuorum to 1", Reason(grid));
+            "3 units are waiting for another volunteer: 2 different ones must agree, but only 1 has joined. Start more (run --volunteers 2, or pipeline volunteer), or set minQuorum to 1", Reason(grid));
         Assert.Equal(3, _hosts.Request(With(grid, 1), GridRuns.Host(1), GridRuns.Ask(3)).Count);
         Assert.Null(Reason(grid));
     }
@@ -31,20 +31,20 @@ public sealed class StandstillTests
         foreach (var host in new[] { 0, 1 })
             ReportCommand.Report(grid, GridRuns.Host(host), [GridRuns.Failure(_hosts.Request(grid, GridRuns.Host(host), GridRuns.Ask())[0].ResultId)]);
 
-        Assert.Equal("1 unit waits for another volunteer: the 2 who had it did not answer, failed or disagreed. Start one more with 'pipeline volunteer'", Reason(grid));
+        Assert.Equal("1 unit is waiting for another volunteer: the 2 who received it timed out, failed or disagreed. Start one more with 'pipeline volunteer'", Reason(grid));
     }
 
     [Fact]
     public void Reason_NobodyHere_AsksForVolunteers()
     {
-        Assert.Equal("no volunteer is here: start one with 'pipeline volunteer'", Reason(GridRuns.Open(units: 1, hosts: 0)));
-        Assert.Equal("no volunteer is here: start one with 'pipeline volunteer'", Reason(new GridTransaction(GridRuns.Open(units: 1, hosts: 2).State, GridRuns.Start.AddHours(1))));
+        Assert.Equal("no volunteers are connected: start one with 'pipeline volunteer'", Reason(GridRuns.Open(units: 1, hosts: 0)));
+        Assert.Equal("no volunteers are connected: start one with 'pipeline volunteer'", Reason(new GridTransaction(GridRuns.Open(units: 1, hosts: 2).State, GridRuns.Start.AddHours(1))));
     }
 
     [Theory]
-    [InlineData(1, 1L << 36, 1e9, "a unit needs 1.0 MB of memory")]
-    [InlineData(1L << 32, 1, 1e9, "a unit needs 1.0 MB of disk")]
-    [InlineData(1L << 32, 1L << 36, 1, "no volunteer's host is fast enough")]
+    [InlineData(1, 1L << 36, 1e9, "a work unit needs 1.0 MB of memory")]
+    [InlineData(1L << 32, 1, 1e9, "a work unit needs 1.0 MB of disk")]
+    [InlineData(1L << 32, 1L << 36, 1, "no host is fast enough")]
     public void Reason_NoHostIsLargeOrFastEnough_SaysWhatIsMissing(long memory, long disk, double flopsPerSecond, string says)
     {
         var grid = GridRuns.Open(units: 1, hosts: 0, policy: GridRuns.Policy with { DelayBound = TimeSpan.FromSeconds(10) });

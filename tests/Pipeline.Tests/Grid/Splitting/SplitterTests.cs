@@ -55,7 +55,7 @@ public sealed class SplitterTests
 
         var e = await Assert.ThrowsAsync<InvalidDataException>(() => new SharedFiles(_store).PlaceOfAsync("genomes/one.fasta", default));
 
-        Assert.Contains("changed while it was copied", e.Message, StringComparison.Ordinal);
+        Assert.Contains("changed while being copied", e.Message, StringComparison.Ordinal);
         Assert.Empty(((MemoryStore)_store.Inner).Paths("grid"));
         Assert.Equal(0, await new SharedFiles(_store).PlaceOfAsync("genomes/one.fasta", default));
     }
