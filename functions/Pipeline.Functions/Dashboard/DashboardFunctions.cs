@@ -11,7 +11,7 @@ public static class DashboardFunctions
 {
     private static readonly Lazy<PageFiles> s_files = new(() => new PageFiles());
 
-    /// <summary>Gives a file of the page, for every path that no other route takes.</summary>
+    /// <summary>Serves a dashboard file, for any path that matches no other route.</summary>
     // The Functions host tries routes in the order of the functions' names and takes the first that fits: this name must stay the last.
     [Function("WebPages")]
     [DisplayName("Dashboard")]
@@ -26,7 +26,7 @@ public static class DashboardFunctions
         return File(request, path);
     }
 
-    /// <summary>Gives the page that shows the HTTP API.</summary>
+    /// <summary>Serves the HTTP API documentation page.</summary>
     [Function("ApiDocs")]
     [OpenToAll]
     [Answers(200, "text/html", Headers = ["ETag: The version: a request with If-None-Match gets 304 if it is unchanged."])]

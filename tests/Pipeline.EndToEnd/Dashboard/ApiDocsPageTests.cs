@@ -36,7 +36,7 @@ public sealed class ApiDocsPageTests(DashboardSite site)
         await tab.Page.GetByText("TrainingSpec: A training job").ClickAsync();
         await tab.SeesAsync("The loss function");
         var optimizer = tab.Page.Locator("#specs .fields > li").Filter(new LocatorFilterOptions { Has = tab.Page.Locator(":scope > .name", new PageLocatorOptions { HasTextString = "optimizer" }) });
-        await optimizer.GetByText("Its fields").First.ClickAsync();
+        await optimizer.GetByText("Show fields").First.ClickAsync();
 
         await tab.SeesAsync("When type is sgd");
         await tab.LooksRightAsync("api-docs-spec");

@@ -13,8 +13,8 @@ public sealed class FrameTests(DashboardSite site)
         var key = (await site.AppAsync()).Http.DefaultRequestHeaders.GetValues("x-functions-key").Single();
 
         await tab.Page.GetByLabel("Function key").FillAsync("wrong");
-        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Open" }).ClickAsync();
-        await tab.SeesAsync("The app does not accept this key.");
+        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Sign in", Exact = true }).ClickAsync();
+        await tab.SeesAsync("The app rejected this key.");
         await tab.LooksRightAsync("key");
         await tab.Page.GetByLabel("Function key").FillAsync(key);
         await tab.Page.Keyboard.PressAsync("Enter");
@@ -73,7 +73,7 @@ public sealed class FrameTests(DashboardSite site)
         await tab.SeesAsync("sales-by-month");
 
         await tab.Context.SetOfflineAsync(true);
-        await tab.SeesAsync("The app does not answer");
+        await tab.SeesAsync("The app is not responding");
         await tab.AccessibleAsync();
         await tab.Context.SetOfflineAsync(false);
 

@@ -158,11 +158,11 @@ public sealed class JobsViewTests(DashboardSite site)
             """);
         await using var tab = await site.OpenAsync($"/jobs/{id}");
 
-        await tab.Page.GetByText("Spec, as it was sent").ClickAsync();
+        await tab.Page.GetByText("Submitted spec").ClickAsync();
         await tab.SeesAsync("// No shop sells for less than nothing.");
         await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Edit as new" }).ClickAsync();
 
-        await tab.SeesAsync("Valid");
+        await DashboardPage.SeesAsync(tab.Page.GetByText("Valid", new PageGetByTextOptions { Exact = true }));
         Assert.Contains("// No shop sells", await tab.Page.GetByLabel("Spec (JSON").InputValueAsync(), StringComparison.Ordinal);
     }
 
@@ -174,7 +174,7 @@ public sealed class JobsViewTests(DashboardSite site)
         tab.Page.Request += (_, request) => starts += request.Method == "POST" && request.Url.EndsWith("/api/jobs", StringComparison.Ordinal) ? 1 : 0;
         var editor = tab.Page.GetByLabel("Spec (JSON");
         await editor.FillAsync("""{ "kind": "batch", "name": "once", "tables": { "sales": "sales" }, "query": "select count(*) as n from sales" }""");
-        await tab.SeesAsync("Valid");
+        await DashboardPage.SeesAsync(tab.Page.GetByText("Valid", new PageGetByTextOptions { Exact = true }));
 
         await editor.EvaluateAsync("""
             editor => { for (let i = 0; i < 2; i++) editor.dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter', ctrlKey: true, bubbles: true, cancelable: true })); }
@@ -212,10 +212,10 @@ public sealed class JobsViewTests(DashboardSite site)
 
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "/optoins · line 6" }));
         await tab.LooksRightAsync("new-job");
-        Assert.True(await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Start the job" }).IsDisabledAsync());
+        Assert.True(await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Start job" }).IsDisabledAsync());
 
         await editor.FillAsync("""{ "kind": "batch", "name": "typed", "tables": { "sales": "sales" }, "query": "select count(*) as n from sales" }""");
-        await tab.SeesAsync("Valid");
+        await DashboardPage.SeesAsync(tab.Page.GetByText("Valid", new PageGetByTextOptions { Exact = true }));
         await editor.PressAsync("Control+Enter");
 
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Heading, new PageGetByRoleOptions { Name = "typed" }));

@@ -25,7 +25,7 @@ public sealed class QueryViewTests(DashboardSite site)
         await tab.Page.Keyboard.PressAsync("Control+Enter");
 
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Cell, new PageGetByRoleOptions { Name = "2024-08" }));
-        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Show the plan" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Show plan" }).ClickAsync();
         await tab.SeesAsync("One task reads");
         await tab.LooksRightAsync("query");
         await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Chart" }).ClickAsync();
@@ -75,8 +75,8 @@ public sealed class QueryViewTests(DashboardSite site)
         await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "All <b>sales</b>", Exact = true }).ClickAsync();
 
         Assert.Equal("select count(*) from sales", await Editor(tab).InputValueAsync());
-        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Delete the query" }).ClickAsync();
-        await tab.SeesAsync("Queries that you save stay in this browser.");
+        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Delete query" }).ClickAsync();
+        await tab.SeesAsync("Saved queries are stored in this browser.");
     }
 
     [SkippableFact]
@@ -121,7 +121,7 @@ public sealed class QueryViewTests(DashboardSite site)
         await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Run" }).ClickAsync();
 
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Cell, new PageGetByRoleOptions { Name = "2024-08" }));
-        await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Show its tasks" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Show tasks" }).ClickAsync();
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Heading, new PageGetByRoleOptions { Name = "sales-by-month" }));
     }
 

@@ -16,11 +16,11 @@ public sealed class StreamEditTests(DashboardSite site)
 
         await editor.FillAsync(Spec("select symbol, sum(prize) as total from trades group by symbol, tumble(time, interval '1 minute')"));
         await DashboardPage.SeesAsync(Button(tab, "/query · line 5"));
-        Assert.True(await Button(tab, "Create the stream").IsDisabledAsync());
+        Assert.True(await Button(tab, "Create stream").IsDisabledAsync());
         await editor.FillAsync(Spec("select symbol, sum(price) as total from trades group by symbol, tumble(time, interval '1 minute')"));
         await tab.SeesAsync("The stream totals can run.");
         await tab.LooksRightAsync("new-stream");
-        await Button(tab, "Create the stream").ClickAsync();
+        await Button(tab, "Create stream").ClickAsync();
 
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Heading, new PageGetByRoleOptions { Name = "totals", Exact = true }));
         await tab.SeesAsync("generation 1");
@@ -31,10 +31,10 @@ public sealed class StreamEditTests(DashboardSite site)
         await editor.PressAsync("Control+Enter");
         await tab.SeesAsync("generation 2");
         await Button(tab, "Flush").ClickAsync();
-        await tab.SeesAsync("Open windows are published.");
+        await tab.SeesAsync("Open windows were published.");
 
         await Button(tab, "Delete").ClickAsync();
-        await Button(tab, "Delete the stream").ClickAsync();
+        await Button(tab, "Delete stream").ClickAsync();
         await DashboardPage.SeesAsync(Link(tab, DashboardData.Stream));
         Assert.Equal(0, await Link(tab, "totals").CountAsync());
     }
@@ -44,8 +44,8 @@ public sealed class StreamEditTests(DashboardSite site)
     {
         await using var tab = await site.OpenAsync($"/streams/{DashboardData.Stream}");
 
-        await Button(tab, "Send again").ClickAsync();
-        await Button(tab, "Send them").ClickAsync();
+        await Button(tab, "Resend").ClickAsync();
+        await Button(tab, "Resend all").ClickAsync();
 
         await tab.SeesAsync("sent to trades.");
     }

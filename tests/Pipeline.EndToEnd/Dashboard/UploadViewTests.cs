@@ -13,16 +13,17 @@ public sealed class UploadViewTests(DashboardSite site)
 
         await DropAsync(tab, "Visits 2026.csv", "day;visitors;place\n01/02/2026;1,5;<b>Köln</b>\n03/04/2026;2,25;Bonn\n"u8.ToArray());
         await tab.SeesAsync("'01/02/2026' can be in two months. Choose it above.");
-        await tab.Page.GetByLabel("Dates").SelectOptionAsync("dmy");
+        await tab.Page.GetByLabel("Date order").SelectOptionAsync("dmy");
         await DashboardPage.SeesAsync(Cell(tab, "2026-02-01"));
-        Assert.Equal("semicolon (found)", await tab.Page.GetByLabel("Separator").EvaluateAsync<string>("choice => choice.selectedOptions[0].text"));
+        Assert.Equal("semicolon (detected)", await tab.Page.GetByLabel("Separator", new PageGetByLabelOptions { Exact = true })
+            .EvaluateAsync<string>("choice => choice.selectedOptions[0].text"));
         await tab.Page.GetByLabel("Type of visitors").SelectOptionAsync("DECIMAL(18,2)");
         await DashboardPage.SeesAsync(Cell(tab, "1.50"));
         await tab.LooksRightAsync("upload");
         await Button(tab, "Upload").ClickAsync();
 
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Heading, new PageGetByRoleOptions { Name = "visits_2026" }));
-        await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Query it" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Query dataset" }).ClickAsync();
         await DashboardPage.SeesAsync(Cell(tab, "<b>Köln</b>"));
         await DashboardPage.SeesAsync(Cell(tab, "2.25"));
     }
@@ -55,7 +56,7 @@ public sealed class UploadViewTests(DashboardSite site)
             """);
 
         await tab.Page.Locator(".drop").DispatchEventAsync("drop", new { dataTransfer = transfer });
-        await tab.SeesAsync("Types are told from the first 4 MB here");
+        await tab.SeesAsync("The preview infers types from the first 4 MB");
         await Button(tab, "Upload").ClickAsync();
 
         await DashboardPage.SeesAsync(tab.Page.Locator(".head .tag").GetByText("import"));
@@ -69,7 +70,7 @@ public sealed class UploadViewTests(DashboardSite site)
 
         await DropAsync(tab, "rows.docx", "a,b"u8.ToArray());
 
-        await tab.SeesAsync("There is no Parquet, CSV, JSON, Excel or Arrow file among these");
+        await tab.SeesAsync("No Parquet, CSV, JSON, Excel or Arrow files found");
     }
 
     private static async Task DropAsync(DashboardPage tab, string name, byte[] content)

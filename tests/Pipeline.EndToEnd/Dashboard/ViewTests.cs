@@ -54,10 +54,10 @@ public sealed class ViewTests(DashboardSite site)
         await using var tab = await site.OpenAsync("/audit");
         var rows = tab.Page.Locator("tbody tr");
 
-        await tab.SeesAsync("none changed or missing");
+        await tab.SeesAsync("none modified or missing");
         await DashboardPage.SeesAsync(rows.Filter(new LocatorFilterOptions { HasText = "datasets/sales" }).First);
         await tab.LooksRightAsync("audit");
-        await tab.Page.GetByLabel("Find in these records").FillAsync("datasets/SHAPES");
+        await tab.Page.GetByLabel("Search these records").FillAsync("datasets/SHAPES");
         await DashboardPage.SeesAsync(rows.Filter(new LocatorFilterOptions { HasText = "datasets/shapes" }).First);
         Assert.Equal(0, await rows.Filter(new LocatorFilterOptions { HasText = "datasets/sales" }).CountAsync());
     }

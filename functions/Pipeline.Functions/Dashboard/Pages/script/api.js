@@ -6,7 +6,7 @@ const RETRY = 2000;
 /** What the app refused: an RFC 9457 problem. */
 export class Problem extends Error {
   constructor(status, body) {
-    super(body?.detail ?? body?.title ?? `The app answered ${status}.`);
+    super(body?.detail ?? body?.title ?? `The app returned HTTP ${status}.`);
     this.status = status;
     this.type = body?.type;
     this.errors = body?.errors ?? [];
@@ -77,7 +77,7 @@ export const call = async (path, options = {}) => {
   } catch (error) {
     if (error.name === "AbortError") throw error;
     setUp(false);
-    throw new Gone("The app does not answer.");
+    throw new Gone("The app is not responding.");
   }
   setUp(true);
   if (response.status === 401) {
@@ -87,7 +87,7 @@ export const call = async (path, options = {}) => {
     const reason = used || takesAccounts ? (await response.json().catch(() => null))?.detail?.replace(/^Authentication required\. /, "") ?? "" : "";
     if (key.get() === used) {
       // One question, however many calls wait for its answer.
-      asking ??= askKey(used ? `The app does not accept this key. ${reason}` : /^Your account/.test(reason) && reason, takesAccounts).finally(() => asking = null);
+      asking ??= askKey(used ? `The app rejected this key. ${reason}` : /^Your account/.test(reason) && reason, takesAccounts).finally(() => asking = null);
       await asking;
     }
     if (options.signal?.aborted) throw new DOMException("aborted", "AbortError");

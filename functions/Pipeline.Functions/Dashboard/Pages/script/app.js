@@ -122,8 +122,9 @@ const askForKey = (complaint, takesAccounts) => new Promise(resolve => {
     h("h2", { id: "key-title" }, "Sign in with a key"),
     complaint && h("p", { class: "fault", role: "alert" }, complaint),
     h("div", { class: "field" }, h("label", { for: "key" }, "Function key"), input),
-    h("p", { class: "hint" }, "On this machine, ", h("code", {}, "serve"), " prints an address that signs in by itself, once. Or take ", h("code", {}, "function"), " from ", h("code", {}, ".pipeline/keys.json"), ". An operator gives people keys of their own: ", h("code", {}, "pipeline users add NAME"), ". This browser keeps the key until you press Sign out."),
-    h("div", { class: "actions" }, takesAccounts && h("button", { type: "button", onclick: signInWithAccount }, "Sign in with Microsoft"), h("button", { class: "primary", type: "submit" }, "Open"))));
+    h("p", { class: "hint" }, "On this machine, ", h("code", {}, "serve"), " prints an address that signs you in once. Or use ", h("code", {}, "function"), " from ", h("code", {}, ".pipeline/keys.json"), ". Operators create personal keys with ", h("code", {}, "pipeline users add NAME"), ". This browser stores the key until you sign out."),
+    h("div", { class: "actions" }, takesAccounts && h("button", { type: "button", onclick: signInWithAccount }, "Sign in with Microsoft"),
+      h("button", { class: "primary", type: "submit" }, "Sign in"))));
   // Nothing is behind the question but an empty page.
   dialog.addEventListener("cancel", event => event.preventDefault());
   document.body.append(dialog);
@@ -135,9 +136,9 @@ const showLink = () => {
   const state = isUp();
   const gone = document.getElementById("gone");
   document.getElementById("link").className = `link-state ${state === null ? "" : state ? "up" : "down"}`;
-  document.getElementById("link-text").textContent = state === null ? "Connecting" : state ? "Connected" : "No answer";
+  document.getElementById("link-text").textContent = state === null ? "Connecting" : state ? "Connected" : "No response";
   gone.hidden = state !== false;
-  gone.textContent = state === false ? "The app does not answer: it was stopped, or the network is down. This page tries again every two seconds and continues by itself." : "";
+  gone.textContent = state === false ? "The app is not responding: it was stopped, or the network is down. Retrying automatically every two seconds." : "";
 };
 
 const themes = { system: "Auto", light: "Light", dark: "Dark" };

@@ -13,10 +13,11 @@ const operationsOf = api => Object.entries(api.paths).flatMap(([path, verbs]) =>
 const parameters = (operation, api) => operation.parameters.length > 0 && h("div", {}, h("h4", {}, "Parameters"),
   fields({ properties: Object.fromEntries(operation.parameters.map(p => [p.name, { ...p.schema, description: p.description }])), required: operation.parameters.filter(p => p.required).map(p => p.name) }, api));
 
-const takes = (operation, api) => operation.requestBody && h("div", {}, h("h4", {}, "Takes"),
+const takes = (operation, api) => operation.requestBody && h("div", {}, h("h4", {}, "Request body"),
   Object.entries(operation.requestBody.content).map(([media, { schema }]) => [h("p", { class: "hint" }, media), body(schema, api)]));
 
-const answers = (operation, api) => h("div", {}, h("h4", {}, "Answers"), h("ul", { class: "fields" }, Object.entries(operation.responses).map(([status, response]) => h("li", {},
+const answers = (operation, api) => h("div", {}, h("h4", {}, "Responses"),
+  h("ul", { class: "fields" }, Object.entries(operation.responses).map(([status, response]) => h("li", {},
   h("span", { class: "name" }, status), h("span", { class: "type" }, Object.keys(response.content ?? {}).join(", ")), h("p", {}, response.description),
   response["x-problems"] ? h("p", { class: "hint" }, response["x-problems"].map((name, index) => [index > 0 && ", ", h("a", { href: `#problem-${name}` }, name)]))
     : Object.values(response.content ?? {}).filter(({ schema }) => schema && Object.keys(schema).length > 0).map(({ schema }) => {
@@ -43,7 +44,7 @@ const send = async (operation, form, show) => {
     const text = /json|text/.test(media) ? await response.text() : media ? `${(await response.blob()).size.toLocaleString()} bytes of ${media}` : "";
     show(`${response.status} ${response.statusText}`, text.length > 100_000 ? `${text.slice(0, 100_000)}\n…` : text);
   } catch (error) {
-    show("The app does not answer.", String(error));
+    show("The app is not responding.", String(error));
   }
 };
 
@@ -84,11 +85,12 @@ const problemsOf = problems => h("section", { class: "card", id: "problems", "ar
     h("h3", {}, problem.title), h("p", {}, h("span", { class: "tag" }, problem.statuses.join(", ")), " ", h("code", {}, problem.type)), h("p", {}, problem.meaning), h("p", {}, problem.advice))));
 
 const schemasOf = api => h("section", { class: "card", id: "specs", "aria-labelledby": "h-specs" },
-  h("header", {}, h("h2", { id: "h-specs" }, "specs"), h("span", { class: "note" }, "JSON Schemas; name one as $schema, and an editor completes and checks")),
+  h("header", {}, h("h2", { id: "h-specs" }, "specs"),
+    h("span", { class: "note" }, "JSON Schemas; set one as $schema for completion and validation in editors")),
   h("div", { class: "body" }, Object.entries(api.components.schemas).filter(([, schema]) => schema.externalDocs).map(([name, schema]) => {
     const shape = h("details", { class: "shape" }, h("summary", {}, `${name}: ${schema.description}`));
     shape.addEventListener("toggle", () => shape.open && shape.childElementCount === 1
-      && shape.append(h("div", {}, h("p", {}, h("a", { href: schema.externalDocs.url }, "the JSON Schema")), fields(schema, api))));
+      && shape.append(h("div", {}, h("p", {}, h("a", { href: schema.externalDocs.url }, "JSON Schema")), fields(schema, api))));
     return shape;
   })));
 
@@ -129,4 +131,4 @@ const show = async () => {
 };
 
 addEventListener("hashchange", openNamed);
-show().catch(error => main.replaceChildren(h("p", { class: "fault", role: "alert" }, `The description of the API cannot be read: ${error.message}`)));
+show().catch(error => main.replaceChildren(h("p", { class: "fault", role: "alert" }, `Cannot load the API documentation: ${error.message}`)));

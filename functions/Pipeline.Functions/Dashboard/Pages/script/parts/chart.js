@@ -142,5 +142,5 @@ export const bars = (values, options) => {
 
 const describe = (series, options) => `${options.label}. ${series.slice(0, 6).map(one => {
   const values = one.points.map(([, y]) => y).filter(Number.isFinite);
-  return values.length ? `${one.name}: from ${measure(values[0])} to ${measure(values.at(-1))}, least ${measure(values.reduce((a, b) => Math.min(a, b)))}, most ${measure(values.reduce((a, b) => Math.max(a, b)))}` : `${one.name}: no values`;
+  return values.length ? `${one.name}: from ${measure(values[0])} to ${measure(values.at(-1))}, min ${measure(values.reduce((a, b) => Math.min(a, b)))}, max ${measure(values.reduce((a, b) => Math.max(a, b)))}` : `${one.name}: no values`;
 }).join("; ")}.`;

@@ -27,7 +27,7 @@ export const curves = runs => {
   const losses = alone
     ? [{ name: "training", points: runs[0].epochs.map(epoch => [epoch.epoch, epoch.trainLoss]) }, { name: "validation", points: runs[0].epochs.map(epoch => [epoch.epoch, epoch.loss]) }]
     : series(epoch => epoch.loss);
-  const options = { x: "epoch", whole: true, height: 220, legend: true, none: "The first epoch has not ended yet." };
+  const options = { x: "epoch", whole: true, height: 220, legend: true, none: "The first epoch has not finished yet." };
   return h("div", { class: "columns" },
     h("div", { class: metrics.length ? "half" : null }, card(alone ? "Loss" : "Validation loss", null, h("div", { class: "body" }, lines(losses, { ...options, label: "Loss by epoch", zero: true })))),
     metrics.map((metric, i) => h("div", { class: "half", key: metric }, card(metric, "validation", h("div", { class: "body" }, lines(series(epoch => epoch.metrics[metric]), { ...options, label: `${metric} by epoch` })))))

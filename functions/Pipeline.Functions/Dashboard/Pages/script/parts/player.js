@@ -107,7 +107,7 @@ export default (id, context, draw) => {
       const hasFrames = known.frames > 0;
       const charts = known.names.map((name, i) => h("div", { class: hasFrames ? null : "third", key: name }, card(name, known.points.length ? measure(known.points.at(-1).values[i]) : null, h("div", { class: "body" },
         lines([{ name, points: known.points.map(point => [point.step, point.values[i]]), colour: `var(--c${i % 8 + 1})` }], { label: `${name} by step`, x: "step", height: hasFrames ? 130 : 200 })))));
-      if (!hasFrames) return h("div", { class: "columns", key: "panel" }, charts.length ? charts : h("p", { class: "hint" }, "The first figures appear with the first output."));
+      if (!hasFrames) return h("div", { class: "columns", key: "panel" }, charts.length ? charts : h("p", { class: "hint" }, "Metrics appear after the first output."));
       return h("div", { class: "columns", key: "panel" },
         h("div", { class: "two-thirds" }, card("Frames", known.over ? null : `${count(known.frames)} so far`, h("div", { class: "body" }, shown.root.isConnected ? h("div", { keep: true, class: "player", key: `player-${id}` }) : shown.root))),
         h("div", { class: "third stack" }, charts));

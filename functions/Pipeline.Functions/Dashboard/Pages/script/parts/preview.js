@@ -10,9 +10,11 @@ const CUT = 4 << 20, MOST = 100 << 20, cuttable = /\.(csv|tsv|tab|psv|jsonl|ndjs
 const isText = /\.(csv|tsv|tab|psv)(\.\w+)?$/i, isExcel = /\.(xlsx|xls|xlsb)$/i;
 const types = ["VARCHAR", "BIGINT", "DOUBLE", "DECIMAL(18,2)", "BOOLEAN", "DATE", "TIMESTAMP"];
 
-const decimal = { name: "decimal", label: "Decimals", found: file => file.decimal?.toLowerCase(), choices: { point: "1.5", comma: "1,5" } };
-const dates = { name: "dateOrder", label: "Dates", found: file => file.dateOrder?.toLowerCase(), choices: { dmy: "day first", mdy: "month first" } };
-const header = { name: "header", label: "Names in line", found: file => file.header, choices: { 0: "none", 1: "1", 2: "2", 3: "3", 4: "4", 5: "5" } };
+const decimal = { name: "decimal", label: "Decimal separator", found: file => file.decimal?.toLowerCase(),
+  choices: { point: "1.5", comma: "1,5" } };
+const dates = { name: "dateOrder", label: "Date order", found: file => file.dateOrder?.toLowerCase(),
+  choices: { dmy: "day first", mdy: "month first" } };
+const header = { name: "header", label: "Header row", found: file => file.header, choices: { 0: "none", 1: "1", 2: "2", 3: "3", 4: "4", 5: "5" } };
 const ofText = [
   { name: "separator", label: "Separator", found: file => file.separator, choices: { ",": "comma", ";": "semicolon", "\t": "tab", "|": "pipe" } },
   { name: "encoding", label: "Encoding", found: file => file.encoding, choices: { "utf-8": "UTF-8", "windows-1252": "Windows-1252", "utf-16": "UTF-16", "iso-8859-2": "ISO 8859-2", "windows-1251": "Windows-1251", shift_jis: "Shift JIS" } },
@@ -55,11 +57,12 @@ export const filePreview = (where, file, draw, signal) => {
   const choice = ({ name, label, found: of, choices }) => {
     const value = found && !options[name] ? of(found.file) : null;
     return h("div", { class: "field" }, h("label", { for: `say-${name}` }, label), h("select", { id: `say-${name}`, onchange: event => say(name, event.target.value) },
-      h("option", { value: "" }, value === null || value === undefined ? "automatic" : `${choices[value] ?? value} (found)`),
+      h("option", { value: "" }, value === null || value === undefined ? "automatic" : `${choices[value] ?? value} (detected)`),
       Object.entries(choices).map(([key, text]) => h("option", { value: key, selected: key === options[name] }, text))));
   };
   const sheet = () => h("div", { class: "field" }, h("label", { for: "say-sheet" }, "Sheet"),
-    h("input", { id: "say-sheet", placeholder: found?.file.sheet ?? "its name", value: options.sheet ?? "", onchange: event => say("sheet", event.target.value.trim()) }));
+    h("input", { id: "say-sheet", placeholder: found?.file.sheet ?? "sheet name", value: options.sheet ?? "",
+      onchange: event => say("sheet", event.target.value.trim()) }));
 
   // The types of columns whose names cannot be told from the list's own commas stay as they are.
   const typeOf = ({ name, type }) => !(isText.test(where) || isExcel.test(where)) || /[,()]/.test(name) ? h("small", {}, type) : h("select", { "aria-label": `Type of ${name}`, onchange: event => { chosen.set(name, event.target.value); read(); } },
@@ -76,7 +79,7 @@ export const filePreview = (where, file, draw, signal) => {
       failure && h("p", { class: "fault", role: "alert" }, said(failure.message)),
       found?.file.hint && h("p", { class: "hint", role: "status" }, found.file.hint),
       found && rows(),
-      h("p", { class: "hint", role: "status" }, reading ? "Reading …" : failure ? null : isTooLarge ? "Too large to be shown before the upload." : isPart ? "The first rows. Types are told from the first 4 MB here, and from all rows in the upload." : `${count(found.rows.length)} of ${count(found.rowCount)} rows`),
+      h("p", { class: "hint", role: "status" }, reading ? "Reading …" : failure ? null : isTooLarge ? "Too large to preview." : isPart ? "The first rows. The preview infers types from the first 4 MB; the upload uses all rows." : `${count(found.rows.length)} of ${count(found.rowCount)} rows`),
     ],
   };
 };

@@ -79,7 +79,8 @@ export const resultBody = (label, name, result, source = {}) => {
     morph(root, [
       h("div", { class: "body actions", key: "actions" },
         chosen ? tabs("Show as", [["table", "Table"], ["chart", "Chart"]], state.mode, mode => { state.mode = mode; draw(); table.grown(); }) : null,
-        state.mode === "chart" ? [pick("x", "across", options), pick("y", "up", options.filter(({ column }) => numeric.test(column.type)))] : null,
+        state.mode === "chart" ? [pick("x", "X axis", options),
+          pick("y", "Y axis", options.filter(({ column }) => numeric.test(column.type)))] : null,
         inSight() < result.rowCount ? h("span", { class: "hint" }, `the first ${count(inSight())} of ${count(result.rowCount)} rows`) : null,
         source.file && downloads()),
       state.mode === "chart" ? h("div", { class: "body", key: "chart" }, chart()) : table,

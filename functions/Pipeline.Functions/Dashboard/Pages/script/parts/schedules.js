@@ -20,11 +20,13 @@ const row = (schedule, refresh) => {
     h("td", {}, paused ? pill("Paused") : moment(schedule.next)),
     h("td", {}, last(schedule.last)),
     h("td", { class: "keep" },
-      button("Run now", async () => { await call(`${at}/run`, { method: "POST" }); toast("The job is accepted."); }), " ",
+      button("Run now", async () => { await call(`${at}/run`, { method: "POST" }); toast("Job submitted."); }), " ",
       paused ? button("Resume", () => call(`${at}/resume`, { method: "POST" })) : button("Pause", () => call(`${at}/pause`, { method: "POST" })), " ",
-      button("Delete", async () => { if (await confirm(`Delete the schedule ${schedule.name}?`, "Its jobs and their results stay.", "Delete")) await call(at, { method: "DELETE" }); })));
+      button("Delete", async () => { if (await confirm(`Delete the schedule ${schedule.name}?`, "Its jobs and their results are retained.",
+        "Delete")) await call(at, { method: "DELETE" }); })));
 };
 
 /** All schedules; nothing where there are none. */
 export const schedules = (all, refresh) => all.length > 0 && h("div", { key: "schedules", css: { "margin-bottom": "var(--s4)" } }, card("Schedules", null,
-  table("Schedules", [{ text: "Name" }, { text: "Times" }, { text: "Next" }, { text: "Last" }, { text: "" }], all.map(schedule => row(schedule, refresh)))));
+  table("Schedules", [{ text: "Name" }, { text: "Schedule" }, { text: "Next run" }, { text: "Last run" }, { text: "" }],
+    all.map(schedule => row(schedule, refresh)))));

@@ -14,20 +14,21 @@ const nameOf = schema => schema.$ref?.split("/").at(-1);
 
 /** What a value is, in a few words. */
 export const typeOf = (schema, root) => {
-  if (schema === true || schema === undefined || Object.keys(schema).length === 0) return "anything";
+  if (schema === true || schema === undefined || Object.keys(schema).length === 0) return "any";
   if (schema.$ref) return nameOf(schema);
   if (schema.const !== undefined) return JSON.stringify(schema.const);
   if (schema.enum) return schema.enum.map(word => JSON.stringify(word)).join(" · ");
   const forms = schema.anyOf ?? schema.oneOf?.filter(form => !form.required);
   if (forms?.length) return forms.map(form => typeOf(form, root)).join(" or ");
-  const types = [schema.type ?? "anything"].flat().map(type => type === "array" ? `array of ${typeOf(schema.items, root)}` : type);
+  const types = [schema.type ?? "any"].flat().map(type => type === "array" ? `array of ${typeOf(schema.items, root)}` : type);
   return types.join(" or ");
 };
 
 const bounds = schema => [
-  schema.minimum !== undefined && schema.maximum !== undefined ? `${schema.minimum} to ${schema.maximum}` : schema.minimum !== undefined ? `from ${schema.minimum}` : null,
+  schema.minimum !== undefined && schema.maximum !== undefined ? `${schema.minimum} to ${schema.maximum}`
+    : schema.minimum !== undefined ? `at least ${schema.minimum}` : null,
   schema.maxLength > 1 && schema.maxLength < 1e5 ? `up to ${schema.maxLength.toLocaleString()} characters` : null,
-  schema.maxItems !== undefined ? `up to ${schema.maxItems.toLocaleString()} entries` : null,
+  schema.maxItems !== undefined ? `up to ${schema.maxItems.toLocaleString()} items` : null,
   schema.default !== undefined ? `default ${JSON.stringify(schema.default)}` : null,
 ].filter(Boolean).join(", ");
 
@@ -42,7 +43,7 @@ const objects = (schema, root) => {
 const inside = (schema, root, depth) => {
   const within = objects(schema, root);
   if (within.length === 0) return null;
-  const details = h("details", { class: "shape" }, h("summary", {}, "Its fields"));
+  const details = h("details", { class: "shape" }, h("summary", {}, "Show fields"));
   // Made when it is opened: layers hold layers, without an end.
   details.addEventListener("toggle", () => {
     if (details.open && details.childElementCount === 1) details.append(...within.map(object => fields(object, root, depth + 1)));

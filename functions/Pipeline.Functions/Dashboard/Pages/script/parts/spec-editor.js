@@ -75,18 +75,18 @@ export const specEditor = async (root, context, text, what) => {
         return h("li", {}, h("button", { type: "button", class: "quiet", onclick: () => goTo(one.pointer ?? "") }, `${one.pointer || "document"}${place ? ` · line ${line(place[0])}` : ""}`), h("p", {}, one.detail));
       })));
     if (state.plan) return h("p", { class: "hint" }, h("span", { class: "pill good" }, "Valid"), " ", what.summary(state.plan));
-    return h("p", { class: "hint" }, "Checked while you type.");
+    return h("p", { class: "hint" }, "Validated as you type.");
   };
 
   const draw = () => morph(root, [
     h("p", { class: "crumb" }, what.back),
     head(what.title, what.sub, h("button", { class: "primary", type: "button", disabled: !state.plan || state.checking, onclick: act(start) }, what.action)),
     h("div", { class: "columns" },
-      h("div", { class: "half" }, card("Spec", state.checking ? "checking …" : null, h("div", { class: "body stack" },
+      h("div", { class: "half" }, card("Spec", state.checking ? "validating …" : null, h("div", { class: "body stack" },
         h("div", { class: "examples", role: "group", "aria-label": "Examples" }, h("span", { class: "hint" }, "Start from:"), Object.entries(what.examples).map(([name, spec]) => h("button", { type: "button", class: "quiet", onclick: () => use(spec) }, name))),
-        h("label", { for: "spec" }, "Spec (JSON; Ctrl + Enter starts it)"), holder))),
+        h("label", { for: "spec" }, "Spec (JSON; Ctrl + Enter to start)"), holder))),
       h("div", { class: "half stack" },
-        card("Check", null, h("div", { class: "body", id: "verdict", "aria-live": "polite" }, verdict())),
+        card("Validation", null, h("div", { class: "body", id: "verdict", "aria-live": "polite" }, verdict())),
         state.plan && what.plan(state.plan))),
   ]);
 

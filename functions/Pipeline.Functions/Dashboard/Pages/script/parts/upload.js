@@ -42,7 +42,7 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
 
   const take = (files, name) => {
     const wanted = files.filter(one => tables.test(one.path)).sort((a, b) => a.path < b.path ? -1 : 1);
-    state.fault = wanted.length === 0 ? "There is no Parquet, CSV, JSON, Excel or Arrow file among these." : null;
+    state.fault = wanted.length === 0 ? "No Parquet, CSV, JSON, Excel or Arrow files found." : null;
     if (!state.fault) Object.assign(state, { files: wanted, name: dataset ?? nameFor(name), preview: filePreview(wanted[0].path, wanted[0].file, draw, signal) });
     draw();
   };
@@ -96,7 +96,7 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
   }, { signal });
 
   const waiting = () => h("div", { class: `drop ${state.isOver ? "over" : ""}`, key: "drop" },
-    h("p", {}, "Drop CSV, JSON, Excel, Arrow or Parquet files here, or a folder with ", h("code", {}, "key=value"), " folders in it."),
+    h("p", {}, "Drop CSV, JSON, Excel, Arrow or Parquet files here, or a folder with ", h("code", {}, "key=value"), " subfolders."),
     h("button", { type: "button", onclick: () => input.click() }, "Choose files"));
 
   const looking = () => h("form", { class: "stack", key: "look", onsubmit: event => { event.preventDefault(); send(); } },
@@ -106,7 +106,8 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
       !dataset && h("div", { class: "field grow" }, h("label", { for: "dataset-name" }, "Dataset"),
         h("input", { id: "dataset-name", value: state.name, required: true, autocomplete: "off", spellcheck: "false", oninput: event => { state.name = event.target.value.trim(); draw(); } })),
       h("button", { type: "submit", class: "primary" }, "Upload"), h("button", { type: "button", onclick: () => { leave(); draw(); } }, "Cancel")),
-    !dataset && names().includes(state.name) && h("p", { class: "hint" }, `${state.name} exists: its rows stay, except those of a file with the same name.`));
+    !dataset && names().includes(state.name) && h("p", { class: "hint" },
+      `${state.name} already exists: its rows are retained, except those from a file with the same name.`));
 
   return () => h("div", { class: "stack" },
     state.busy ? h("div", { class: "drop", key: "busy" }, h("p", {}, `Uploading ${state.busy.file}`), bar(state.busy.share, "", "Upload")) : state.preview ? looking() : waiting(),

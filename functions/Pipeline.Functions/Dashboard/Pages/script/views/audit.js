@@ -28,19 +28,19 @@ export default (root, context) => {
   const draw = () => {
     const shown = records?.filter(isWanted) ?? [];
     morph(root, [
-      head("Audit", records ? broken ? null : `${plural(records.length, "record")} shown, none changed or missing` : "Loading"),
+      head("Audit", records ? broken ? null : `${plural(records.length, "record")} shown, none modified or missing` : "Loading"),
       h("div", { class: "stack" },
         failure && fault(failure),
-        broken && fault(new Error(`Record ${broken} is missing or was changed. 'pipeline audit verify' checks the whole log.`)),
+        broken && fault(new Error(`Record ${broken} is missing or was modified. 'pipeline audit verify' checks the whole log.`)),
         records?.length === 0 && h("div", { class: "card" }, empty("audit", "No records yet", "Jobs, exports, changes and sign-ins are recorded here.")),
         records?.length > 0 && card("Records", null,
-          h("div", { class: "body field" }, h("label", { for: "wanted" }, "Find in these records"),
-            h("input", { id: "wanted", type: "search", value: wanted, placeholder: "a person, a dataset, refused …", oninput: event => { wanted = event.target.value.trim().toLowerCase(); draw(); } })),
-          table("Records of the audit log", [{ text: "Time" }, { text: "Who" }, { text: "What" }, { text: "Data" }, { text: "Details" }], shown.map(({ number, at, entry }) => h("tr", { key: number },
+          h("div", { class: "body field" }, h("label", { for: "wanted" }, "Search these records"),
+            h("input", { id: "wanted", type: "search", value: wanted, placeholder: "user, dataset, denied …", oninput: event => { wanted = event.target.value.trim().toLowerCase(); draw(); } })),
+          table("Audit log records", [{ text: "Time" }, { text: "User" }, { text: "Action" }, { text: "Data" }, { text: "Details" }], shown.map(({ number, at, entry }) => h("tr", { key: number },
             h("td", { title: moment(at), css: { whiteSpace: "nowrap" } }, ago(at)), h("td", {}, entry.who),
-            h("td", {}, h("span", { class: `pill ${entry.allowed ? "" : "bad"}` }, `${words[entry.what] ?? entry.what}${entry.allowed ? "" : " refused"}`)),
+            h("td", {}, h("span", { class: `pill ${entry.allowed ? "" : "bad"}` }, `${words[entry.what] ?? entry.what}${entry.allowed ? "" : " denied"}`)),
             h("td", {}, entry.subjects.join(", ")), h("td", {}, entry.rule && h("code", {}, entry.rule), entry.rule && " ", entry.detail)))),
-          before && h("div", { class: "body" }, h("button", { type: "button", onclick: more }, "Earlier records")))),
+          before && h("div", { class: "body" }, h("button", { type: "button", onclick: more }, "Load older records")))),
     ]);
   };
 

@@ -36,14 +36,16 @@ export default async (root, context, { id }) => {
   };
 
   const remove = async () => {
-    if (!await confirm("Delete this dataset?", `All rows of ${id} and its earlier versions are deleted for good. Jobs that read it fail.`, "Delete the dataset")) return;
+    if (!await confirm("Delete this dataset?",
+      `All rows of ${id} and its earlier versions will be permanently deleted. Jobs that read it will fail.`, "Delete dataset")) return;
     await call(address, { method: "DELETE" });
-    toast(`${id} is deleted.`);
+    toast(`Deleted ${id}.`);
     location.hash = "#/datasets";
   };
 
-  const history = () => known.versions?.length ? card("Versions", "a job reads one with \"version\"", table("Versions",
-    [{ text: "Version", num: true }, { text: "Made" }, { text: "By" }, { text: "Rows added", num: true }, { text: "Files added", num: true }, { text: "Removed", num: true }],
+  const history = () => known.versions?.length ? card("Versions", "select one in a job with \"version\"", table("Versions",
+    [{ text: "Version", num: true }, { text: "Created" }, { text: "Operation" }, { text: "Rows added", num: true },
+      { text: "Files added", num: true }, { text: "Files removed", num: true }],
     known.versions.map(one => h("tr", { key: one.version }, h("td", { class: "num" }, one.version), h("td", { title: moment(one.at) }, ago(one.at)), h("td", {}, one.operation.toLowerCase()),
       h("td", { class: "num" }, count(one.rowsAdded)), h("td", { class: "num" }, count(one.filesAdded)), h("td", { class: "num" }, count(one.filesRemoved)))))) : null;
 
@@ -52,19 +54,20 @@ export default async (root, context, { id }) => {
     morph(root, [
       h("p", { class: "crumb" }, h("a", { href: "#/datasets" }, "Datasets")),
       head(id, view ? `${count(view.rows)} rows in ${plural(view.files, "file")}` : known.failure ? null : "Loading",
-        view && h("a", { class: "button primary", href: `#/query?table=${encodeURIComponent(id)}` }, "Query it"),
+        view && h("a", { class: "button primary", href: `#/query?table=${encodeURIComponent(id)}` }, "Query dataset"),
         view && h("button", { class: "danger", type: "button", onclick: act(remove) }, "Delete")),
       known.failure && (known.failure.status === 404 ? h("div", { class: "card" }, empty("datasets", "Dataset not found", known.failure.message)) : fault(known.failure)),
       view && h("div", { class: "stack", key: "view" },
-        h("section", { class: "card", "aria-label": "Size" }, h("div", { class: "body" }, facts(["Rows", compact(view.rows)], ["Columns", count(view.columns.length)], ["Files", count(view.files)], ["Size", bytes(view.bytes)], ["Partitioned by", view.partitionColumns.join(", ") || "nothing"]))),
+        h("section", { class: "card", "aria-label": "Size" }, h("div", { class: "body" }, facts(["Rows", compact(view.rows)], ["Columns", count(view.columns.length)], ["Files", count(view.files)], ["Size", bytes(view.bytes)], ["Partitioned by", view.partitionColumns.join(", ") || "none"]))),
         h("div", { class: "columns" },
-          h("div", { class: "third" }, card("Columns", null, table("Columns", [{ text: "Column" }, { text: "Type" }, { text: "Nulls" }], view.columns.map(column => h("tr", {},
-            h("td", {}, h("b", {}, column.name), view.partitionColumns.includes(column.name) ? [" ", h("span", { class: "tag" }, "partition")] : null), h("td", {}, h("code", {}, column.type)), h("td", { class: "hint" }, column.nullable ? "allowed" : "never")))))),
+          h("div", { class: "third" }, card("Columns", null,
+            table("Columns", [{ text: "Column" }, { text: "Type" }, { text: "Nullable" }], view.columns.map(column => h("tr", {},
+            h("td", {}, h("b", {}, column.name), view.partitionColumns.includes(column.name) ? [" ", h("span", { class: "tag" }, "partition")] : null), h("td", {}, h("code", {}, column.type)), h("td", { class: "hint" }, column.nullable ? "yes" : "no")))))),
           h("div", { class: "two-thirds" }, known.files && h("section", { class: "card" }, h("header", {}, h("h2", {}, by === "file" ? "Files" : "Partitions"), tabs("Show by", [["partition", "Partitions"], ["file", "Files"]], by, value => { by = value; draw(); })),
             sizes(), known.files.length === FILES ? h("p", { class: "body hint" }, `The first ${count(FILES)} files.`) : null))),
         known.rows && h("div", { key: "rows" }, card("Sample rows", `the first ${count(known.rows.rows.length)} of ${count(known.rows.rowCount)}`, stay(known.body))),
         history(),
-        card("Add files", "a file of the same path is replaced", h("div", { class: "body" }, place()))),
+        card("Add files", "replaces any file with the same path", h("div", { class: "body" }, place()))),
     ]);
   };
 

@@ -35,17 +35,20 @@ export default async (root, context, { id }) => {
   const slowest = job => {
     const most = Math.max(1, ...job.tasks.slowest.map(task => task.milliseconds));
     return card("Slowest tasks", `of ${count(job.progress.tasksDone)} completed`, h("div", { class: "body" }, h("ol", { class: "slow" }, job.tasks.slowest.map(task =>
-      h("li", {}, h("span", {}, h("code", {}, task.task), " ", h("span", { class: "hint" }, `${compact(task.rowsRead)} rows · ${bytes(task.bytesRead)}`), task.reason && h("span", { class: "hint", css: { display: "block" } }, task.reason)), h("b", {}, duration(task.milliseconds)), bar(task.milliseconds / most, "", `Time of ${task.task}`))))));
+      h("li", {}, h("span", {}, h("code", {}, task.task), " ",
+        h("span", { class: "hint" }, `${compact(task.rowsRead)} rows · ${bytes(task.bytesRead)}`),
+        task.reason && h("span", { class: "hint", css: { display: "block" } }, task.reason)), h("b", {}, duration(task.milliseconds)),
+        bar(task.milliseconds / most, "", `Duration of ${task.task}`))))));
   };
 
-  const did = all => all.some(stage => stage.figures) && table("What the stages did",
-    [{ text: "Stage" }, ...["Rows read", "Rows written", "Read", "Written", "Spilled to disk", "Time of all tasks", "Slowest task"].map(text => ({ text, num: true }))],
+  const did = all => all.some(stage => stage.figures) && table("Stage metrics",
+    [{ text: "Stage" }, ...["Rows read", "Rows written", "Read", "Written", "Spilled to disk", "Total task time", "Slowest task"].map(text => ({ text, num: true }))],
     all.filter(stage => stage.figures).map(({ name, figures: of }) => h("tr", { key: name }, h("td", {}, name),
       [compact(of.rowsRead), compact(of.rowsWritten), bytes(of.bytesRead), bytes(of.bytesWritten), bytes(of.bytesSpilled), duration(of.milliseconds), duration(of.slowestMilliseconds)].map(value => h("td", { class: "num" }, value)))));
 
   const figures = job => facts(
     job.progress?.tasksTotal > 0 && ["Tasks", `${compact(job.progress.tasksDone)} / ${compact(job.progress.tasksTotal)}`],
-    ["Took", duration(elapsed(job))],
+    ["Duration", duration(elapsed(job))],
     job.progress?.stage && !hasEnded(job.status) && ["Stage", job.progress.stage, job.progress.stages > 0 ? `${job.progress.stageNumber} of ${job.progress.stages}` : null],
     job.progress?.rowsRead > 0 && ["Rows read", compact(job.progress.rowsRead)],
     job.progress?.bytesRead > 0 && ["Read", bytes(job.progress.bytesRead)],
@@ -66,20 +69,22 @@ export default async (root, context, { id }) => {
       h("p", { class: "crumb" }, h("a", { href: "#/jobs" }, "Jobs")),
       head(job.name || job.id, h("span", { class: "actions" }, pill(job.status), h("span", { class: "tag" }, job.kind), h("span", { class: "mono" }, job.id)),
         !hasEnded(job.status) && h("button", { class: "danger", type: "button", onclick: act(async () => {
-          if (!await confirm("Cancel this job?", "Its running tasks stop, and its temporary data is deleted.", "Cancel the job")) return;
+          if (!await confirm("Cancel this job?", "Its running tasks will stop, and its temporary data will be deleted.",
+            "Cancel job")) return;
           await ask(address, { method: "DELETE" });
-          toast("The job is cancelled.");
+          toast("Job cancelled.");
           refresh();
         }) }, "Cancel"),
         hasEnded(job.status) && h("button", { type: "button", onclick: act(async () => {
           const started = await ask(`${address}/restart`, { method: "POST" });
-          toast("Started again.");
+          toast("Job restarted.");
           location.hash = `#/jobs/${path(started.id)}`;
         }) }, "Run again"),
         hasEnded(job.status) && h("button", { class: "danger", type: "button", onclick: act(async () => {
-          if (!await confirm("Delete this job?", "Its result and its spec go with it. Datasets and models that it made stay.", "Delete the job")) return;
+          if (!await confirm("Delete this job?",
+            "Its result and spec will be deleted too. Datasets and models that it created are retained.", "Delete job")) return;
           await ask(`${address}?purge=1`, { method: "DELETE" });
-          toast("The job is deleted.");
+          toast("Job deleted.");
           location.hash = "#/jobs";
         }) }, "Delete"),
         h("a", { class: "button", href: `#/jobs/new?from=${path(job.id)}` }, "Edit as new")),
@@ -92,7 +97,7 @@ export default async (root, context, { id }) => {
         h("div", { class: "columns", key: "outcome" },
           known.result && h("div", { key: "result", class: job.tasks?.slowest.length ? "two-thirds" : null }, card("Result", `${count(known.result.rowCount)} rows · ${known.result.columns.length} columns`, stay(known.rows))),
           job.tasks?.slowest.length ? h("div", { key: "slow", class: known.result ? "third" : "half" }, slowest(job)) : null),
-        known.spec && h("details", { class: "card", key: "spec" }, h("summary", { class: "body" }, "Spec, as it was sent"), json(known.spec)),
+        known.spec && h("details", { class: "card", key: "spec" }, h("summary", { class: "body" }, "Submitted spec"), json(known.spec)),
       ),
     ]);
   };

@@ -43,7 +43,8 @@ export default (root, context, { query }) => {
   const space = h("div", { "aria-hidden": "true" });
   const body = h("div", { class: "list-body", tabindex: 0, role: "rowgroup", "aria-label": "Jobs, newest first", onscroll: () => paint() }, space, rows);
   const holder = h("div", { keep: true }, h("div", { class: "list", role: "table", "aria-label": "Jobs" },
-    h("div", { role: "rowgroup" }, h("div", { class: "list-head", role: "row" }, ["Job", "Kind", "Status", "Progress", "Submitted", "Took"].map(text => h("div", { role: "columnheader" }, text)))),
+    h("div", { role: "rowgroup" }, h("div", { class: "list-head", role: "row" },
+      ["Job", "Kind", "Status", "Progress", "Submitted", "Duration"].map(text => h("div", { role: "columnheader" }, text)))),
     body));
   const list = holder.firstChild;
 
@@ -93,10 +94,12 @@ export default (root, context, { query }) => {
     const items = shown(), narrowed = filter.kind || filter.status || filter.text;
     const running = jobs.items.filter(job => !hasEnded(job.status)).length;
     morph(root, [
-      head("Jobs", loaded ? `${compact(jobs.items.length)}${jobs.complete ? "" : "+"} known${running ? `, ${compact(running)} at work` : ""}` : "Loading",
+      head("Jobs", loaded ? `${compact(jobs.items.length)}${jobs.complete ? "" : "+"} total${running ? `, ${compact(running)} active` : ""}` : "Loading",
         h("a", { class: "button primary", href: "#/jobs/new" }, "New job")),
       h("div", { class: "bar", role: "search" },
-        h("div", { class: "field grow" }, h("label", { for: "filter-text" }, "Find"), h("input", { id: "filter-text", type: "search", placeholder: "Name or id", value: filter.text, oninput: event => { filter.text = event.target.value; change(); draw(); } })),
+        h("div", { class: "field grow" }, h("label", { for: "filter-text" }, "Search"),
+          h("input", { id: "filter-text", type: "search", placeholder: "Name or id", value: filter.text,
+          oninput: event => { filter.text = event.target.value; change(); draw(); } })),
         select("kind", "Kind", kinds), select("status", "Status", statuses)),
       failure && fault(failure),
       schedules(scheduled, look),

@@ -29,7 +29,7 @@ export default async (root, context, { id }) => {
   const verdict = () => {
     const { answer } = known;
     if (known.refused) return fault(known.refused);
-    if (!answer) return h("p", { class: "hint" }, known.document.data.image ? "Draw on the black square: the prediction appears here." : "Fill in a row and request a prediction.");
+    if (!answer) return h("p", { class: "hint" }, known.document.data.image ? "Draw on the black square to see a prediction." : "Fill in a row and request a prediction.");
     if (answer.label === undefined) return h("p", {}, h("span", { class: "verdict" }, measure(answer.value)));
     const likely = Object.entries(answer.probabilities ?? {}).sort((a, b) => b[1] - a[1]).slice(0, 10);
     return h("div", { class: "stack" }, h("p", { id: "verdict" }, h("span", { class: "verdict" }, answer.label), " ", h("span", { class: "hint" }, `${percent(answer.probability)} probability`)),
@@ -55,7 +55,7 @@ export default async (root, context, { id }) => {
 
   const promote = version => act(async () => {
     known.model = await ask(`${address}/${version}/promote`, { method: "POST" });
-    toast(`Version ${version} is now in use.`);
+    toast(`Version ${version} promoted.`);
     await load();
   });
 
@@ -68,10 +68,18 @@ export default async (root, context, { id }) => {
       made && h("div", { class: "stack" },
         card(made.data.image ? "Draw and predict" : "Try it", null, h("div", { class: "body" }, tryIt())),
         h("div", { class: "columns" },
-          h("div", { class: "two-thirds" }, card("Versions", null, table("Versions", [{ text: "Version" }, { text: "Loss", num: true }, { text: "Metrics" }, { text: "Made" }, { text: "" }], model.versions.map(version => h("tr", { key: version.version },
+          h("div", { class: "two-thirds" }, card("Versions", null,
+            table("Versions", [{ text: "Version" }, { text: "Loss", num: true }, { text: "Metrics" }, { text: "Created" }, { text: "" }],
+            model.versions.map(version => h("tr", { key: version.version },
             h("td", {}, h("a", { href: `#/jobs/${path(version.jobId)}` }, `version ${version.version}`)), h("td", { class: "num" }, measure(version.loss)), h("td", {}, Object.entries(version.metrics).map(([name, value]) => [h("span", { class: "tag" }, `${name} ${measure(value)}`), " "])), h("td", { class: "keep" }, ago(version.createdAt)),
-            h("td", {}, model.promoted === version.version ? h("span", { class: "pill good" }, "in use") : h("button", { type: "button", class: "quiet", onclick: promote(version.version) }, "Use this")))))) ),
-          h("div", { class: "third" }, card("Layers", `${count(made.outputs)} ${made.outputs === 1 ? "output" : "outputs"}`, table("Layers", [{ text: "Layer" }, { text: "Of" }], (made.model.layers ?? []).map(layer => h("tr", {}, h("td", {}, h("b", {}, layer.type)), h("td", { class: "hint wrap" }, Object.entries(layer).filter(([name, value]) => typeof value === "number" && value !== 0 && !(name === "stride" && value === 1)).map(([name, value]) => `${name} ${value}`).join(", ")))), "tall"))))),
+            h("td", {}, model.promoted === version.version ? h("span", { class: "pill good" }, "promoted")
+              : h("button", { type: "button", class: "quiet", onclick: promote(version.version) }, "Promote")))))) ),
+          h("div", { class: "third" }, card("Layers", `${count(made.outputs)} ${made.outputs === 1 ? "output" : "outputs"}`,
+            table("Layers", [{ text: "Layer" }, { text: "Parameters" }],
+            (made.model.layers ?? []).map(layer => h("tr", {}, h("td", {}, h("b", {}, layer.type)),
+            h("td", { class: "hint wrap" }, Object.entries(layer)
+              .filter(([name, value]) => typeof value === "number" && value !== 0 && !(name === "stride" && value === 1))
+              .map(([name, value]) => `${name} ${value}`).join(", ")))), "tall"))))),
     ]);
   };
 

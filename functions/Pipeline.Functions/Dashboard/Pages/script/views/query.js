@@ -39,7 +39,7 @@ export default (root, context, { query }) => {
   const file = sql => async parameters => {
     const found = await send(sql, parameters, { as: "blob" });
     if (!/^application\/json\b/.test(found.type)) return found;
-    toast("This has become a job. Download its rows when it has completed.");
+    toast("The query is running as a job. Download its rows when it completes.");
     follow(JSON.parse(await found.text()));
     return null;
   };
@@ -82,7 +82,7 @@ export default (root, context, { query }) => {
     draw();
   };
   const saveAs = async () => {
-    const name = await ask("Save the query", "Name", known.name, "Save");
+    const name = await ask("Save query", "Name", known.name, "Save");
     if (!name) return;
     queries.save(name, editor.value);
     known.name = name;
@@ -95,24 +95,24 @@ export default (root, context, { query }) => {
       h("ul", {}, (columns.get(name) ?? []).map(column => h("li", {}, h("button", { type: "button", title: "Insert", onclick: () => editor.insert(quoted(column.name)) }, column.name), h("small", {}, column.type))))));
   const savedList = () => {
     const saved = queries.saved();
-    return saved.length === 0 ? h("p", { class: "hint" }, "Queries that you save stay in this browser.")
+    return saved.length === 0 ? h("p", { class: "hint" }, "Saved queries are stored in this browser.")
       : h("ul", {}, saved.map(({ name, sql }) => h("li", { key: name }, h("button", { type: "button", title: sql, onclick: () => open(sql, name) }, name),
-        h("button", { type: "button", class: "remove", "aria-label": `Delete the query ${name}`, onclick: () => { queries.remove(name); draw(); } }, "×"))));
+        h("button", { type: "button", class: "remove", "aria-label": `Delete query ${name}`, onclick: () => { queries.remove(name); draw(); } }, "×"))));
   };
-  const recentList = () => queries.recent().length === 0 ? h("p", { class: "hint" }, "What you run is listed here.")
+  const recentList = () => queries.recent().length === 0 ? h("p", { class: "hint" }, "Queries that you run are listed here.")
     : h("ul", {}, queries.recent().map(sql => h("li", { key: sql }, h("button", { type: "button", title: sql, onclick: () => open(sql) }, sql.replaceAll(/\s+/g, " ")))));
 
-  const job = () => card("Job", h("a", { href: `#/jobs/${path(known.job.id)}` }, "Show its tasks"), h("div", { class: "body stack" },
-    h("p", { class: "actions" }, pill(known.job.status), known.job.createdAt && standing(known.job)), bar(share(known.job), tone(known.job), "Progress of the query"),
+  const job = () => card("Job", h("a", { href: `#/jobs/${path(known.job.id)}` }, "Show tasks"), h("div", { class: "body stack" },
+    h("p", { class: "actions" }, pill(known.job.status), known.job.createdAt && standing(known.job)), bar(share(known.job), tone(known.job), "Query progress"),
     hasEnded(known.job.status) ? null : h("div", {}, h("button", { type: "button", onclick: act(() => call(`api/jobs/${path(known.job.id)}`, { method: "DELETE" })) }, "Cancel"))));
 
   const draw = () => morph(root, [
-    head("Query", "SQL over your datasets, by their names"),
+    head("Query", "Query your datasets by name with SQL"),
     h("div", { class: "stack" }, h("div", { class: "columns" },
-      h("div", { class: "two-thirds", key: "sql" }, card("SQL", known.name || "Ctrl + Enter runs it", h("div", { class: "body stack" }, stay(editor.root),
+      h("div", { class: "two-thirds", key: "sql" }, card("SQL", known.name || "Ctrl + Enter to run", h("div", { class: "body stack" }, stay(editor.root),
         h("div", { class: "actions" },
           running ? h("button", { type: "button", key: "stop", onclick: () => running?.abort() }, "Stop") : h("button", { type: "button", key: "run", class: "primary", onclick: () => run() }, "Run"),
-          h("button", { type: "button", onclick: () => run(true) }, "Show the plan"), h("button", { type: "button", onclick: saveAs }, "Save"),
+          h("button", { type: "button", onclick: () => run(true) }, "Show plan"), h("button", { type: "button", onclick: saveAs }, "Save"),
           running && h("span", { class: "hint", role: "status" }, "Running …"))))),
       h("div", { key: "outcome", class: "stack" },
         known.failure && h("div", { class: "fault", role: "alert" }, h("strong", {}, known.failure.message)),

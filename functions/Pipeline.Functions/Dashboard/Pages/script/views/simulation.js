@@ -17,12 +17,14 @@ export default (root, context, { id }) => {
     morph(root, [
       head("Simulation", jobs ? plural(jobs.length, "run") : "Loading", h("a", { class: "button primary", href: "#/jobs/new" }, "New simulation")),
       failure && fault(failure),
-      jobs?.length === 0 && h("div", { class: "card" }, empty("simulation", "No simulation yet", "A simulation is a program over many ranks that talk to each other at every step. Fifteen days of a flow against a mountain:", h("p", {}, h("code", {}, "dotnet run -c Release --project functions/Pipeline.Embedded -- run samples/climate/mountain.json")))),
+      jobs?.length === 0 && h("div", { class: "card" }, empty("simulation", "No simulations yet", "A simulation runs on many ranks that exchange messages at every step. This one simulates 15 days of flow over a mountain:", h("p", {}, h("code", {}, "dotnet run -c Release --project functions/Pipeline.Embedded -- run samples/climate/mountain.json")))),
       jobs?.length > 0 && h("div", { class: "stack" },
-        job && h("section", { class: "card", "aria-label": "Chosen run" }, h("header", {}, h("h2", {}, job.name), h("div", { class: "actions" }, pill(job.status), h("a", { class: "button", href: `#/jobs/${path(job.id)}` }, "The job"))),
+        job && h("section", { class: "card", "aria-label": "Selected run" }, h("header", {}, h("h2", {}, job.name),
+          h("div", { class: "actions" }, pill(job.status), h("a", { class: "button", href: `#/jobs/${path(job.id)}` }, "View job"))),
           h("div", { class: "body stack" }, bar(share(job), tone(job)), h("p", { class: "hint" }, job.progress?.note ?? standing(job)))),
         panel?.nodes(),
-        card("Runs", "choose one to watch", table("Runs", [{ text: "Run" }, { text: "Status" }, { text: "Progress" }, { text: "Took", num: true }], jobs.map(one => h("tr", { key: one.id },
+        card("Runs", "select one to watch", table("Runs", [{ text: "Run" }, { text: "Status" }, { text: "Progress" },
+          { text: "Duration", num: true }], jobs.map(one => h("tr", { key: one.id },
           h("td", {}, h("a", { href: `#/simulation/${path(one.id)}`, "aria-current": one.id === chosen ? "true" : null }, h("b", {}, one.name)), h("span", { class: "small mono" }, one.id)),
           h("td", {}, pill(one.status)), h("td", {}, h("span", { class: "small" }, standing(one))), h("td", { class: "num" }, duration(elapsed(one)))))))),
     ]);

@@ -16,19 +16,19 @@ const put = (spec, query, signal) => {
 };
 
 const planCard = plan => card("Plan", `reads ${plan.hub}`, h("ul", { class: "body hint" }, plan.plan.map(line => h("li", {}, line))),
-  table("Columns of the result", [{ text: "Column" }, { text: "Type" }], plan.columns.map(column => h("tr", {}, h("td", {}, h("b", {}, column.name)), h("td", {}, h("code", {}, column.type))))));
+  table("Result columns", [{ text: "Column" }, { text: "Type" }], plan.columns.map(column => h("tr", {}, h("td", {}, h("b", {}, column.name)), h("td", {}, h("code", {}, column.type))))));
 
 export default (root, context, { query }) => {
   const from = query.get("from");
   const text = from ? call(`api/streams/${path(from)}`, { signal: context.signal }).then(stream => JSON.stringify({ name: from, ...stream.spec }, null, 2)) : streamDraft.get() ?? JSON.stringify(streamExamples.averages, null, 2);
   return specEditor(root, context, text, {
-    back: h("a", { href: "#/streams" }, "Streams"), title: from ? `Change ${from}` : "New stream", sub: "A stream is a query that never ends, over the events of a hub.",
-    action: from ? "Apply" : "Create the stream", examples: streamExamples, draft: streamDraft,
+    back: h("a", { href: "#/streams" }, "Streams"), title: from ? `Edit ${from}` : "New stream", sub: "A stream is a continuous query over the events of a hub.",
+    action: from ? "Apply" : "Create stream", examples: streamExamples, draft: streamDraft,
     check: (spec, signal) => put(spec, "?dryRun=1", signal),
     summary: plan => `The stream ${plan.name} can run. ${plan.change ?? ""}`, plan: planCard,
     start: async spec => {
       const { name } = await put(spec, "");
-      toast(`The stream ${name} runs.`);
+      toast(`The stream ${name} is running.`);
       location.hash = `#/streams/${path(name)}`;
     },
   });

@@ -46,10 +46,10 @@ export default (root, context, { id }) => {
       h("header", {}, h("h2", {}, isTimed ? "Windows" : "Latest rows"),
         h("div", { class: "actions" },
           chosen.mode === "chart" && choices.length > 1 ? h("label", { class: "check" }, "Value", h("select", { onchange: event => { chosen.column = Number(event.target.value); draw(); } }, choices.map(({ column, i }) => h("option", { value: i, selected: i === y }, column.name)))) : null,
-          tabs("Show as", [["chart", "Lines"], ["table", "Table"]], chosen.mode, mode => { chosen.mode = mode; draw(); }))),
-      windows.length === 0 ? empty("streams", "No window has closed yet", "Windows close once the watermark, which follows the events' own times, has passed their end.")
-        : chosen.mode === "chart" ? h("div", { class: "body" }, lines(ranked.slice(0, LINES).map(([name, points]) => ({ name, points })), { label: `${columns[y]?.name ?? ""} by window`, x: isTimed ? "time" : "window", legend: true, none: "There is no number to draw." }),
-          ranked.length > LINES && h("p", { class: "hint" }, `${LINES} of ${count(ranked.length)} groups; the table has all.`))
+          tabs("Show as", [["chart", "Chart"], ["table", "Table"]], chosen.mode, mode => { chosen.mode = mode; draw(); }))),
+      windows.length === 0 ? empty("streams", "No window has closed yet", "A window closes once the event-time watermark passes its end.")
+        : chosen.mode === "chart" ? h("div", { class: "body" }, lines(ranked.slice(0, LINES).map(([name, points]) => ({ name, points })), { label: `${columns[y]?.name ?? ""} by window`, x: isTimed ? "time" : "window", legend: true, none: "No numeric values to plot." }),
+          ranked.length > LINES && h("p", { class: "hint" }, `${LINES} of ${count(ranked.length)} groups; the table shows all.`))
         : [latest.end && h("p", { class: "body hint" }, `The window that ended ${moment(latest.end)}${latest.closedAt ? ` and was closed ${moment(latest.closedAt)}` : ""}, and those before it.`), firstRows("Windows", columns, windows.flatMap(window => window.rows))]);
   };
 
@@ -58,18 +58,22 @@ export default (root, context, { id }) => {
 
   const alertsCard = () => card("Alerts", known.alerts?.length ? `the latest ${count(known.alerts.length)}` : null, known.alerts?.length
     ? table("Alerts", [{ text: "Alert" }, { text: "Window" }, { text: "Row" }], known.alerts.map(alert => h("tr", {}, h("td", {}, h("span", { class: "pill warn" }, alert.name)), h("td", { title: moment(alert.eventTime) }, alert.windowEnd ? moment(alert.windowEnd) : ago(alert.eventTime)), h("td", { class: "wrap mono" }, JSON.stringify(alert.row)))), "sticky tall")
-    : h("p", { class: "body hint" }, known.alerts ? ["None. A sink such as ", h("code", {}, '{ "alert": { "name": "dear", "when": "vwap > 100" } }'), " reports rows that meet a condition."] : "Loading"));
+    : h("p", { class: "body hint" }, known.alerts ? ["None. A sink such as ",
+      h("code", {}, '{ "alert": { "name": "expensive", "when": "vwap > 100" } }'), " reports rows that meet a condition."] : "Loading"));
 
   const resend = act(async () => {
-    if (!await confirm("Send the dead letters again?", `All of them go to ${known.view?.hub ?? "the hub"} once more, where every stream of that hub reads them. Mend the stream first: what it still cannot read comes back here.`, "Send them")) return;
+    if (!await confirm("Resend the dead letters?",
+      `They will all be resent to ${known.view?.hub ?? "the hub"}, where every stream on that hub reads them. `
+      + `Fix the stream first: events that it still cannot read will end up here again.`, "Resend all")) return;
     const { events, hub } = await ask(`${address}/quarantine/resend`, { method: "POST" });
     toast(`${count(events)} ${events === 1 ? "event was" : "events were"} sent to ${hub}.`);
     turn();
   });
 
-  const lettersCard = () => card("Dead letters", known.letters?.length ? h("div", { class: "actions" }, h("span", { class: "note" }, `the latest ${count(known.letters.length)}`), h("button", { type: "button", onclick: resend }, "Send again")) : null, known.letters?.length
-    ? table("Dead letters", [{ text: "Event" }, { text: "Reason" }, { text: "Event" }], known.letters.map(letter => h("tr", {}, h("td", { title: moment(letter.enqueuedTime) }, `${letter.partition} · ${count(letter.sequenceNumber)}`), h("td", { class: "wrap" }, letter.reason), h("td", { class: "wrap mono" }, letter.body))), "sticky tall")
-    : h("p", { class: "body hint" }, known.letters ? "None. Events that cannot be read are kept here with the reason; the stream continues without them." : "Loading"));
+  const lettersCard = () => card("Dead letters", known.letters?.length ? h("div", { class: "actions" }, h("span", { class: "note" }, `the latest ${count(known.letters.length)}`), h("button", { type: "button", onclick: resend }, "Resend")) : null, known.letters?.length
+    ? table("Dead letters", [{ text: "Event" }, { text: "Reason" }, { text: "Body" }], known.letters.map(letter => h("tr", {}, h("td", { title: moment(letter.enqueuedTime) }, `${letter.partition} · ${count(letter.sequenceNumber)}`), h("td", { class: "wrap" }, letter.reason), h("td", { class: "wrap mono" }, letter.body))), "sticky tall")
+    : h("p", { class: "body hint" },
+      known.letters ? "None. Events that cannot be read are stored here with the reason; the stream continues without them." : "Loading"));
 
   const draw = () => {
     const { view, state } = known;
@@ -79,7 +83,7 @@ export default (root, context, { id }) => {
         view && (view.status === "Running" || state?.status === "Running" ? h("button", { type: "button", key: "pause", onclick: change("pause") }, "Pause") : h("button", { type: "button", key: "resume", onclick: change("resume") }, "Resume")),
         view?.status === "Running" && h("button", { type: "button", key: "flush", onclick: act(async () => {
           await ask(`${address}/flush`, { method: "POST" });
-          toast("Open windows are published. Events that still come correct them.");
+          toast("Open windows were published. Late events will update them.");
           turn();
         }) }, "Flush"),
         view && h("button", { type: "button", onclick: act(async () => {
@@ -90,15 +94,20 @@ export default (root, context, { id }) => {
         }) }, "Replay"),
         view && h("a", { class: "button", href: `#/streams/+?from=${encodeURIComponent(id)}` }, "Edit"),
         view && h("button", { type: "button", class: "danger", onclick: act(async () => {
-          if (!await confirm("Delete this stream?", "It stops, and its state is deleted. The datasets that it wrote stay.", "Delete the stream")) return;
+          if (!await confirm("Delete this stream?", "It will stop, and its state will be deleted. The datasets that it wrote are retained.",
+            "Delete stream")) return;
           await ask(address, { method: "DELETE" });
-          toast(`${id} is deleted.`);
+          toast(`Deleted ${id}.`);
           location.hash = "#/streams";
         }) }, "Delete")),
       known.failure && (known.failure.status === 404 ? h("div", { class: "card" }, empty("streams", "Stream not found", known.failure.message)) : fault(known.failure)),
       state && h("div", { class: "stack" },
         alarms(state).map(({ kind, message, since, times }) => h("div", { class: "fault", role: "alert", key: kind + message }, h("strong", {}, kind, times > 1 && ` in ${times} partitions`), h("p", {}, message), h("p", { class: "hint" }, `since ${moment(since)}`))),
-        h("section", { class: "card", "aria-label": "Now" }, h("div", { class: "body" }, facts(["Throughput", measure(state.eventsPerSecond), "events/s"], ["Lag", compact(state.lag), "events"], ["Watermark", state.watermark ? ago(state.watermark) : "–"], ["Events", compact(state.counters.events)], ["Late", compact(state.counters.late)], ["Dead letters", compact(state.counters.deadLettered)], ["Open keys", compact(state.keys), bytes(state.bytes)]))),
+        h("section", { class: "card", "aria-label": "Current metrics" },
+          h("div", { class: "body" }, facts(["Throughput", measure(state.eventsPerSecond), "events/s"],
+          ["Lag", compact(state.lag), "events"], ["Watermark", state.watermark ? ago(state.watermark) : "–"],
+          ["Events", compact(state.counters.events)], ["Late", compact(state.counters.late)],
+          ["Dead letters", compact(state.counters.deadLettered)], ["Open keys", compact(state.keys), bytes(state.bytes)]))),
         known.windows && windowsCard(),
         h("div", { class: "columns" },
           h("div", { class: "third" }, card("Throughput", "events/s", h("div", { class: "body" }, lines([{ name: "events/s", points: past.map(point => [point.at, point.rate]) }], { label: "Events per second", x: "time", zero: true, height: 200 })))),

@@ -19,7 +19,7 @@ export default (root, context) => {
       h("td", {}, pill(stream.status), alarms > 0 && [" ", h("span", { class: "pill bad" }, plural(alarms, "alarm"))]),
       h("td", { class: "num" }, state ? `${measure(state.eventsPerSecond)}` : "–"), h("td", { class: "num" }, state ? compact(state.lag) : "–"),
       h("td", { class: "num" }, state ? compact(state.counters.events) : "–"), h("td", { class: "num" }, state ? compact(state.counters.deadLettered) : "–"),
-      h("td", {}, state?.watermark ? ago(state.watermark) : h("span", { class: "hint" }, "no event yet")));
+      h("td", {}, state?.watermark ? ago(state.watermark) : h("span", { class: "hint" }, "no events yet")));
   };
 
   const draw = () => morph(root, [
@@ -27,7 +27,7 @@ export default (root, context) => {
     failure && fault(failure),
     unreadable.map(one => fault({ message: `Stream '${one.name}' is not shown: ${one.reason}` })),
     streams?.length ? h("div", { class: "card" }, table("Streams", [{ text: "Stream" }, { text: "Status" }, { text: "Events/s", num: true }, { text: "Lag", num: true, title: "Events not processed yet" }, { text: "Events", num: true }, { text: "Dead letters", num: true }, { text: "Watermark" }], streams.map(row))) : null,
-    streams?.length === 0 && h("div", { class: "card" }, empty("streams", "No streams yet", "A stream is a query that never ends, over the events of a hub. Create one, and send it generated trades with the command line:",
+    streams?.length === 0 && h("div", { class: "card" }, empty("streams", "No streams yet", "A stream is a continuous query over the events of a hub. Create one, and send it generated trades with the command line:",
       h("pre", { class: "text" }, "dotnet run --project functions/Pipeline.Embedded -- send trades --generate trades --rate 5000 --seed 7"))),
   ]);
 

@@ -27,13 +27,13 @@ export default (root, context, { query }) => {
   const from = query.get("from");
   const text = from ? call(`api/jobs/${path(from)}/spec`, { as: "text", signal: context.signal }).then(anew) : draft.get() ?? JSON.stringify(examples.batch, null, 2);
   return specEditor(root, context, text, {
-    back: h("a", { href: "#/jobs" }, "Jobs"), title: "New job", sub: "A spec is a JSON document. It is checked against the datasets that it names before it starts.", action: "Start the job",
+    back: h("a", { href: "#/jobs" }, "Jobs"), title: "New job", sub: "A spec is a JSON document. It is validated against its datasets before the job starts.", action: "Start job",
     examples, draft,
     check: (spec, signal) => call("api/jobs/plan", { method: "POST", json: spec, signal }),
     summary: plan => plan.summary, plan: planCard,
     start: async spec => {
       const started = await call("api/jobs", { method: "POST", json: spec });
-      toast(started.schedule ? `The job runs by itself, next ${moment(started.next)}.` : "The job is accepted.");
+      toast(started.schedule ? `Job scheduled. Next run: ${moment(started.next)}.` : "Job submitted.");
       location.hash = started.schedule ? "#/jobs" : `#/jobs/${path(started.id)}`;
     },
   });

@@ -39,14 +39,20 @@ export default (root, context, { query }) => {
   };
 
   const draw = () => morph(root, [
-    head("Training", jobs ? `${plural(jobs.length, "run")}, ${plural(models?.length ?? 0, "model")}` : "Loading", h("a", { class: "button primary", href: "#/jobs/new" }, "New training")),
+    head("Training", jobs ? `${plural(jobs.length, "run")}, ${plural(models?.length ?? 0, "model")}` : "Loading",
+      h("a", { class: "button primary", href: "#/jobs/new" }, "New training job")),
     failure && fault(failure),
-    jobs?.length === 0 && h("div", { class: "card" }, empty("training", "No training yet", "A training job teaches a network from a dataset, with as many workers as you like. This one reads handwritten digits:", h("p", {}, h("code", {}, "dotnet run --project functions/Pipeline.Embedded -- run samples/digits/digits.json")))),
+    jobs?.length === 0 && h("div", { class: "card" },
+      empty("training", "No training jobs yet",
+      "A training job trains a network on a dataset, with as many workers as you like. This one recognises handwritten digits:",
+      h("p", {}, h("code", {}, "dotnet run --project functions/Pipeline.Embedded -- run samples/digits/digits.json")))),
     jobs?.length > 0 && h("div", { class: "stack" },
-      runs().length ? curves(runs()) : h("p", { class: "card body hint" }, "Choose runs below to see their curves together."),
-      card("Runs", "select runs to compare", table("Runs", [{ text: "Drawn" }, { text: "Run" }, { text: "Status" }, { text: "Progress" }, { text: "Loss", num: true }, { text: "Metric", num: true }, { text: "Took", num: true }], jobs.map(row)))),
-    models?.length ? h("div", { class: "stack", key: "models", css: { "margin-top": "1rem" } }, card("Models", null, table("Models", [{ text: "Model" }, { text: "Versions", num: true }, { text: "In use" }, { text: "Metrics of the newest" }, { text: "Made" }], models.map(model => h("tr", {},
-      h("td", {}, h("a", { href: `#/training/${path(model.name)}` }, h("b", {}, model.name))), h("td", { class: "num" }, count(model.versions.length)), h("td", {}, model.promoted ? `version ${model.promoted}` : "the newest"),
+      runs().length ? curves(runs()) : h("p", { class: "card body hint" }, "Select runs below to compare their curves."),
+      card("Runs", "select runs to compare",
+        table("Runs", [{ text: "Plot" }, { text: "Run" }, { text: "Status" }, { text: "Progress" }, { text: "Loss", num: true },
+        { text: "Metric", num: true }, { text: "Duration", num: true }], jobs.map(row)))),
+    models?.length ? h("div", { class: "stack", key: "models", css: { "margin-top": "1rem" } }, card("Models", null, table("Models", [{ text: "Model" }, { text: "Versions", num: true }, { text: "In use" }, { text: "Latest metrics" }, { text: "Created" }], models.map(model => h("tr", {},
+      h("td", {}, h("a", { href: `#/training/${path(model.name)}` }, h("b", {}, model.name))), h("td", { class: "num" }, count(model.versions.length)), h("td", {}, model.promoted ? `version ${model.promoted}` : "latest"),
       h("td", {}, Object.entries(model.versions[0]?.metrics ?? {}).map(([name, value]) => [h("span", { class: "tag" }, `${name} ${measure(value)}`), " "])), h("td", {}, model.versions[0] ? ago(model.versions[0].createdAt) : "–")))))) : null,
   ]);
 
