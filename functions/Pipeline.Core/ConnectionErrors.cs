@@ -11,12 +11,13 @@ internal static class ConnectionErrors
     {
         var reason = e.InnerException switch
         {
-            SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "nothing listens there",
-            SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData } => "there is no host of that name",
-            AuthenticationException inner => $"there is no secure connection ({inner.Message.TrimEnd('.')}); is it http, not https",
+            SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "connection refused",
+            SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData } => "host not found",
+            AuthenticationException inner =>
+                $"TLS handshake failed ({inner.Message.TrimEnd('.')}); the app may use http instead of https",
             { } inner => inner.Message.TrimEnd('.'),
             null => e.Message.TrimEnd('.'),
         };
-        return $"The app at {app} cannot be reached: {reason}.";
+        return $"Cannot reach the app at {app}: {reason}.";
     }
 }

@@ -51,7 +51,7 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
     public Task<UploadState> UploadStateAsync(string resultId, string sha256, CancellationToken cancellationToken) =>
         ExchangeAsync(HttpMethod.Head, UploadPath(resultId, sha256), null, (response, _, _) => Task.FromResult(new UploadState(
             resultId,
-            Header(response, "Upload-Offset") is { } offset ? offset : throw new ServerAwayException("The answer lacks the header Upload-Offset."),
+            Header(response, "Upload-Offset") is { } offset ? offset : throw new ServerAwayException("The response has no Upload-Offset header."),
             response.Headers.TryGetValues("Upload-Complete", out var complete) && complete.Contains("?1"))), cancellationToken);
 
     /// <summary>Sends a part of a result's file.</summary>
@@ -80,7 +80,7 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
             {
                 patience.CancelAfter(s_answerWithin);
                 if (file.Length + read > limit)
-                    throw new UntrustedWorkException($"'{path}' is longer than the {ByteSize.Format(limit)} that it may have.");
+                    throw new UntrustedWorkException($"'{path}' exceeds its size limit of {ByteSize.Format(limit)}.");
                 await file.WriteAsync(buffer.AsMemory(0, read), token);
             }
             return true;
@@ -119,7 +119,7 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new ServerAwayException($"The app at {Address} did not answer within {s_answerWithin.TotalSeconds} seconds.", inner: e);
+            throw new ServerAwayException($"The app at {Address} did not respond within {s_answerWithin.TotalSeconds} seconds.", inner: e);
         }
     }
 
@@ -142,7 +142,7 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
         if (status is StatusCodes.Status429TooManyRequests or StatusCodes.Status408RequestTimeout or >= 500 or (>= 300 and < 400))
         {
             var after = response.Headers.RetryAfter is { } wish ? wish.Delta ?? (wish.Date - time.GetUtcNow()) : null;
-            return new ServerAwayException($"The app at {Address} answers {status}{(status < 400 ? ", and points elsewhere" : "")}.", after);
+            return new ServerAwayException($"The app at {Address} returned {status}{(status < 400 ? " (a redirect)" : "")}.", after);
         }
         var detail = $"{status} {response.ReasonPhrase}";
         if (response.Content.Headers.ContentType?.MediaType == "application/problem+json")

@@ -24,8 +24,11 @@ internal sealed class ProjectTrust(ProjectPublicKey key, string hostId, IReadOnl
     public string? Lacking(ApplicationList list)
     {
         var lacking = list.Applications.Select(signed => signed?.Application).Where(version => version is not null && GridNames.IsId(version.Name) && !builtIn.Any(own => Is(own, version)))
-            .Select(version => $"{version!.Name} {version.Version}{(builtIn.FirstOrDefault(own => own.Name == version.Name) is { } other ? $" (here is version {other.Version})" : "")}").Take(MostNamed).ToList();
-        return lacking.Count == 0 ? null : $"This program does not have the project's {(lacking.Count == 1 ? "application" : "applications")} {string.Join(", ", lacking)}. Install the program that the project offers to compute for {(lacking.Count == 1 ? "it" : "them")}, too";
+            .Select(version => $"{version!.Name} {version.Version}"
+                + (builtIn.FirstOrDefault(own => own.Name == version.Name) is { } other
+                    ? $" (this client has version {other.Version})" : ""))
+            .Take(MostNamed).ToList();
+        return lacking.Count == 0 ? null : $"This client does not have the project's {(lacking.Count == 1 ? "application" : "applications")} {string.Join(", ", lacking)}. Install the project's own client to run {(lacking.Count == 1 ? "it" : "them")} too";
     }
 
     /// <summary>The application of a task that may run here.</summary>
@@ -35,7 +38,7 @@ internal sealed class ProjectTrust(ProjectPublicKey key, string hostId, IReadOnl
         var task = signed.Assignment;
         // Form first: what is not of the form is not worth a look at its signature.
         if (!GridNames.IsId(task.ResultId) || !GridNames.IsId(task.JobId) || !GridNames.IsId(task.UnitName))
-            throw new UntrustedWorkException("Its ids are not valid.");
+            throw new UntrustedWorkException("Its IDs are not valid.");
         if (!GridNames.IsInputPath(task.InputPath) || !GridNames.IsSha256(task.InputSha256))
             throw new UntrustedWorkException("The path or hash of its input is not valid.");
         if (task.SharedFiles.Count > MaxSharedFiles || task.SharedFiles.Any(file => file is null || !GridNames.IsFilePath(file.Path) || !GridNames.IsSha256(file.Sha256) || file.Length < 0 || file.Name is not { Length: > 0 and <= 1_024 }))
@@ -43,7 +46,7 @@ internal sealed class ProjectTrust(ProjectPublicKey key, string hostId, IReadOnl
         if (!key.Verify(SignedContent.Of(hostId, task), signed.Signature))
             throw new UntrustedWorkException("It is not signed by the project for this host.");
         if (task.SharedFiles.Sum(file => (double)file.Length) > settings.DiskBytes || task.DiskBytes > settings.DiskBytes)
-            throw new UntrustedWorkException($"It needs more disk than the {ByteSize.Format(settings.DiskBytes)} allowed here.");
+            throw new UntrustedWorkException($"It needs more disk space than the {ByteSize.Format(settings.DiskBytes)} allowed here.");
         if (task.MaxResultBytes is < 1 or > MaxResultBytes)
             throw new UntrustedWorkException("The size limit of its result is not valid.");
         return builtIn.FirstOrDefault(application => Is(application, task.Application))

@@ -16,7 +16,8 @@ internal sealed class Registration(GridClient client, VolunteerFolder folder, Vo
     {
         var identity = folder.Identity();
         if (identity is not null && identity.Url != client.Address.AbsoluteUri)
-            throw new InvalidDataException($"The folder {settings.Folder} belongs to the project at {identity.Url}. Give another with --folder.");
+            throw new InvalidDataException(
+                $"The folder {settings.Folder} belongs to the project at {identity.Url}. Choose another with --folder.");
         if (identity is null)
         {
             var volunteer = await retry.UntilAnsweredAsync(token => client.RegisterVolunteerAsync(new VolunteerRequest(settings.Name), token), cancellationToken);
@@ -38,7 +39,7 @@ internal sealed class Registration(GridClient client, VolunteerFolder folder, Vo
         // Before it is kept: a key that is not the wanted one must not become the trusted one.
         var key = Trusted(host.ProjectKey.PublicKey);
         if (!GridNames.IsId(host.HostId))
-            throw new UntrustedWorkException("The server sent an invalid id for this host.");
+            throw new UntrustedWorkException("The server sent an invalid ID for this host.");
         identity = identity with { HostId = host.HostId, HostToken = host.Token, ProjectKey = host.ProjectKey.PublicKey };
         folder.Keep(identity);
         client.UseToken(host.Token);
@@ -60,6 +61,6 @@ internal sealed class Registration(GridClient client, VolunteerFolder folder, Vo
         if (settings.ProjectKey is null || settings.ProjectKey.Equals(key.Fingerprint, StringComparison.OrdinalIgnoreCase))
             return key;
         key.Dispose();
-        throw new UntrustedWorkException($"The project's key has the fingerprint {key.Fingerprint}, not the one that --project-key names. Ask the project's operator which one is correct.");
+        throw new UntrustedWorkException($"The project's key has the fingerprint {key.Fingerprint}, not the one given in --project-key. Ask the project's operator which one is correct.");
     }
 }

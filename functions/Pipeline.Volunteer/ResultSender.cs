@@ -45,7 +45,7 @@ internal sealed class ResultSender(GridClient client)
         {
             // Some of it may have arrived: the next attempt asks.
             var state = await client.UploadStateAsync(resultId, sha256, cancellationToken);
-            return state.Complete || state.Offset > from ? state : throw new ServerAwayException("An upload was cut off.");
+            return state.Complete || state.Offset > from ? state : throw new ServerAwayException("An upload was interrupted.");
         }
         catch (ServerRefusedException e) when (e.UploadOffset is not null && e.UploadOffset != from)
         {

@@ -21,7 +21,8 @@ internal sealed class TaskRunner(VolunteerSettings settings, PauseSwitch pause)
             var result = computation.Result();
             var outcome = result.Length <= task.Assignment.MaxResultBytes && result.Length > 0
                 ? new TaskOutcome(true, null, run.CpuSeconds, run.ElapsedSeconds, Convert.ToHexStringLower(SHA256.HashData(result.Span)), result.Length)
-                : TaskOutcome.Failed($"The result has {result.Length} bytes; it may have 1 to {task.Assignment.MaxResultBytes}.", run.CpuSeconds, run.ElapsedSeconds);
+                : TaskOutcome.Failed($"The result has {result.Length} bytes; it must have 1 to {task.Assignment.MaxResultBytes}.",
+                    run.CpuSeconds, run.ElapsedSeconds);
             task.End(outcome, result);
             task.FractionDone = 1;
         }

@@ -128,7 +128,7 @@ internal sealed class VolunteerAgent : IDisposable
                 trusted.AddRange(_trust!.Applications(list));
                 var lacking = _trust.Lacking(list);
                 if (trusted.Count == 0)
-                    throw new UntrustedWorkException($"The project has no application that this client has built in and that its key has signed.{(lacking is null ? "" : $" {lacking}.")}");
+                    throw new UntrustedWorkException($"The project has no application that is built into this client and signed by its key.{(lacking is null ? "" : $" {lacking}.")}");
                 if (lacking is not null)
                     _tell(new VolunteerEvent("lacking", lacking));
             }
@@ -184,7 +184,7 @@ internal sealed class VolunteerAgent : IDisposable
             return;
         if (refusal is not null)
         {
-            _tell(new VolunteerEvent("refused", $"{task.Id} is not run: {refusal}", task.Id));
+            _tell(new VolunteerEvent("refused", $"{task.Id} was rejected: {refusal}", task.Id));
             task.End(TaskOutcome.Failed(refusal), default);
         }
         var life = LiveAsync(task);
@@ -234,13 +234,13 @@ internal sealed class VolunteerAgent : IDisposable
             var payload = await _retry.UntilAnsweredAsync(token => _files.FetchAsync(task, Needed(), token), cancellationToken);
             task.Stage = TaskStage.Running;
             var continued = File.Exists(task.CheckpointPath) ? " from its checkpoint" : "";
-            _tell(new VolunteerEvent("started", $"{task.Id} runs{continued}: {application.Name}, {task.Assignment.UnitName}", task.Id));
+            _tell(new VolunteerEvent("started", $"{task.Id} started{continued}: {application.Name}, {task.Assignment.UnitName}", task.Id));
             await _runner.RunAsync(task, application, payload, cancellationToken);
-            _tell(new VolunteerEvent("finished", $"{task.Id} {(task.Outcome!.Success ? $"is computed in {task.Outcome.CpuSeconds:0.0} s" : $"failed: {task.Outcome.Error}")}", task.Id));
+            _tell(new VolunteerEvent("finished", $"{task.Id} {(task.Outcome!.Success ? $"finished in {task.Outcome.CpuSeconds:0.0} s" : $"failed: {task.Outcome.Error}")}", task.Id));
         }
         catch (Exception e) when (e is UntrustedWorkException || (e is ServerRefusedException { IsOfIdentity: false }))
         {
-            _tell(new VolunteerEvent("refused", $"{task.Id} is not run: {e.Message}", task.Id));
+            _tell(new VolunteerEvent("refused", $"{task.Id} was rejected: {e.Message}", task.Id));
             task.End(TaskOutcome.Failed(e.Message), default);
         }
         finally
@@ -266,7 +266,7 @@ internal sealed class VolunteerAgent : IDisposable
                 var counts = task.Outcome!.Success && taken?.State is ReportAnswer.Accepted or ReportAnswer.Known;
                 Interlocked.Increment(ref counts ? ref _reported : ref _failed);
                 Drop(task);
-                _tell(new VolunteerEvent("reported", $"{task.Id} is reported: {taken?.State ?? "no answer"}{(taken?.Reason is { } reason ? $" ({reason})" : "")}", task.Id));
+                _tell(new VolunteerEvent("reported", $"{task.Id} reported: {taken?.State ?? "no response"}{(taken?.Reason is { } reason ? $" ({reason})" : "")}", task.Id));
             }
             if (_settings.Count is { } count && _reported >= count)
                 await _ending.CancelAsync();
@@ -318,7 +318,7 @@ internal sealed class VolunteerAgent : IDisposable
                 continue;
             paused = !paused;
             _pause.SetByFile(paused);
-            _tell(new VolunteerEvent(paused ? "paused" : "resumed", paused ? $"Paused while {file} exists" : $"{file} was removed: continuing"));
+            _tell(new VolunteerEvent(paused ? "paused" : "resumed", paused ? $"Paused while {file} exists" : $"{file} was removed: resuming"));
         }
         while (await timer.WaitForNextTickAsync(cancellationToken));
     }
@@ -338,8 +338,8 @@ internal sealed class VolunteerAgent : IDisposable
         var wasAway = Interlocked.Exchange(ref _isAway, what is not null);
         _state = what is null ? "working" : $"waiting for the server; next request in {what.Value.Pause.TotalSeconds:0} s";
         if (what is null && wasAway)
-            _tell(new VolunteerEvent("back", "The server answers again"));
+            _tell(new VolunteerEvent("back", "The server is available again"));
         else if (what is { } away && !wasAway)
-            _tell(new VolunteerEvent("away", $"{away.Fault.Message} Trying again in {away.Pause.TotalSeconds:0.0} s, then at growing intervals"));
+            _tell(new VolunteerEvent("away", $"{away.Fault.Message} Retrying in {away.Pause.TotalSeconds:0.0} s, then with backoff"));
     }
 }

@@ -46,7 +46,7 @@ internal sealed class VolunteerFolder : IDisposable
         }
         catch (JsonException e)
         {
-            throw new InvalidDataException($"{IdentityPath} is damaged: {e.Message} Delete the folder to register again.", e);
+            throw new InvalidDataException($"{IdentityPath} is corrupt: {e.Message} Delete the folder to register again.", e);
         }
     }
 
@@ -115,5 +115,5 @@ internal sealed class VolunteerFolder : IDisposable
 
     private string TaskFolder(string resultId) => GridNames.IsId(resultId)
         ? Path.Combine(Tasks, "t-" + resultId)
-        : throw new UntrustedWorkException("The id of a result is not valid.");
+        : throw new UntrustedWorkException("A result ID is not valid.");
 }

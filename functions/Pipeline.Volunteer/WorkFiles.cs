@@ -69,7 +69,7 @@ internal sealed class WorkFiles(GridClient client, VolunteerFolder folder, Volun
         File.Delete(part);
         // What was here before may be to blame: once more from the beginning.
         if (!resumed)
-            throw new UntrustedWorkException($"'{from}' does not have the hash that was signed.");
+            throw new UntrustedWorkException($"'{from}' does not match its signed hash.");
         await FetchAsync(from, to, sha256, limit, cancellationToken);
     }
 

@@ -21,7 +21,7 @@ internal sealed class AccountSignIn(TokenCredential account, string clientId, Ti
         }
         catch (AuthenticationFailedException e)
         {
-            throw new CliException(CliFault.Unauthorized($"You are not signed in to Microsoft Entra: {e.Message.Split('\n')[0].TrimEnd()}", $"Run 'az login', or give a key with --key KEY or in PIPELINE_KEY. {Variable} names the app's registration."), e);
+            throw new CliException(CliFault.Unauthorized($"You are not signed in to Microsoft Entra: {e.Message.Split('\n')[0].TrimEnd()}", $"Run 'az login', or pass a key with --key KEY or in PIPELINE_KEY. {Variable} sets the app registration."), e);
         }
     }
 }

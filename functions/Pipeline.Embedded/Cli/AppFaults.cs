@@ -7,7 +7,7 @@ namespace Pipeline.Embedded.Cli;
 internal static class AppFaults
 {
     private const string HowToGiveKey =
-        "Give the right one with --key KEY or in PIPELINE_KEY: 'function' in .pipeline/keys.json of the machine that serves, or that of a user (pipeline users). On Azure, an account does, too: set PIPELINE_ENTRA_CLIENT_ID, and run 'az login'.";
+        "Pass a valid key with --key KEY or in PIPELINE_KEY: 'function' in .pipeline/keys.json on the server, or a user's key (pipeline users). On Azure, you can also use an account: set PIPELINE_ENTRA_CLIENT_ID and run 'az login'.";
 
     /// <summary>What the answer <paramref name="response"/> stands for.</summary>
     public static async Task<CliFault> ReadAsync(HttpResponseMessage response, Uri app, CancellationToken cancellationToken)
@@ -35,7 +35,7 @@ internal static class AppFaults
     /// <summary>The app did not answer at all.</summary>
     public static CliFault Unreachable(Uri app, Exception e) => CliFault.Unreachable(
         ConnectionErrors.Describe(app, e),
-        "Check the address and that the app runs, or leave --url (and PIPELINE_URL) away to run in this process.");
+        "Check the address and that the app is running, or omit --url and unset PIPELINE_URL to run in this process.");
 
     /// <summary>Something answered, but not as this app does.</summary>
     public static CliFault NotPipeline(Uri app, HttpResponseMessage response, string? why)
@@ -45,10 +45,10 @@ internal static class AppFaults
         var request = $"{response.RequestMessage?.Method} {response.RequestMessage?.RequestUri?.AbsolutePath}";
         return status switch
         {
-            >= 300 and < 400 => CliFault.Unreachable($"{app} redirects to {Target(response)}.", "If you trust that address, name it with --url.") with { Status = status },
-            502 or 503 or 504 => CliFault.Unreachable($"The app at {app} is not available at the moment: {what}.") with { Status = status },
-            >= 500 => CliFault.Unexpected($"The app at {app} failed at {request}: {what}.", "Its log says why; an app in this process writes it with --verbose.") with { Status = status },
-            _ => CliFault.Unreachable($"The response of {app} to {request} is not from Pipeline: {what}{(why is null ? "" : $" ({why})")}.", "Check that the address is that of a Pipeline app, of this version.") with { Status = status },
+            >= 300 and < 400 => CliFault.Unreachable($"{app} redirects to {Target(response)}.", "If you trust that address, pass it with --url.") with { Status = status },
+            502 or 503 or 504 => CliFault.Unreachable($"The app at {app} is currently unavailable: {what}.") with { Status = status },
+            >= 500 => CliFault.Unexpected($"The app at {app} failed on {request}: {what}.", "See its log for the cause; for an in-process app, use --verbose.") with { Status = status },
+            _ => CliFault.Unreachable($"The response to {request} at {app} is not from Pipeline: {what}{(why is null ? "" : $" ({why})")}.", "Check that the address points to a Pipeline app of this version.") with { Status = status },
         };
     }
 

@@ -88,7 +88,7 @@ internal sealed class CliContext(CliEnvironment environment, CliSettings setting
                 table(answer);
                 break;
             default:
-                throw new CliException(CliFault.Usage($"--output {Settings.Output.ToString().ToLowerInvariant()} is for the rows of a query or a job. Here it is table, json or csv."));
+                throw new CliException(CliFault.Usage($"--output {Settings.Output.ToString().ToLowerInvariant()} only applies to query and job results. Use table, json or csv."));
         }
     }
 

@@ -38,13 +38,13 @@ internal sealed record CliFault(string Type, string Title, string Detail, int Ex
         new(ProblemTypes.NotFound, "Not found.", detail, Cli.ExitCode.NotFound) { Advice = advice };
 
     public static CliFault Conflict(string detail, string? advice = null) =>
-        new(ProblemTypes.Conflict, "Not possible in this state.", detail, Cli.ExitCode.Conflict) { Advice = advice };
+        new(ProblemTypes.Conflict, "Not allowed in the current state.", detail, Cli.ExitCode.Conflict) { Advice = advice };
 
     public static CliFault Unauthorized(string detail, string? advice = null) =>
         new("urn:pipeline:problem:unauthorized", "Authentication required.", detail, Cli.ExitCode.Unauthorized) { Advice = advice };
 
     public static CliFault Unreachable(string detail, string? advice = null) =>
-        new("urn:pipeline:problem:unreachable", "The app cannot be reached.", detail, Cli.ExitCode.Unreachable) { Advice = advice };
+        new("urn:pipeline:problem:unreachable", "The app is unreachable.", detail, Cli.ExitCode.Unreachable) { Advice = advice };
 
     public static CliFault CannotStart(string detail, string? advice = null) =>
         new("urn:pipeline:problem:cannot-start", "The app cannot start.", detail, Cli.ExitCode.Unreachable) { Advice = advice };

@@ -11,12 +11,12 @@ internal sealed class ClientFaults : IClientFaults
     public Exception Unreachable(Uri app, Exception cause) => new CliException(AppFaults.Unreachable(app, cause), cause);
 
     public Exception Late(Uri app, TimeSpan limit, Exception cause) =>
-        new CliException(CliFault.Unreachable($"The app at {app} did not answer within {limit.Minutes} minutes."), cause);
+        new CliException(CliFault.Unreachable($"The app at {app} did not respond within {limit.Minutes} minutes."), cause);
 
     public Exception NotPipeline(Uri app, HttpResponseMessage response, Exception? cause) => new CliException(AppFaults.NotPipeline(app, response, cause?.Message), cause);
 
     public Exception TooOld(Uri app) =>
-        new CliException(CliFault.Conflict($"The app at {app} is older than this program and writes no files.", "Deploy it again, or take its first rows with --top N."));
+        new CliException(CliFault.Conflict($"The app at {app} is older than this program and cannot export files.", "Redeploy it, or get the first rows with --top N."));
 
     public Exception Invalid(string message) => new CliException(CliFault.Usage(message));
 

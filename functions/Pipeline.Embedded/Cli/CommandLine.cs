@@ -13,7 +13,9 @@ internal sealed class CommandLine
 {
     private readonly CliEnvironment _environment;
     private readonly GlobalOptions _globals = new();
-    private readonly RootCommand _root = new("Distributed processing as one serverless app, here or on Azure: batch jobs over partitioned data, continuous queries over events, training, simulation and volunteer grids.") { HelpName = "pipeline" };
+    private readonly RootCommand _root = new(
+        "Distributed processing as one serverless app, locally or on Azure: batch jobs over partitioned data, "
+        + "continuous queries over events, training, simulation and volunteer grids.") { HelpName = "pipeline" };
 
     private CommandLine(CliEnvironment environment)
     {
@@ -87,7 +89,7 @@ internal sealed class CommandLine
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // With its trace: nobody expected it, so only that can tell what it was.
-            return Fail(CliFault.Unexpected(e.ToString(), "This is a defect of the command line; please report it with the lines above."));
+            return Fail(CliFault.Unexpected(e.ToString(), "This is a bug in the CLI; please report it with the lines above."));
         }
 
         int Fail(CliFault fault)

@@ -41,14 +41,14 @@ internal static class ExitCode
     [
         (Ok, "done"),
         (Unexpected, "unexpected error"),
-        (Usage, "wrong arguments"),
-        (InvalidInput, "spec, SQL or file refused"),
+        (Usage, "invalid arguments"),
+        (InvalidInput, "invalid spec, SQL or file"),
         (JobFailed, "the job failed or was cancelled"),
         (NotFound, "no such job, dataset or file"),
-        (Unauthorized, "key missing or wrong"),
-        (Unreachable, "app not reachable, or it cannot start: port or folder in use"),
-        (Conflict, "not possible in this state, for instance the result of an unfinished job"),
-        (Unhealthy, "doctor or audit verify found a fault"),
+        (Unauthorized, "key missing or invalid"),
+        (Unreachable, "app unreachable or unable to start: port or folder in use"),
+        (Conflict, "not allowed in the current state, e.g. requesting the result of an unfinished job"),
+        (Unhealthy, "doctor or audit verify found a problem"),
         (Interrupted, "interrupted by Ctrl-C or a signal"),
     ];
 }

@@ -7,13 +7,13 @@ namespace Pipeline.Embedded.Cli;
 /// <summary>The options that every verb has.</summary>
 internal sealed class GlobalOptions
 {
-    private readonly Option<string?> _url = new("--url") { Description = "Use the app at this address; without it, the app that serve runs on the folder, or one in this process. Also PIPELINE_URL.", HelpName = "URL", Recursive = true };
-    private readonly Option<string?> _key = new("--key") { Description = "The app's function key. Also PIPELINE_KEY.", HelpName = "KEY", Recursive = true };
-    private readonly Option<string?> _root = new("--root") { Description = "Folder of the app on this machine [default: .pipeline]", HelpName = "DIR", Recursive = true };
+    private readonly Option<string?> _url = new("--url") { Description = "Address of the app; by default, the app serving the folder, or else one in this process. Env: PIPELINE_URL.", HelpName = "URL", Recursive = true };
+    private readonly Option<string?> _key = new("--key") { Description = "The app's function key. Env: PIPELINE_KEY.", HelpName = "KEY", Recursive = true };
+    private readonly Option<string?> _root = new("--root") { Description = "Folder of the local app [default: .pipeline]", HelpName = "DIR", Recursive = true };
     private readonly Option<string> _output = new("--output", "-o") { Description = "Output format: table, json or csv; for rows also jsonl, parquet, arrow or xlsx", HelpName = "FORMAT", Recursive = true, DefaultValueFactory = _ => "table" };
-    private readonly Option<bool> _quiet = new("--quiet", "-q") { Description = "Write only the result and errors", Recursive = true };
-    private readonly Option<bool> _verbose = new("--verbose", "-v") { Description = "Write the log of the app in this process to standard error", Recursive = true };
-    private readonly Option<bool> _noColor = new("--no-color") { Description = "Use no colour. Also NO_COLOR.", Recursive = true };
+    private readonly Option<bool> _quiet = new("--quiet", "-q") { Description = "Print only the result and errors", Recursive = true };
+    private readonly Option<bool> _verbose = new("--verbose", "-v") { Description = "Write the in-process app's log to standard error", Recursive = true };
+    private readonly Option<bool> _noColor = new("--no-color") { Description = "Disable colour. Env: NO_COLOR.", Recursive = true };
 
     /// <summary>Adds them to the root, and through it to every verb.</summary>
     public void AddTo(RootCommand root)
@@ -31,12 +31,12 @@ internal sealed class GlobalOptions
     public CliSettings Read(ParseResult parsed, CliEnvironment environment)
     {
         var format = OutputFormats.Find(parsed.GetValue(_output))
-            ?? throw new CliException(CliFault.Usage($"'{parsed.GetValue(_output)}' is not a format: --output is table, json or csv, and for rows also jsonl, parquet, arrow or xlsx."));
+            ?? throw new CliException(CliFault.Usage($"'{parsed.GetValue(_output)}' is not a valid format: use table, json or csv; for rows also jsonl, parquet, arrow or xlsx."));
         if (format > OutputFormat.Csv && !GivesRows(parsed))
-            throw new CliException(CliFault.Usage($"--output {parsed.GetValue(_output)} is for the rows of a query or a job. Here it is table, json or csv."));
+            throw new CliException(CliFault.Usage($"--output {parsed.GetValue(_output)} only applies to query and job results. Use table, json or csv."));
         var (url, root) = (parsed.GetValue(_url), parsed.GetValue(_root));
         if (url is not null && root is not null)
-            throw new CliException(CliFault.Usage("--url and --root cannot be combined: the first names an app that runs elsewhere, the second the folder of one on this machine."));
+            throw new CliException(CliFault.Usage("--url and --root cannot be combined: --url selects a remote app, --root the folder of a local one."));
         var origin = "--url";
         if (url is null && root is null && Variable("PIPELINE_URL") is { } fromEnvironment)
             (url, origin) = (fromEnvironment, "PIPELINE_URL");
@@ -70,5 +70,5 @@ internal sealed class GlobalOptions
     private static Uri ParseUrl(string text, string origin) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url) && (url.Scheme is "http" or "https") && url.Query.Length == 0 && url.Fragment.Length == 0 && url.UserInfo.Length == 0
             ? url
-            : throw new CliException(CliFault.Usage($"{origin} must be an address such as http://127.0.0.1:7071; this is '{text}'."));
+            : throw new CliException(CliFault.Usage($"{origin} must be an address such as http://127.0.0.1:7071; got '{text}'."));
 }

@@ -60,8 +60,10 @@ internal static class JobRunner
         catch (OperationCanceledException) when (context.Interrupted.IsCancellationRequested)
         {
             if (await LeavesAsync(context, app, id))
-                throw new CliException(CliFault.Interrupted($"Job {id} goes on{(app.InProcess ? " when an app runs on the folder again" : "")}.", $"See: {(app.InProcess ? "serve" : $"job {id} --watch")}") with { Job = id });
-            context.Note($"Cancelling job {id} (Ctrl-C again quits at once)");
+                throw new CliException(CliFault.Interrupted(
+                    $"Job {id} will continue{(app.InProcess ? " when an app next runs on the folder" : "")}.",
+                    $"See: {(app.InProcess ? "serve" : $"job {id} --watch")}") with { Job = id });
+            context.Note($"Cancelling job {id} (Ctrl-C again quits immediately)");
             throw new CliException(await CancelAsync(app, id));
         }
     }
@@ -75,7 +77,7 @@ internal static class JobRunner
         {
             // Pressed before the question.
         }
-        context.Error.WriteLine($"Leave job {id} running{(app.InProcess ? ", to go on with the next app on this folder" : "")}? y/N (Ctrl-C again quits at once)");
+        context.Error.WriteLine($"Leave job {id} running{(app.InProcess ? ", to resume when an app next runs here" : "")}? y/N (Ctrl-C again quits immediately)");
         while (true)
         {
             if (pressed() is { } key)
@@ -90,15 +92,16 @@ internal static class JobRunner
         try
         {
             await app.Client.CancelJobAsync(id, limit.Token);
-            return CliFault.Interrupted($"Interrupted; job {id} is cancelled.") with { Job = id };
+            return CliFault.Interrupted($"Interrupted; job {id} was cancelled.") with { Job = id };
         }
         catch (CliException e) when (e.Fault.ExitCode == ExitCode.Conflict)
         {
-            return CliFault.Interrupted($"Interrupted; job {id} had ended already.", $"See: job {id}") with { Job = id };
+            return CliFault.Interrupted($"Interrupted; job {id} had already ended.", $"See: job {id}") with { Job = id };
         }
         catch (Exception e) when (e is CliException or OperationCanceledException)
         {
-            return CliFault.Interrupted($"Interrupted; job {id} could not be cancelled and may still run: {e.Message}", $"Try: cancel {id}") with { Job = id };
+            return CliFault.Interrupted($"Interrupted; job {id} could not be cancelled and may still be running: {e.Message}",
+                $"Try: cancel {id}") with { Job = id };
         }
     }
 }

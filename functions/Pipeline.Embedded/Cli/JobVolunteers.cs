@@ -25,7 +25,7 @@ internal sealed class JobVolunteers(CliContext context, AppConnection app, int c
         if (count >= quorum)
             return;
         var need = quorum == 1 ? "Each work unit needs a volunteer" : $"For each work unit, the results of {quorum} different volunteers must agree";
-        var here = $"{need}, and there {(count == 1 ? "is 1" : $"are {count}")} here";
+        var here = $"{need}, but {(count == 1 ? "1 is" : $"{count} are")} running here";
         if (app.InProcess)
             throw new CliException(CliFault.Usage($"{here}.", $"Add --volunteers {quorum}{(quorum > 1 ? ", or set minQuorum to 1 in the spec" : "")}."));
         context.Note($"{here}: the job waits for others to join.");
@@ -49,7 +49,7 @@ internal sealed class JobVolunteers(CliContext context, AppConnection app, int c
         }
         catch (Exception e) when (e is ServerRefusedException or UntrustedWorkException or InvalidDataException or IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.Unexpected($"A volunteer cannot work: {e.Message}"), e);
+            throw new CliException(CliFault.Unexpected($"A volunteer cannot run: {e.Message}"), e);
         }
         finally
         {

@@ -14,10 +14,10 @@ internal sealed class LiveRows(CliContext context, ResultOutput.Target target)
     public async Task ShowAsync(JsonElement query)
     {
         if (target.Format is not (OutputFormat.Table or OutputFormat.Csv or OutputFormat.Json or OutputFormat.Jsonl))
-            throw new CliException(CliFault.Usage("Events that come one by one are written as table, csv, json or jsonl.", "Save them as .csv or .jsonl, and query that file for other formats."));
+            throw new CliException(CliFault.Usage("Live events can only be written as table, csv, json or jsonl.", "Save them as .csv or .jsonl, and query that file for other formats."));
         await using var app = context.ConnectToHubs();
         var page = await app.Client.FollowEventsAsync(query, RowsAPage, null, context.Interrupted);
-        if (page.Rows.Count == 0) context.Note("No rows in the last minute. Waiting for events; Ctrl-C ends.");
+        if (page.Rows.Count == 0) context.Note("No rows in the last minute. Waiting for events; Ctrl-C stops.");
         await using var file = target.File is null ? null : Create(target.File);
         var writer = new LiveText(file ?? context.Out.Writer, target.Format, file is null ? context.Out.Width : null);
         var left = target.Top ?? int.MaxValue;
@@ -46,7 +46,7 @@ internal sealed class LiveRows(CliContext context, ResultOutput.Target target)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.InvalidInput($"{file} cannot be written: {e.Message}"), e);
+            throw new CliException(CliFault.InvalidInput($"Cannot write {file}: {e.Message}"), e);
         }
     }
 }

@@ -48,7 +48,8 @@ internal sealed class LocalApp : IAsyncDisposable
     /// <summary>Connects to the app that 'serve' runs on the folder.</summary>
     /// <exception cref="CliException">None does.</exception>
     public static AppConnection ConnectToServed(CliSettings settings) => FindServed(settings)
-        ?? throw new CliException(CliFault.Conflict($"No app is running on {settings.Root}, so no events come.", "Start one in another terminal: serve"));
+        ?? throw new CliException(
+            CliFault.Conflict($"No app is running on {settings.Root}, so no events arrive.", "Start one in another terminal: serve"));
 
     private static AppConnection? FindServed(CliSettings settings)
     {

@@ -50,7 +50,7 @@ internal sealed class LocalFunctions : HttpMessageHandler
     {
         var (path, values) = (new PathString(Uri.UnescapeDataString(request.RequestUri!.AbsolutePath)), new RouteValueDictionary());
         var route = _routes.Find(r => r.Method == request.Method && r.Matcher.TryMatch(path, values))
-            ?? throw new InvalidOperationException($"{request.Method} {path} is not answered here.");
+            ?? throw new InvalidOperationException($"{request.Method} {path} is not handled here.");
         var context = new DefaultHttpContext { RequestServices = _services };
         context.Request.Method = request.Method.Method;
         context.Request.Path = path;

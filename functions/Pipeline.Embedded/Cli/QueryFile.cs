@@ -76,7 +76,7 @@ internal static class QueryFile
         foreach (var setting in given ?? [])
         {
             var at = setting.IndexOf('=', StringComparison.Ordinal);
-            if (at < 1) throw new CliException(CliFault.Usage($"--set takes NAME=VALUE; this is '{setting}'."));
+            if (at < 1) throw new CliException(CliFault.Usage($"--set expects NAME=VALUE; got '{setting}'."));
             parameters[setting[..at].TrimStart('$')] = Value(setting[(at + 1)..]);
         }
 

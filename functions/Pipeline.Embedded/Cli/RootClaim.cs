@@ -37,7 +37,9 @@ internal sealed class RootClaim : IDisposable
             if (Served(root) is { } served)
                 throw new CliException(Taken(root, served));
             if (!waits)
-                onWait($"Waiting for another command{(ReadHolder(Path.Combine(root, "app.json")) is { } holder ? $" ({holder.ProcessId})" : "")} that uses {root}. Several can run at a time while 'serve' runs on the folder.");
+                onWait("Waiting for another command"
+                    + (ReadHolder(Path.Combine(root, "app.json")) is { } holder ? $" ({holder.ProcessId})" : "")
+                    + $" that is using {root}. To run commands concurrently, start 'serve' on the folder.");
             await Task.Delay(s_pause, cancellationToken);
         }
     }
@@ -59,7 +61,7 @@ internal sealed class RootClaim : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.InvalidInput($"The folder {root} cannot be used: {e.Message}", "Name another with --root DIR."), e);
+            throw new CliException(CliFault.InvalidInput($"Cannot use folder {root}: {e.Message}", "Choose another with --root DIR."), e);
         }
         var claim = new RootClaim(claimed, holderPath);
         claim.Announce(null, null);
@@ -101,8 +103,9 @@ internal sealed class RootClaim : IDisposable
     }
 
     private static CliFault Taken(string root, Holder holder) => CliFault.CannotStart(
-        $"Another process ({holder.ProcessId}) serves the folder {root} at {holder.Url} already.",
-        $"Use that one: --url {holder.Url} --key KEY, where KEY is the function key in {Path.Combine(root, HostKeys.FileName)}. Or name another folder with --root DIR.");
+        $"Another process ({holder.ProcessId}) is already serving folder {root} at {holder.Url}.",
+        $"Use that one: --url {holder.Url} --key KEY, where KEY is the function key in {Path.Combine(root, HostKeys.FileName)}. "
+            + "Or choose another folder with --root DIR.");
 
     private static Holder? ReadHolder(string path)
     {

@@ -64,7 +64,7 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.InvalidInput($"{argument} cannot be read: {e.Message}"), e);
+            throw new CliException(CliFault.InvalidInput($"Cannot read {argument}: {e.Message}"), e);
         }
     }
 
@@ -97,9 +97,9 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     public void Expect(bool stream)
     {
         if (stream && !IsStream && Kind is not null)
-            throw new CliException(CliFault.InvalidInput($"This is the spec of a {Kind} job, not of a stream.", "Run it with 'run SPEC', or start it with 'submit SPEC'."));
+            throw new CliException(CliFault.InvalidInput($"This is a {Kind} job spec, not a stream spec.", "Run it with 'run SPEC', or start it with 'submit SPEC'."));
         if (!stream && IsStream)
-            throw new CliException(CliFault.InvalidInput("This is the spec of a stream, not of a job.", "Create the stream with 'stream apply FILE', or run it over given events with 'run SPEC --events FILE'."));
+            throw new CliException(CliFault.InvalidInput("This is a stream spec, not a job spec.", "Create the stream with 'stream apply FILE', or run it over given events with 'run SPEC --events FILE'."));
     }
 
     /// <summary>The datasets that the spec names, as tables, input or data, each once, in order; empty where there are none to be seen.</summary>
@@ -132,7 +132,7 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
 
     private static byte[] WithParameters(ReadOnlyMemory<byte> json, JsonObject parameters)
     {
-        var spec = JsonObject.Create(SpecJson.Parse(json)) ?? throw new SpecException("", "A spec is a JSON object.");
+        var spec = JsonObject.Create(SpecJson.Parse(json)) ?? throw new SpecException("", "A spec must be a JSON object.");
         var all = spec["parameters"] as JsonObject ?? [];
         foreach (var (name, value) in parameters)
             all[name] = value?.DeepClone();
@@ -162,7 +162,7 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
         {
             length += read;
             if (length > SpecJson.MaxBytes)
-                throw new SpecException("", $"It has more than {ByteSize.Format(SpecJson.MaxBytes)}, the limit. Put data into a dataset and name it.", ProblemTypes.TooLarge);
+                throw new SpecException("", $"Exceeds the limit of {ByteSize.Format(SpecJson.MaxBytes)}. Put data in a dataset and reference it.", ProblemTypes.TooLarge);
             if (length == buffer.Length)
                 Array.Resize(ref buffer, buffer.Length * 2);
         }

@@ -18,6 +18,6 @@ internal static class StartedJob
             (writer, job) => CsvText.Write(writer, ["id", "kind"], [job], j => [j.Id, j.Kind]),
             job => context.Out.WriteLine(job.Id));
         if (app.InProcess)
-            context.Note("The job is accepted. It runs while an app is running: start 'serve', or follow it with 'job ID --watch'.");
+            context.Note("Job accepted. It runs while an app is running: start 'serve', or follow it with 'job ID --watch'.");
     }
 }

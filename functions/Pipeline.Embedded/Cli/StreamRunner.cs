@@ -36,7 +36,8 @@ internal sealed class StreamRunner(CliContext context, AppConnection app, Stream
     private bool HasTaken(StreamStateView state, long events)
     {
         if (state.Status != StreamStatus.Running)
-            throw new CliException(CliFault.Conflict($"The stream {stream.Name} is {state.Status} and processes no events.", $"Try: stream resume {stream.Name}"));
+            throw new CliException(CliFault.Conflict(
+                $"Stream {stream.Name} is {state.Status} and is not processing events.", $"Try: stream resume {stream.Name}"));
         return state.Counters.Events >= events && state.Lag is 0;
     }
 

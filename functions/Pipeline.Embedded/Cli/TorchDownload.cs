@@ -15,7 +15,7 @@ internal static class TorchDownload
             return;
         try
         {
-            await context.Progress.ShowAsync(new ProgressStep("PyTorch", $"{TorchRelease.Version} is downloaded once on this machine", null), progress =>
+            await context.Progress.ShowAsync(new ProgressStep("PyTorch", $"downloading {TorchRelease.Version}, once per machine", null), progress =>
                 package.FetchAsync(share => progress.Report(new ProgressStep("downloading", $"{share:P0}", share)), context.Interrupted));
         }
         catch (TorchUnavailableException e)

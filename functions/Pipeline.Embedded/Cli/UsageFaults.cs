@@ -22,13 +22,13 @@ internal static class UsageFaults
             if (stranger.StartsWith('-'))
                 return $"There is no option {stranger}{Where(command)}.{Hint(stranger, OptionNames(parsed.CommandResult))}";
             return command is RootCommand
-                ? $"There is no verb '{stranger}'.{Hint(stranger, command.Subcommands.Select(c => c.Name))}"
-                : $"'{stranger}' is one argument too many{Where(command)}.{SubcommandHint(parsed.CommandResult)}";
+                ? $"There is no command '{stranger}'.{Hint(stranger, command.Subcommands.Select(c => c.Name))}"
+                : $"Unexpected argument '{stranger}'{Where(command)}.{SubcommandHint(parsed.CommandResult)}";
         }
         // A missing argument is what the other errors follow from.
         var error = parsed.Errors.FirstOrDefault(e => e.SymbolResult is ArgumentResult { Tokens.Count: 0 }) ?? parsed.Errors[0];
         return error.SymbolResult is ArgumentResult { Tokens.Count: 0 } missing && missing.Parent is CommandResult
-            ? $"{missing.Argument.Name} is missing{Where(command)}.{Known(missing.Argument)}"
+            ? $"Missing argument {missing.Argument.Name}{Where(command)}.{Known(missing.Argument)}"
             : error.Message;
     }
 

@@ -62,7 +62,7 @@ internal sealed partial class ModuleRun : IGridComputation
         if (_failure is not null)
             throw new InvalidDataException(_failure);
         if (!_isDone && _worked.TotalSeconds > _unit.Seconds)
-            throw new InvalidDataException($"The module ran for more than {Duration.Format(TimeSpan.FromSeconds(_unit.Seconds))}, its timeLimit.");
+            throw new InvalidDataException($"The module exceeded its timeLimit of {Duration.Format(TimeSpan.FromSeconds(_unit.Seconds))}.");
         return _isDone;
     }
 
@@ -70,7 +70,7 @@ internal sealed partial class ModuleRun : IGridComputation
     public ReadOnlyMemory<byte> Checkpoint() => default;
 
     /// <inheritdoc/>
-    public ReadOnlyMemory<byte> Result() => _isDone ? _result : throw new InvalidOperationException("The module has not ended.");
+    public ReadOnlyMemory<byte> Result() => _isDone ? _result : throw new InvalidOperationException("The module has not finished.");
 
     /// <inheritdoc/>
     public void Dispose()
@@ -142,16 +142,17 @@ internal sealed partial class ModuleRun : IGridComputation
         catch (WasmtimeException e)
         {
             var memory = instance?.GetMemory("memory")?.GetLength() ?? 0;
-            var hint = memory > _payload.MemoryBytes / 10 * 9 ? $" It had {ByteSize.Format(memory)} of memory; it may have {ByteSize.Format(_payload.MemoryBytes)} (memoryBound)." : "";
+            var hint = memory > _payload.MemoryBytes / 10 * 9
+                ? $" It used {ByteSize.Format(memory)} of memory; the limit is {ByteSize.Format(_payload.MemoryBytes)} (memoryBound)." : "";
             return $"{Reason(e)}{hint}{_calls.LastWords}";
         }
     }
 
     private string Reason(WasmtimeException e) => e switch
     {
-        _ when _calls.ExitCode is { } code => $"The module ended with exit code {code}.",
+        _ when _calls.ExitCode is { } code => $"The module exited with code {code}.",
         _ when _calls.Fault is { } fault => fault,
-        TrapException trap => $"The module was stopped: {Words().Replace(trap.Type.ToString(), " $1").Trim().ToLowerInvariant()}.",
+        TrapException trap => $"The module trapped: {Words().Replace(trap.Type.ToString(), " $1").Trim().ToLowerInvariant()}.",
         _ => $"The module cannot run: {e.Message.ReplaceLineEndings(" ")}",
     };
 
@@ -162,7 +163,7 @@ internal sealed partial class ModuleRun : IGridComputation
             _rested.Release();
             _go.Wait();
             if (_isLeft)
-                throw new OperationCanceledException("Nobody waits for the module any more.");
+                throw new OperationCanceledException("The module run was abandoned.");
         }
         return 1;
     }

@@ -55,7 +55,8 @@ internal sealed class WasiCalls(IReadOnlyList<string> arguments, ReadOnlyMemory<
     public double FractionDone => Volatile.Read(ref _told) is > 0 and var told ? told : input.Length > LongInput ? (double)Volatile.Read(ref _read) / input.Length : 0;
 
     /// <summary>The end of what it wrote to standard error, as a sentence to add.</summary>
-    public string LastWords => $"{_words}{_line}".Trim() is { Length: > 0 } words ? $" It wrote: {new string([.. words.Select(c => char.IsControl(c) ? ' ' : c)])}" : "";
+    public string LastWords => $"{_words}{_line}".Trim() is { Length: > 0 } words
+        ? $" Last output: {new string([.. words.Select(c => char.IsControl(c) ? ' ' : c)])}" : "";
 
     /// <summary>Gives a module what it asks for.</summary>
     public void Define(Linker linker, Module module)
@@ -90,7 +91,7 @@ internal sealed class WasiCalls(IReadOnlyList<string> arguments, ReadOnlyMemory<
         linker.DefineFunction(Preview1, "proc_exit", (Caller _, int code) =>
         {
             ExitCode = code;
-            throw new OperationCanceledException("The module has ended.");
+            throw new OperationCanceledException("The module has exited.");
         });
         linker.DefineFunction(Preview1, "fd_read", (Caller caller, int file, int parts, int count, int result) =>
             file == 0 ? Answer(caller, memory => memory.WriteInt32(At(result), Each(memory, parts, count, Read))) : (int)Errno.BadFile);
@@ -153,7 +154,7 @@ internal sealed class WasiCalls(IReadOnlyList<string> arguments, ReadOnlyMemory<
     {
         if (_output.WrittenCount + (long)length > maxOutput)
         {
-            Fault = $"The module wrote more than {ByteSize.Format(maxOutput)}, its maxResultSize.";
+            Fault = $"The module exceeded its maxResultSize of {ByteSize.Format(maxOutput)}.";
             throw new InvalidDataException(Fault);
         }
         _output.Write(memory.GetSpan(from, length));

@@ -16,9 +16,9 @@ public sealed class DoctorAccountTests(AzuriteFixture azurite) : IClassFixture<A
         var client = new Azure.Storage.Blobs.BlobServiceClient(connection);
         await client.GetBlobContainerClient("datasets").CreateIfNotExistsAsync();
         var outcome = await DoctorAsync(connection);
-        Assert.Matches(@"(?m)^  ok +AzureWebJobsStorage +http.* answers$", outcome.Out);
-        Assert.Matches(@"(?m)^  ok +clock +agrees with this machine's$", outcome.Out);
-        Assert.Matches(@"(?m)^  ok +containers +may be made$", outcome.Out);
+        Assert.Matches(@"(?m)^  ok +AzureWebJobsStorage +http.* responds$", outcome.Out);
+        Assert.Matches(@"(?m)^  ok +clock +in sync with this machine$", outcome.Out);
+        Assert.Matches(@"(?m)^  ok +containers +can be created$", outcome.Out);
         Assert.Equal(["datasets"], await client.GetBlobContainersAsync().Select(container => container.Name).ToListAsync());
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder));
     }

@@ -23,7 +23,7 @@ public sealed class InterruptTests : IDisposable
         await run.ErrorLineAsync("starting");
         run.Interrupt();
         var outcome = (await run.EndAsync()).Expect(130);
-        Assert.Contains("job j1 is cancelled", outcome.Error, StringComparison.Ordinal);
+        Assert.Contains("job j1 was cancelled", outcome.Error, StringComparison.Ordinal);
     }
 
     [SkippableFact]

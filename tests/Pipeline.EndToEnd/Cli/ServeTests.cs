@@ -89,7 +89,7 @@ public sealed class ServeTests(ServedFolder served) : IClassFixture<ServedFolder
     public async Task Serve_OnAFolderThatIsServed_SaysWhoServesItAndHowToUseThat()
     {
         var outcome = (await PipelineCommand.RunAsync(served.Path, "serve", "--port", "0")).Expect(7);
-        Assert.Contains($"({served.App.Command.ProcessId}) serves the folder", outcome.Error, StringComparison.Ordinal);
+        Assert.Contains($"({served.App.Command.ProcessId}) is already serving folder", outcome.Error, StringComparison.Ordinal);
         Assert.Contains($"--url {served.App.Url}", outcome.Error, StringComparison.Ordinal);
     }
 
@@ -108,6 +108,6 @@ public sealed class ServeTests(ServedFolder served) : IClassFixture<ServedFolder
         var port = ((IPEndPoint)listener.LocalEndpoint).Port;
         listener.Stop();
         var outcome = (await PipelineCommand.RunAsync(_folder, "jobs", "--url", $"http://127.0.0.1:{port}")).Expect(7);
-        Assert.Contains("nothing listens there", outcome.Error, StringComparison.Ordinal);
+        Assert.Contains("connection refused", outcome.Error, StringComparison.Ordinal);
     }
 }

@@ -40,7 +40,7 @@ public sealed class ShellCompletionTests : IDisposable
     {
         var outcome = (await ShellAsync("bash", "-c", """eval "$(cat script)"; complete -p pipeline; pipeline frobnicate""")).Expect(2);
         Assert.Equal("complete -o default -F _pipeline_complete pipeline\n", outcome.Out);
-        Assert.StartsWith("error: There is no verb 'frobnicate'.", outcome.Error, StringComparison.Ordinal);
+        Assert.StartsWith("error: There is no command 'frobnicate'.", outcome.Error, StringComparison.Ordinal);
     }
 
     [SkippableFact]

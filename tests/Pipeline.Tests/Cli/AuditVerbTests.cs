@@ -28,7 +28,7 @@ public sealed class AuditVerbTests(WholeApp app) : IClassFixture<WholeApp>, IDis
         Assert.Equal(1L, rows[0][0]);
         Assert.All(rows, row => Assert.StartsWith("key:", (string)row[1]!, StringComparison.Ordinal));
         Assert.Equal("sign-in", rows[0][2]);
-        Assert.StartsWith("The audit log is whole: ", whole.Out, StringComparison.Ordinal);
+        Assert.StartsWith("The audit log is intact: ", whole.Out, StringComparison.Ordinal);
 
         await ((IObjectStore)app.Host.Services.GetService(typeof(IObjectStore))!).Innermost().DeleteAsync("audit", "log/000000000001.json", default);
         var broken = await RunAsync("audit", "verify");

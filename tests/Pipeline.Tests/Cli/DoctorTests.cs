@@ -60,7 +60,7 @@ public sealed class DoctorTests : IDisposable
         await hangingUp;
         Assert.Equal(9, run.ExitCode);
         Assert.Contains($"FAULT    http", run.Out, StringComparison.Ordinal);
-        Assert.Contains($"another program listens on http://127.0.0.1:{_port}/", run.Out, StringComparison.Ordinal);
+        Assert.Contains($"another program is listening on http://127.0.0.1:{_port}/", run.Out, StringComparison.Ordinal);
         Assert.Contains($"serve --port {_port + 1}", run.Out, StringComparison.Ordinal);
         Assert.EndsWith("1 fault, 0 warnings.\n", run.Error, StringComparison.Ordinal);
 
@@ -85,7 +85,7 @@ public sealed class DoctorTests : IDisposable
         await using var app = (await FakeApp.StartAsync()).On("GET /", "<html><title>Pipeline</title></html>", contentType: "text/html");
         var (findings, exitCode) = await FindAsync("--port", new Uri(app.Url).Port.ToString(System.Globalization.CultureInfo.InvariantCulture));
         var finding = Single(findings, "ports", "http", FindingLevel.Warning);
-        Assert.Contains("serves a Pipeline with another folder", finding.Detail, StringComparison.Ordinal);
+        Assert.Contains("serves a Pipeline app from another folder", finding.Detail, StringComparison.Ordinal);
         Assert.Equal(0, exitCode);
     }
 
@@ -105,14 +105,14 @@ public sealed class DoctorTests : IDisposable
         other.Start();
         var port = ((IPEndPoint)other.LocalEndpoint).Port;
         await WriteSettingAsync($"Pipeline__EventHubs__{setting}", $"{port}");
-        Assert.Contains($"port {port} of the setting Pipeline__EventHubs__{setting}", Single((await FindAsync()).Findings, "ports", check, FindingLevel.Fault).Detail, StringComparison.Ordinal);
+        Assert.Contains($"port {port} set in Pipeline__EventHubs__{setting}", Single((await FindAsync()).Findings, "ports", check, FindingLevel.Fault).Detail, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Doctor_EventHubsNamespaceThatIsAway_IsAFault()
     {
         await WriteSettingAsync("EventHubsConnection", $"Endpoint=sb://127.0.0.1:{FreePort()};SharedAccessKeyName=a;SharedAccessKey=b;UseDevelopmentEmulator=true;");
-        Assert.Contains("cannot be reached (ConnectionRefused)", Single((await FindAsync()).Findings, "ports", "event hubs", FindingLevel.Fault).Detail, StringComparison.Ordinal);
+        Assert.Contains("is unreachable (ConnectionRefused)", Single((await FindAsync()).Findings, "ports", "event hubs", FindingLevel.Fault).Detail, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class DoctorTests : IDisposable
     {
         _machine = _machine with { MayWrite = folder => folder != _folder.Path };
         var finding = Single((await FindAsync()).Findings, "storage", "app's folder", FindingLevel.Fault);
-        Assert.StartsWith($"{_folder.Path} cannot be written to by ", finding.Detail, StringComparison.Ordinal);
+        Assert.StartsWith($"{_folder.Path} is not writable by ", finding.Detail, StringComparison.Ordinal);
         Assert.Contains("--root DIR", finding.Cure, StringComparison.Ordinal);
     }
 
@@ -154,7 +154,7 @@ public sealed class DoctorTests : IDisposable
     }
 
     [Theory]
-    [InlineData("nonsense", "is not a storage connection string", "Correct the setting")]
+    [InlineData("nonsense", "is not a storage connection string", "Fix the setting")]
     [InlineData("DefaultEndpointsProtocol=http;AccountName=a;AccountKey=YQ==;BlobEndpoint=http://127.0.0.1:PORT/a", "Connection refused", "Check the account's name")]
     public async Task Doctor_AccountThatIsWrongOrAway_IsAFault(string connection, string detail, string cure)
     {
@@ -177,8 +177,8 @@ public sealed class DoctorTests : IDisposable
 
     [Theory]
     [InlineData("keys.json", "{", "is not valid JSON")]
-    [InlineData("keys.json", """{"master":"short"}""", "lacks a key")]
-    [InlineData("eventhubs.key", "short", "holds no key")]
+    [InlineData("keys.json", """{"master":"short"}""", "is missing a key")]
+    [InlineData("eventhubs.key", "short", "contains no key")]
     public async Task Doctor_AKeyFileThatIsDamaged_IsAFault(string file, string content, string detail)
     {
         Directory.CreateDirectory(_folder[".pipeline"]);
@@ -258,7 +258,7 @@ public sealed class DoctorTests : IDisposable
     [InlineData("""{"Values":{"PipelineGridShards":"many"}}""", "grid", "PipelineGridShards is 'many'")]
     [InlineData("""{"Values":{"PipelineRegion":"?"}}""", "region", "which is not a region")]
     [InlineData("""{"Values":{"PipelineDefaultRole":"boss"}}""", "access", "must be reader, submitter, operator or none")]
-    [InlineData("""{"Values":{"PipelineHub1":"a","PipelineHub2":"A"}}""", "hubs", "PipelineHub1 and PipelineHub2 both name the hub 'a'")]
+    [InlineData("""{"Values":{"PipelineHub1":"a","PipelineHub2":"A"}}""", "hubs", "PipelineHub1 and PipelineHub2 both refer to hub 'a'")]
     [InlineData("""{"Values":{"AzureFunctionsJobHost__extensions__durableTask__hubName":"x"}}""", "host.json", "hubName is 'x'")]
     [InlineData("{\"Values\":[]}", "files", "\"Values\" must be an object")]
     [InlineData("{", "files", "is not valid JSON")]
@@ -279,7 +279,7 @@ public sealed class DoctorTests : IDisposable
     }
 
     [Theory]
-    [InlineData("this is not a database, whatever its name says, and long enough to be looked at by anybody", "cannot be read")]
+    [InlineData("this is not a database, whatever its name says, and long enough to be looked at by anybody", "cannot read")]
     [InlineData("", "intact")]
     public async Task Doctor_ATaskHubThatIsNoDatabase_IsAFault(string content, string detail)
     {
@@ -330,7 +330,7 @@ public sealed class DoctorTests : IDisposable
             File.Copy(_folder["live.db-wal"], path + "-wal");
         }
         var log = await File.ReadAllBytesAsync(path + "-wal");
-        Assert.EndsWith("with 1 orchestration that the next start resumes", Single((await FindAsync()).Findings, "task hub", "taskhub-pipeline.db", FindingLevel.Ok).Detail, StringComparison.Ordinal);
+        Assert.EndsWith("with 1 orchestration to resume on next start", Single((await FindAsync()).Findings, "task hub", "taskhub-pipeline.db", FindingLevel.Ok).Detail, StringComparison.Ordinal);
         Assert.Equal(log, await File.ReadAllBytesAsync(path + "-wal"));
         Assert.False(File.Exists(path + "-shm"));
     }
@@ -339,9 +339,11 @@ public sealed class DoctorTests : IDisposable
     public async Task Doctor_AFolderThatAnotherProcessUses_NamesIt()
     {
         using var claim = RootClaim.TryTake(_folder[".pipeline"])!;
-        Assert.Contains($"process {Environment.ProcessId} uses ", Single((await FindAsync()).Findings, "task hub", "taskhub-pipeline.db", FindingLevel.Warning).Detail, StringComparison.Ordinal);
+        Assert.Contains($"process {Environment.ProcessId} is using ",
+            Single((await FindAsync()).Findings, "task hub", "taskhub-pipeline.db", FindingLevel.Warning).Detail, StringComparison.Ordinal);
         claim.Announce(new Uri($"http://127.0.0.1:{_port}"), null);
-        Assert.Contains("does not answer", Single((await FindAsync()).Findings, "ports", "http", FindingLevel.Fault).Detail, StringComparison.Ordinal);
+        Assert.Contains("is not responding", Single((await FindAsync()).Findings, "ports", "http", FindingLevel.Fault).Detail,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -368,7 +370,7 @@ public sealed class DoctorTests : IDisposable
     [InlineData(401, "does not accept this key")]
     [InlineData(403, "does not accept this key")]
     [InlineData(404, "is not from Pipeline")]
-    [InlineData(503, "is not available at the moment")]
+    [InlineData(503, "is currently unavailable")]
     public async Task DoctorWithUrl_AnAnswerThatIsNone_IsAFault(int status, string detail)
     {
         await using var app = (await FakeApp.StartAsync()).On("GET /api/jobs?top=1", "", status);
@@ -389,7 +391,7 @@ public sealed class DoctorTests : IDisposable
     public async Task DoctorWithUrl_NobodyThere_IsAFault()
     {
         var (findings, _) = await FindAsync("--url", $"http://127.0.0.1:{_port}");
-        Assert.Contains("nothing listens there", Single(findings, "app", "address", FindingLevel.Fault).Detail, StringComparison.Ordinal);
+        Assert.Contains("connection refused", Single(findings, "app", "address", FindingLevel.Fault).Detail, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -31,7 +31,7 @@ public sealed class LiveRowsTests : IAsyncLifetime, IDisposable
         var run = await RunAsync("query", Query, "-o", format);
 
         Assert.Equal((0, expected), (run.ExitCode, run.Out));
-        Assert.Equal("No rows in the last minute. Waiting for events; Ctrl-C ends.", Assert.Single(run.ErrorLines));
+        Assert.Equal("No rows in the last minute. Waiting for events; Ctrl-C stops.", Assert.Single(run.ErrorLines));
         Assert.Equal([null, "one", "two"], _app.Requests.Select(r => Read(r.Body).TryGetProperty("continuationToken", out var token) ? token.GetString() : null));
     }
 

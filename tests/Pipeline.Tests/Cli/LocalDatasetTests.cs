@@ -67,13 +67,13 @@ public sealed class LocalDatasetTests : IDisposable
     public void ReadTable_AFileThatProgramsRead_IsNone()
     {
         Write("plate.mtx");
-        Assert.StartsWith("plate.mtx has no name that ends like Parquet", Assert.Throws<CliException>(() => LocalDataset.ReadTable("plate.mtx", _folder.Path)).Fault.Detail, StringComparison.Ordinal);
+        Assert.StartsWith("plate.mtx does not have a Parquet", Assert.Throws<CliException>(() => LocalDataset.ReadTable("plate.mtx", _folder.Path)).Fault.Detail, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("nothing", ExitCode.NotFound, "There is no file or folder nothing.")]
-    [InlineData("empty", ExitCode.InvalidInput, "There is no file with a table (Parquet, CSV, TSV, JSON, Excel or Arrow) in empty, only readme.md.")]
-    [InlineData("empty/readme.md", ExitCode.InvalidInput, "empty/readme.md has no name that ends like Parquet, CSV, TSV, JSON, Excel or Arrow.")]
+    [InlineData("empty", ExitCode.InvalidInput, "There is no table file (Parquet, CSV, TSV, JSON, Excel or Arrow) in empty, only readme.md.")]
+    [InlineData("empty/readme.md", ExitCode.InvalidInput, "empty/readme.md does not have a Parquet, CSV, TSV, JSON, Excel or Arrow extension.")]
     public void Read_NoParquet_SaysSo(string path, int exitCode, string message)
     {
         Write("empty/readme.md");

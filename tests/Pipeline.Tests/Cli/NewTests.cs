@@ -106,19 +106,19 @@ public sealed partial class NewTests : IDisposable
 
         var second = await NewAsync("grid", "mine.json");
         Assert.Equal(8, second.ExitCode);
-        Assert.StartsWith("error: mine.json exists already.\n", second.Error, StringComparison.Ordinal);
+        Assert.StartsWith("error: mine.json already exists.\n", second.Error, StringComparison.Ordinal);
         Assert.Equal(first, await File.ReadAllTextAsync(_folder["mine.json"]));
 
         var third = await NewAsync("grid", "mine.json", "--force");
-        Assert.Equal((0, "mine.json is written. Run it: pipeline run mine.json --volunteers 2\n"), (third.ExitCode, third.Error));
+        Assert.Equal((0, "Wrote mine.json. Run it: pipeline run mine.json --volunteers 2\n"), (third.ExitCode, third.Error));
         Assert.StartsWith("// A grid job", await File.ReadAllTextAsync(_folder["mine.json"]), StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(2, "'bacth' is not a kind of spec. Did you mean 'batch'?", "bacth")]
-    [InlineData(3, "nowhere/x.json cannot be written: ", "batch", "nowhere/x.json")]
+    [InlineData(2, "'bacth' is not a valid spec kind. Did you mean 'batch'?", "bacth")]
+    [InlineData(3, "Cannot write nowhere/x.json: ", "batch", "nowhere/x.json")]
     [InlineData(3, ". is a folder.", "batch", ".")]
-    [InlineData(2, "KIND is missing for 'new'.")]
+    [InlineData(2, "Missing argument KIND for 'new'.")]
     public async Task New_WhatCannotBe_IsExplained(int exitCode, string message, params string[] args)
     {
         var run = await NewAsync(args);

@@ -116,8 +116,8 @@ public sealed class PipelineClientTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(500, ExitCode.Unexpected, "failed at GET /api/datasets: 500 Internal Server Error")]
-    [InlineData(503, ExitCode.Unreachable, "is not available at the moment: 503 Service Unavailable")]
+    [InlineData(500, ExitCode.Unexpected, "failed on GET /api/datasets: 500 Internal Server Error")]
+    [InlineData(503, ExitCode.Unreachable, "is currently unavailable: 503 Service Unavailable")]
     public async Task AnyCall_AnswersAnErrorWithoutAProblem_SaysWhatFailed(int status, int exitCode, string says)
     {
         _app.On("GET /api/datasets", "", status, null);
@@ -147,6 +147,6 @@ public sealed class PipelineClientTests : IAsyncLifetime
         using var client = PipelineClient.Create(new Uri($"http://127.0.0.1:{port}"), null);
         var fault = (await Assert.ThrowsAsync<CliException>(() => client.ListDatasetsAsync(default))).Fault;
         Assert.Equal(ExitCode.Unreachable, fault.ExitCode);
-        Assert.Contains("nothing listens there", fault.Detail, StringComparison.Ordinal);
+        Assert.Contains("connection refused", fault.Detail, StringComparison.Ordinal);
     }
 }

@@ -16,7 +16,8 @@ public sealed class RootClaimTests : IDisposable
         first.Announce(new Uri("http://127.0.0.1:7071"), null);
         var fault = (await Assert.ThrowsAsync<CliException>(() => RootClaim.TakeAsync(_folder["root"], Assert.Fail, CancellationToken.None))).Fault;
         Assert.Equal(ExitCode.Unreachable, fault.ExitCode);
-        Assert.Contains($"({Environment.ProcessId}) serves the folder {_folder["root"]} at http://127.0.0.1:7071/ already", fault.Detail, StringComparison.Ordinal);
+        Assert.Contains($"({Environment.ProcessId}) is already serving folder {_folder["root"]} at http://127.0.0.1:7071/.", fault.Detail,
+            StringComparison.Ordinal);
         Assert.Contains("--url http://127.0.0.1:7071/ --key KEY", fault.Advice, StringComparison.Ordinal);
         Assert.Contains(_folder["root", "keys.json"], fault.Advice, StringComparison.Ordinal);
         Assert.Contains("--root", fault.Advice, StringComparison.Ordinal);
@@ -28,7 +29,8 @@ public sealed class RootClaimTests : IDisposable
         var first = RootClaim.TryTake(_folder.Path)!;
         var told = new TaskCompletionSource<string>();
         var second = RootClaim.TakeAsync(_folder.Path, told.SetResult, CancellationToken.None);
-        Assert.Contains($"another command ({Environment.ProcessId}) that uses {_folder.Path}", await told.Task, StringComparison.Ordinal);
+        Assert.Contains(
+            $"another command ({Environment.ProcessId}) that is using {_folder.Path}", await told.Task, StringComparison.Ordinal);
         Assert.False(second.IsCompleted);
         first.Dispose();
         (await second).Dispose();

@@ -70,9 +70,9 @@ public sealed class RunCommandTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData("There is nothing to send: give --events FILE")]
+    [InlineData("Nothing to send: specify --events FILE")]
     [InlineData("--events FILE and --generate cannot be combined.", "--events", "e.jsonl", "--generate", "trades")]
-    [InlineData("--key is the key of the app that --url names.", "--events", "e.jsonl", "--key", "symbol")]
+    [InlineData("--key is the access key for the app at --url.", "--events", "e.jsonl", "--key", "symbol")]
     public async Task Run_AStreamWithoutEventsThatMakeSense_SaysHowToGiveThem(string message, params string[] options)
     {
         await File.WriteAllTextAsync(_folder["vwap.json"], """{ "hub": "trades" }""");
@@ -82,11 +82,11 @@ public sealed class RunCommandTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData("batch/flights-by-month.json", "--volunteers", "2", "--volunteers is for grid jobs")]
-    [InlineData("batch/flights-by-month.json", "--generate", "trades", "--generate is for streams")]
-    [InlineData("batch/flights-by-month.json", "--events", "x.json", "--events is for streams")]
-    [InlineData("trading/vwap.json", "--volunteers", "2", "--volunteers is for grid jobs")]
-    [InlineData("trading/vwap.json", "--seed", "2", "There is nothing to send")]
+    [InlineData("batch/flights-by-month.json", "--volunteers", "2", "--volunteers only applies to grid jobs")]
+    [InlineData("batch/flights-by-month.json", "--generate", "trades", "--generate only applies to streams")]
+    [InlineData("batch/flights-by-month.json", "--events", "x.json", "--events only applies to streams")]
+    [InlineData("trading/vwap.json", "--volunteers", "2", "--volunteers only applies to grid jobs")]
+    [InlineData("trading/vwap.json", "--seed", "2", "Nothing to send")]
     public async Task Run_AnOptionOfAnotherKindOfSpec_IsRefusedBeforeAnythingStarts(string spec, string option, string value, string says)
     {
         var run = await CliRun.OfAsync("run", Path.Combine(Repository.Root, "samples", spec), option, value, "--root", _folder["root"]);
@@ -96,8 +96,9 @@ public sealed class RunCommandTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData("", "1", "For each work unit, the results of 2 different volunteers must agree, and there is 1 here.", "Add --volunteers 2, or set minQuorum to 1 in the spec.")]
-    [InlineData(", \"minQuorum\": 1", null, "Each work unit needs a volunteer, and there are 0 here.", "Add --volunteers 1.")]
+    [InlineData("", "1", "For each work unit, the results of 2 different volunteers must agree, but 1 is running here.",
+        "Add --volunteers 2, or set minQuorum to 1 in the spec.")]
+    [InlineData(", \"minQuorum\": 1", null, "Each work unit needs a volunteer, but 0 are running here.", "Add --volunteers 1.")]
     public async Task Run_AGridJobThatCouldOnlyWait_IsRefusedWithTheWayOut(string fields, string? volunteers, string says, string advice)
     {
         await File.WriteAllTextAsync(_folder["grid.json"], $$"""{ "kind": "grid", "name": "g", "application": "signal"{{fields}} }""");
@@ -116,7 +117,9 @@ public sealed class RunCommandTests : IAsyncLifetime, IDisposable
 
         var run = await CliRun.OfAsync(e => e with { WorkingFolder = _folder.Path }, "run", _folder["grid.json"], "--volunteers", "2", "--url", _app.Url);
 
-        Assert.Contains("For each work unit, the results of 3 different volunteers must agree, and there are 2 here: the job waits for others to join.", run.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "For each work unit, the results of 3 different volunteers must agree, but 2 are running here: "
+            + "the job waits for others to join.", run.Error, StringComparison.Ordinal);
         Assert.Contains(_app.Requests, request => request.Line == "POST /api/jobs");
     }
 
@@ -124,7 +127,7 @@ public sealed class RunCommandTests : IAsyncLifetime, IDisposable
     public async Task Run_StandardInputAsSpecAndEvents_IsRefused()
     {
         var run = await CliRun.OfAsync(e => e with { OpenInput = () => CliRun.Text("""{ "name": "vwap", "hub": "trades" }""") }, "run", "-", "--events", "-");
-        Assert.Equal((2, "error: Standard input cannot be both the spec and the events.\n"), (run.ExitCode, run.Error));
+        Assert.Equal((2, "error: Standard input cannot supply both the spec and the events.\n"), (run.ExitCode, run.Error));
     }
 
     [Fact]
@@ -324,7 +327,7 @@ public sealed class RunCommandTests : IAsyncLifetime, IDisposable
         await File.WriteAllTextAsync(_folder["samples", "batch", "spec.json"], $"\"{new string('x', 10 * 1024 * 1024)}\"");
         var run = await RunAsync();
         Assert.Equal(3, run.ExitCode);
-        Assert.Contains("more than 1.0 MB", run.Error, StringComparison.Ordinal);
+        Assert.Contains("Exceeds the limit of 1.0 MB", run.Error, StringComparison.Ordinal);
         Assert.Empty(_app.Requests);
     }
 
@@ -366,7 +369,7 @@ public sealed class RunCommandTests : IAsyncLifetime, IDisposable
         var run = await CliRun.OfAsync(e => e with { WorkingFolder = _folder.Path, Interrupted = interrupt.Token }, "run", "samples/batch/spec.json", "--url", app.Url);
         Assert.Equal(130, run.ExitCode);
         Assert.Contains(app.Requests, r => r.Line == "DELETE /api/jobs/j1");
-        Assert.EndsWith("error: Interrupted; job j1 is cancelled.\n", run.Error, StringComparison.Ordinal);
+        Assert.EndsWith("error: Interrupted; job j1 was cancelled.\n", run.Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -24,13 +24,13 @@ public sealed class ScheduleVerbTests(WholeApp app) : IClassFixture<WholeApp>, I
 
         Assert.StartsWith("schedule  waves: simulation jobs at 0 6 1 1 *, Europe/Berlin\n", (await RunAsync("submit", "waves.json")).Out, StringComparison.Ordinal);
         Assert.Equal("0 6 1 1 *", JsonDocument.Parse((await RunAsync("schedules", "waves", "--output", "json")).Out).RootElement.GetProperty("spec").GetProperty("schedule").GetString());
-        Assert.Equal("Schedule waves is paused.\n", (await RunAsync("schedules", "pause", "waves")).Error);
+        Assert.Equal("Schedule waves was paused.\n", (await RunAsync("schedules", "pause", "waves")).Error);
         Assert.Contains(",Paused,,,,,,0", (await RunAsync("schedules", "--output", "csv")).Out, StringComparison.Ordinal);
-        Assert.Equal("Schedule waves is resumed.\n", (await RunAsync("schedules", "resume", "waves")).Error);
+        Assert.Equal("Schedule waves was resumed.\n", (await RunAsync("schedules", "resume", "waves")).Error);
         var id = (await RunAsync("schedules", "run", "waves")).Out.Trim();
         Assert.Contains($"job {id}", (await RunAsync("schedules", "waves")).Out, StringComparison.Ordinal);
         Assert.DoesNotContain("schedule", (await app.Client(app.Host.FunctionKey).GetStringAsync(new Uri($"api/jobs/{id}/spec", UriKind.Relative))), StringComparison.Ordinal);
-        Assert.Equal("Schedule waves is deleted.\n", (await RunAsync("schedules", "delete", "waves")).Error);
+        Assert.Equal("Schedule waves was deleted.\n", (await RunAsync("schedules", "delete", "waves")).Error);
         Assert.StartsWith("There are no schedules yet", (await RunAsync("schedules")).Error, StringComparison.Ordinal);
 
         Assert.Equal(5, (await TryAsync("schedules", "waves")).ExitCode);

@@ -102,7 +102,7 @@ public sealed class SendingTests : IDisposable
 
         var e = await Assert.ThrowsAsync<CliException>(async () => await EventQuery.ReadAsync([file], "a.csv", "SELECT y FROM input", new EventFields(null, null), default).ToListAsync());
 
-        Assert.Contains("a.csv cannot be read: Binder Error", e.Message, StringComparison.Ordinal);
+        Assert.Contains("Cannot read a.csv: Binder Error", e.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -143,14 +143,14 @@ public sealed class SendingTests : IDisposable
     }
 
     [Theory]
-    [InlineData("send trades", "There is nothing to send")]
+    [InlineData("send trades", "Nothing to send")]
     [InlineData("send trades file.json --generate trades", "cannot be combined")]
     [InlineData("send trades --generate trade", "Did you mean 'trades'?")]
-    [InlineData("send trades --generate trades --speed 2", "--query, --speed and --time are for files")]
-    [InlineData("send trades file.json --speed 2", "name its field with --time")]
+    [InlineData("send trades --generate trades --speed 2", "--query, --speed and --time only apply to files")]
+    [InlineData("send trades file.json --speed 2", "requires --time to specify the event-time field")]
     [InlineData("send trades file.json --key symbol", "--partition-key FIELD")]
-    [InlineData("send trades --generate trades --rate 0", "--rate is a number above 0; this is '0'")]
-    [InlineData("send trades --generate trades --start noon", "this is 'noon'")]
+    [InlineData("send trades --generate trades --rate 0", "--rate must be a number greater than 0; got '0'")]
+    [InlineData("send trades --generate trades --start noon", "got 'noon'")]
     public async Task Send_AWrongCommandLine_Exits2(string line, string message)
     {
         var run = await CliRun.OfAsync(line.Split(' '));

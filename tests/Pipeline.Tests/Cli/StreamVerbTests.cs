@@ -80,7 +80,7 @@ public sealed class StreamVerbTests : IAsyncLifetime, IDisposable
         await File.WriteAllTextAsync(_folder["query.json"], Json.Spec);
         var run = await RunAsync("stream", "apply", "query.json");
 
-        Assert.Equal((3, "error: This is the spec of a batch job, not of a stream.\nRun it with 'run SPEC', or start it with 'submit SPEC'.\n"), (run.ExitCode, run.Error));
+        Assert.Equal((3, "error: This is a batch job spec, not a stream spec.\nRun it with 'run SPEC', or start it with 'submit SPEC'.\n"), (run.ExitCode, run.Error));
         Assert.Empty(_app.Requests);
     }
 
@@ -163,7 +163,7 @@ public sealed class StreamVerbTests : IAsyncLifetime, IDisposable
         Assert.Contains("The event is empty.", (await RunAsync("stream", "dead-letters", "vwap")).Out, StringComparison.Ordinal);
         Assert.Contains("The event is empty.", (await RunAsync("stream", "vwap", "dead-letters")).Out, StringComparison.Ordinal);
         Assert.Equal(2, (await RunAsync("stream", "dead-letters")).ExitCode);
-        Assert.Equal("1 event went to the hub trades again.", (await RunAsync("stream", "dead-letters", "vwap", "--resend")).ErrorLines.Single());
+        Assert.Equal("Resent 1 event to hub trades.", (await RunAsync("stream", "dead-letters", "vwap", "--resend")).ErrorLines.Single());
     }
 
     [Fact]
@@ -175,10 +175,10 @@ public sealed class StreamVerbTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData("pause", "POST /api/streams/vwap/pause", "Stream vwap is paused.")]
-    [InlineData("flush", "POST /api/streams/vwap/flush", "Stream vwap is flushed.")]
-    [InlineData("resume", "POST /api/streams/vwap/resume", "Stream vwap is resumed.")]
-    [InlineData("delete", "DELETE /api/streams/vwap", "Stream vwap is deleted.")]
+    [InlineData("pause", "POST /api/streams/vwap/pause", "Stream vwap was paused.")]
+    [InlineData("flush", "POST /api/streams/vwap/flush", "Stream vwap was flushed.")]
+    [InlineData("resume", "POST /api/streams/vwap/resume", "Stream vwap was resumed.")]
+    [InlineData("delete", "DELETE /api/streams/vwap", "Stream vwap was deleted.")]
     public async Task Action_OnAStream_IsDoneAndSaid(string verb, string line, string note)
     {
         _app.On(line, Stream);
@@ -202,8 +202,8 @@ public sealed class StreamVerbTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [InlineData(2, "'0=x' is not PARTITION=SEQUENCE", "stream", "rewind", "vwap", "--to", "0=x")]
-    [InlineData(2, "NAME is missing for 'pause'", "stream", "pause")]
-    [InlineData(2, "--top is a whole number", "stream", "vwap", "--top", "0")]
+    [InlineData(2, "Missing argument NAME for 'pause'", "stream", "pause")]
+    [InlineData(2, "--top must be an integer", "stream", "vwap", "--top", "0")]
     [InlineData(2, "There is no option --watsh for 'stream'. Did you mean '--watch'?", "stream", "vwap", "--watsh")]
     [InlineData(2, "There is no option --outptu for 'pause'. Did you mean '--output'?", "stream", "pause", "vwap", "--outptu", "json")]
     [InlineData(5, "There is no file nothing.json", "stream", "apply", "nothing.json")]

@@ -148,7 +148,7 @@ public sealed class VerbTests : IAsyncLifetime, IDisposable
             .On("GET /api/jobs?top=200&continuationToken=next", $$"""{"jobs":[{{string.Join(',', Enumerable.Repeat(Json.Completed, 200))}}],"continuationToken":"more"}""");
         var run = await RunAsync("jobs", "--top", "1200", "--output", "csv");
         Assert.Equal(1201, run.Out.Split("\r\n", StringSplitOptions.RemoveEmptyEntries).Length);
-        Assert.Equal("There are more; --top N lists up to 10,000.\n", run.Error);
+        Assert.Equal("More jobs exist; --top N lists up to 10,000.\n", run.Error);
     }
 
     [Fact]
@@ -269,7 +269,7 @@ public sealed class VerbTests : IAsyncLifetime, IDisposable
         _app.On("GET /api/jobs/j1/result?format=csv&excel=1", Json.ResultCsv, contentType: "text/csv");
         var run = await RunAsync("result", "j1", "--save", "no/such/folder/rows.csv");
         Assert.Equal(3, run.ExitCode);
-        Assert.StartsWith("error: no/such/folder/rows.csv cannot be written: ", run.Error, StringComparison.Ordinal);
+        Assert.StartsWith("error: Cannot write no/such/folder/rows.csv: ", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -277,7 +277,7 @@ public sealed class VerbTests : IAsyncLifetime, IDisposable
     {
         _app.On("DELETE /api/jobs/j1", """{"id":"j1","status":"Canceled"}""", 202);
         var run = await RunAsync("cancel", "j1");
-        Assert.Equal((0, "Job j1 is cancelled.\n"), (run.ExitCode, run.Out));
+        Assert.Equal((0, "Job j1 was cancelled.\n"), (run.ExitCode, run.Out));
     }
 
     [Fact]
@@ -389,7 +389,7 @@ public sealed class VerbTests : IAsyncLifetime, IDisposable
         _app.OnRequest = _ => interrupt.CancelAsync();
         var run = await CliRun.OfAsync(e => e with { WorkingFolder = _folder.Path, Interrupted = interrupt.Token }, "upload", "a.parquet", "flights", "--url", _app.Url);
         Assert.Equal(130, run.ExitCode);
-        Assert.Contains("error: Interrupted; the upload of 'flights' is not complete.", run.Error, StringComparison.Ordinal);
+        Assert.Contains("error: Interrupted; the upload of 'flights' is incomplete.", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -18,12 +18,12 @@ public sealed class VolunteerVerbTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("--cpu is a percentage from 1% to 100%; this is '0%'.", "--cpu", "0%")]
-    [InlineData("--cpu is a percentage from 1% to 100%; this is 'half'.", "--cpu", "half")]
-    [InlineData("--tasks is a whole number from 1 to 256; this is '0'.", "--tasks", "0")]
-    [InlineData("--count is a whole number from 1 to 1000000; this is '-1'.", "--count", "-1")]
-    [InlineData("--disk is a size from 1MB, such as 2GB; this is '5KB'.", "--disk", "5KB")]
-    [InlineData("--project-key is the key's SHA-256, 64 hexadecimal digits", "--project-key", "abc")]
+    [InlineData("--cpu must be a percentage between 1% and 100%; got '0%'.", "--cpu", "0%")]
+    [InlineData("--cpu must be a percentage between 1% and 100%; got 'half'.", "--cpu", "half")]
+    [InlineData("--tasks must be an integer between 1 and 256; got '0'.", "--tasks", "0")]
+    [InlineData("--count must be an integer between 1 and 1000000; got '-1'.", "--count", "-1")]
+    [InlineData("--disk must be a size of at least 1MB, such as 2GB; got '5KB'.", "--disk", "5KB")]
+    [InlineData("--project-key must be the key's SHA-256 (64 hex digits)", "--project-key", "abc")]
     public async Task Volunteer_WrongOption_SaysWhatItTakes(string said, params string[] options)
     {
         var run = await RunAsync([.. options, "--url", "http://127.0.0.1:9"]);
@@ -47,8 +47,8 @@ public sealed class VolunteerVerbTests : IDisposable
         var run = await RunAsync(["--url", server.Url.AbsoluteUri, "--until-idle", "--name", "grace"]);
 
         Assert.Equal(ExitCode.Ok, run.ExitCode);
-        Assert.Contains($"{work.ResultId} runs: sum, u1", run.Out, StringComparison.Ordinal);
-        Assert.Contains($"{work.ResultId} is reported: accepted", run.Out, StringComparison.Ordinal);
+        Assert.Contains($"{work.ResultId} started: sum, u1", run.Out, StringComparison.Ordinal);
+        Assert.Contains($"{work.ResultId} reported: accepted", run.Out, StringComparison.Ordinal);
         Assert.Contains("1 reported, 0 failed.", run.Error, StringComparison.Ordinal);
         Assert.Equal(SumApplication.Result(s_input), await server.ResultAsync(work));
         Assert.Contains("grace", await server.Http.GetStringAsync("api/grid/leaderboard"), StringComparison.Ordinal);
@@ -120,7 +120,7 @@ public sealed class VolunteerVerbTests : IDisposable
         var outcome = await run;
         Assert.Equal(ExitCode.Ok, outcome.ExitCode);
         Assert.Contains("Paused; r resumes", outcome.Out, StringComparison.Ordinal);
-        Assert.Contains("Going on", outcome.Out, StringComparison.Ordinal);
+        Assert.Contains("Resumed", outcome.Out, StringComparison.Ordinal);
         Assert.Equal(SumApplication.Result(s_input), await server.ResultAsync(work));
     }
 

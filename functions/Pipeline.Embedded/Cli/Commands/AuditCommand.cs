@@ -10,10 +10,10 @@ internal sealed class AuditCommand : Verb
 {
     private const int Usual = 50;
 
-    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Records to show at most [default: {Usual}]", 1, AuditPages.Most);
+    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Max records to show [default: {Usual}]", 1, AuditPages.Most);
 
     public AuditCommand()
-        : base("audit", "Show who did what, newest first; or check or export the audit log")
+        : base("audit", "Show who did what, newest first; or verify or export the audit log")
     {
         Options.Add(_top);
         Subcommands.Add(new AuditVerifyCommand());
@@ -21,7 +21,7 @@ internal sealed class AuditCommand : Verb
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
-        [("audit --top 10", "show the last ten records"), ("audit verify", "find records that were changed or deleted"), ("audit export audit.parquet", "write all records as a table, for queries")];
+        [("audit --top 10", "show the last ten records"), ("audit verify", "find records that were changed or deleted"), ("audit export audit.parquet", "export all records as a table to query")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -34,7 +34,7 @@ internal sealed class AuditCommand : Verb
 internal sealed class AuditVerifyCommand : Verb
 {
     public AuditVerifyCommand()
-        : base("verify", "Check that no record of the audit log was changed or deleted")
+        : base("verify", "Verify that no audit record was changed or deleted")
     {
     }
 
@@ -50,9 +50,9 @@ internal sealed class AuditVerifyCommand : Verb
         }
         if (broken.Count > 0)
             throw new CliException(CliFault.Unhealthy(
-                $"The audit log was changed: record {string.Join(", ", broken.Order())} is missing, unreadable or not as it was written. {Shown.Count(records, "record")} can be read.",
-                "Restore the container 'audit' from a backup or an earlier version, and find out who can write to it."));
-        context.Out.WriteLine($"The audit log is whole: {Shown.Count(records, "record")}.");
+                $"The audit log was modified: record {string.Join(", ", broken.Order())} is missing, unreadable or altered. {Shown.Count(records, "record")} can be read.",
+                "Restore the 'audit' container from a backup or an earlier version, and check who has write access."));
+        context.Out.WriteLine($"The audit log is intact: {Shown.Count(records, "record")}.");
     }
 }
 
@@ -62,13 +62,13 @@ internal sealed class AuditExportCommand : Verb
     private readonly Argument<string> _file = new("FILE") { Description = "The Parquet file to write" };
 
     public AuditExportCommand()
-        : base("export", "Write all records of the audit log to a Parquet file") => Arguments.Add(_file);
+        : base("export", "Export all audit records to a Parquet file") => Arguments.Add(_file);
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var target = Path.GetFullPath(parsed.GetRequiredValue(_file), context.Environment.WorkingFolder);
         if (!target.EndsWith(".parquet", StringComparison.OrdinalIgnoreCase))
-            throw new CliException(CliFault.Usage("The file is written as Parquet: give it the extension .parquet."));
+            throw new CliException(CliFault.Usage("The export format is Parquet. Use the extension .parquet."));
         await using var app = await context.ConnectAsync();
         var records = await AuditTable.WriteAsync(AuditPages.ReadAsync(app.Client, context.Interrupted), target, context.Interrupted);
         context.Note($"{Shown.Count(records, "record")} written to {Shown.Text(target)}.");

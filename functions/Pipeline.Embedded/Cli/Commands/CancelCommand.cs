@@ -9,7 +9,7 @@ internal sealed class CancelCommand : Verb
     private readonly Argument<string> _id = CommonArguments.Id();
 
     public CancelCommand()
-        : base("cancel", "Cancel a job: running tasks stop, temporary data goes") => Arguments.Add(_id);
+        : base("cancel", "Cancel a job: stop its tasks and delete its temporary data") => Arguments.Add(_id);
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -17,7 +17,7 @@ internal sealed class CancelCommand : Verb
         await using var app = await context.ConnectAsync();
         await app.Client.CancelJobAsync(id, context.Interrupted);
         if (context.Settings.Output == OutputFormat.Table)
-            context.Out.WriteLine($"Job {id} is cancelled.");
+            context.Out.WriteLine($"Job {id} was cancelled.");
         else
             JobText.Answer(context, await app.Client.GetJobAsync(id, context.Interrupted));
     }

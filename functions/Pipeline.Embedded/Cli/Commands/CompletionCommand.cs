@@ -23,7 +23,7 @@ internal sealed class CompletionCommand : Verb
     };
 
     public CompletionCommand()
-        : base("completion", "Print the script with which a shell completes verbs, options, jobs, datasets, streams and specs")
+        : base("completion", "Print a shell completion script for commands, options, jobs, datasets, streams and specs")
     {
         // Of an enum, the library would offer the names as they stand in the code.
         _shell.CompletionSources.Clear();

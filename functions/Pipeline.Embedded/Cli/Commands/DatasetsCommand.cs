@@ -9,7 +9,7 @@ internal sealed class DatasetsCommand : Verb
     private readonly Argument<string?> _dataset = new("DATASET") { Description = "Show the columns of this dataset", Arity = ArgumentArity.ZeroOrOne };
 
     public DatasetsCommand()
-        : base("datasets", "List datasets, or show the columns of one; or work with datasets")
+        : base("datasets", "List or manage datasets, or show the columns of one")
     {
         Arguments.Add(_dataset);
         Subcommands.Add(new DatasetHistoryCommand());
@@ -36,7 +36,7 @@ internal sealed class DatasetHistoryCommand : Verb
     private const int Usual = 20;
 
     private readonly Argument<string> _dataset = new("DATASET") { Description = "The dataset" };
-    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Versions to show at most [default: {Usual}]", 1, 1_000);
+    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Max versions to show [default: {Usual}]", 1, 1_000);
 
     public DatasetHistoryCommand()
         : base("history", "List the versions of a dataset; a job reads one with \"tables\": { \"t\": { \"dataset\": …, \"version\": … } }")
@@ -56,7 +56,7 @@ internal sealed class DatasetHistoryCommand : Verb
 internal sealed class DatasetDeleteCommand : Verb
 {
     private readonly Argument<string> _dataset = new("DATASET") { Description = "The dataset" };
-    private readonly Option<string?> _file = new("--file") { Description = "Delete this file alone", HelpName = "PATH" };
+    private readonly Option<string?> _file = new("--file") { Description = "Delete only this file", HelpName = "PATH" };
 
     public DatasetDeleteCommand()
         : base("delete", "Delete a dataset with all its versions, or one of its files")
@@ -70,6 +70,8 @@ internal sealed class DatasetDeleteCommand : Verb
         var (name, file) = (parsed.GetRequiredValue(_dataset), parsed.GetValue(_file));
         await using var app = await context.ConnectAsync();
         await app.Client.DeleteDatasetAsync(name, file, context.Interrupted);
-        context.Note(file is null ? $"Dataset {Shown.Text(name)} is deleted." : $"File {Shown.Text(file)} of dataset {Shown.Text(name)} is deleted.");
+        context.Note(file is null
+            ? $"Dataset {Shown.Text(name)} was deleted."
+            : $"File {Shown.Text(file)} of dataset {Shown.Text(name)} was deleted.");
     }
 }

@@ -9,13 +9,13 @@ internal sealed class DoctorCommand : Verb
     private readonly Option<int?> _port = CommonArguments.Number("--port", "PORT", $"Port that serve will use [default: {ServeCommand.UsualPort}]", 1, 65535);
 
     public DoctorCommand()
-        : base("doctor", "Check ports, storage, keys, libraries, settings and limits, and say how to fix problems; with --url, check a remote app") =>
+        : base("doctor", "Check ports, storage, keys, libraries, settings and limits, and suggest fixes; with --url, check a remote app") =>
         Options.Add(_port);
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
     [
         ("doctor", "check whether the app can run on this machine; nothing is changed"),
-        ("doctor --url https://my-app.azurewebsites.net --key KEY", "check whether a remote app answers and accepts the key"),
+        ("doctor --url https://my-app.azurewebsites.net --key KEY", "check whether a remote app responds and accepts the key"),
     ];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)

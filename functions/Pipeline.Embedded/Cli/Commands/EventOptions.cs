@@ -13,14 +13,19 @@ internal sealed class EventOptions(string file)
     private static readonly string[] Generators = ["trades", "orders"];
     private static readonly string[] TextExtensions = [".json", ".jsonl", ".ndjson", ".csv"];
 
-    private readonly Option<string?> _generate = new("--generate") { Description = "Generate events instead: trades (ticks of 500 symbols), or orders (ticks and limit orders)", HelpName = "WHAT" };
+    private readonly Option<string?> _generate = new("--generate")
+    {
+        Description = "Generate events instead: trades (ticks for 500 symbols), or orders (ticks and limit orders)",
+        HelpName = "WHAT",
+    };
     private readonly Option<double?> _rate = Positive("--rate", "N", "Maximum events per second [default: unlimited]");
-    private readonly Option<double?> _speed = Positive("--speed", "X", "Replay at X times the original speed, by --time");
-    private readonly Option<string?> _time = new("--time") { Description = "The field with the event time", HelpName = "FIELD" };
-    private readonly Option<string?> _key = new("--partition-key") { Description = "The field whose value is the partition key [default with --generate: symbol]", HelpName = "FIELD" };
-    private readonly Option<string?> _query = new("--query") { Description = "Send the rows of this SQL instead of those of the files, which are its table 'input'", HelpName = "SQL" };
+    private readonly Option<double?> _speed = Positive("--speed", "X", "Replay at X times the original speed, using --time");
+    private readonly Option<string?> _time = new("--time") { Description = "Field that holds the event time", HelpName = "FIELD" };
+    private readonly Option<string?> _key = new("--partition-key") { Description = "Field to use as the partition key [default with --generate: symbol]", HelpName = "FIELD" };
+    private readonly Option<string?> _query = new("--query") { Description = "Send the result of this SQL query, which reads the files as table 'input'", HelpName = "SQL" };
     private readonly Option<int?> _count = CommonArguments.Number("--count", "N", "Maximum number of events", 1, int.MaxValue);
-    private readonly Option<int?> _seed = CommonArguments.Number("--seed", "S", "Random seed of generated events [default: 1]", 0, int.MaxValue);
+    private readonly Option<int?> _seed = CommonArguments.Number(
+        "--seed", "S", "Random seed for generated events [default: 1]", 0, int.MaxValue);
     private readonly Option<string?> _start = new("--start") { Description = "Time of the first generated event [default: now]", HelpName = "TIME" };
 
     private Option[] All => [_generate, _count, _seed, _rate, _speed, _time, _key, _query, _start];
@@ -48,7 +53,7 @@ internal sealed class EventOptions(string file)
     public IAsyncEnumerable<EventToSend> Read(CliContext context, ParseResult parsed, string? path)
     {
         if (parsed.GetValue<string?>("--key") is not null && context.Settings.Url is null)
-            throw new CliException(CliFault.Usage("--key is the key of the app that --url names.", "The field whose value is the events' partition key is given with --partition-key FIELD."));
+            throw new CliException(CliFault.Usage("--key is the access key for the app at --url.", "To set the partition key of events, use --partition-key FIELD."));
         var events = Source(context, parsed, path);
         return parsed.GetValue(_count) is { } count ? events.Take(count) : events;
     }
@@ -79,7 +84,7 @@ internal sealed class EventOptions(string file)
         }
         catch (EventHubException e)
         {
-            throw new CliException(CliFault.Unreachable(e.Message, events > 0 ? $"{Shown.Count(events, "event")} had been sent by then." : null), e);
+            throw new CliException(CliFault.Unreachable(e.Message, events > 0 ? $"{Shown.Count(events, "event")} had already been sent." : null), e);
         }
         return new SendOutcome(hub, events, bytes, Math.Round(context.Time.GetElapsedTime(began).TotalSeconds, 3));
     }
@@ -89,11 +94,13 @@ internal sealed class EventOptions(string file)
         var (what, query) = (parsed.GetValue(_generate), parsed.GetValue(_query));
         var (speed, time) = (parsed.GetValue(_speed), parsed.GetValue(_time));
         if ((path is null) == (what is null))
-            throw new CliException(CliFault.Usage(path is null ? $"There is nothing to send: give {file}, which may be - for standard input, or --generate trades." : $"{file} and --generate cannot be combined."));
+            throw new CliException(CliFault.Usage(path is null ? $"Nothing to send: specify {file} (- for standard input) or --generate trades." : $"{file} and --generate cannot be combined."));
         if (what is not null)
             return Generated(context, parsed, what);
         if (speed is not null != time is not null)
-            throw new CliException(CliFault.Usage(speed is null ? "--time is for a replay: add --speed." : "--speed needs the event time: name its field with --time."));
+            throw new CliException(CliFault.Usage(speed is null
+                ? "--time requires a replay: add --speed."
+                : "--speed requires --time to specify the event-time field."));
         var fields = new EventFields(parsed.GetValue(_key), time);
         if (path == "-")
         {
@@ -110,14 +117,16 @@ internal sealed class EventOptions(string file)
     private IAsyncEnumerable<EventToSend> Generated(CliContext context, ParseResult parsed, string what)
     {
         if (!Generators.Contains(what, StringComparer.Ordinal))
-            throw new CliException(CliFault.Usage($"'{what}' cannot be generated: --generate is one of {string.Join(", ", Generators)}.{NearestName.Hint(what, Generators)}"));
+            throw new CliException(CliFault.Usage(
+                $"Cannot generate '{what}': "
+                + $"--generate must be one of {string.Join(", ", Generators)}.{NearestName.Hint(what, Generators)}"));
         if (parsed.GetValue(_query) is not null || parsed.GetValue(_speed) is not null || parsed.GetValue(_time) is not null)
-            throw new CliException(CliFault.Usage("--query, --speed and --time are for files. For generated events, use --rate."));
+            throw new CliException(CliFault.Usage("--query, --speed and --time only apply to files. For generated events, use --rate."));
         if (parsed.GetValue(_key) is not (null or "symbol"))
-            throw new CliException(CliFault.Usage("The partition key of generated events is their symbol."));
+            throw new CliException(CliFault.Usage("Generated events are always partitioned by symbol."));
         var start = context.Time.GetUtcNow();
         if (parsed.GetValue(_start) is { } text && !DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out start))
-            throw new CliException(CliFault.Usage($"--start is a time such as 2026-01-31T09:30:00Z; this is '{text}'."));
+            throw new CliException(CliFault.Usage($"--start must be a time such as 2026-01-31T09:30:00Z; got '{text}'."));
         var generator = new TradeGenerator(parsed.GetValue(_seed) ?? 1, start, parsed.GetValue(_rate) ?? TradeGenerator.UsualRate);
         return (what == "trades" ? generator.Trades() : generator.Orders()).ToAsyncEnumerable();
     }
@@ -129,7 +138,7 @@ internal sealed class EventOptions(string file)
         if (!Directory.Exists(path))
             throw MissingFile.Of($"There is no file {shown}.", path);
         string[] files = [.. Directory.EnumerateFiles(path, "*.parquet", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
-        return files.Length > 0 ? files : throw new CliException(CliFault.NotFound($"There are no Parquet files in the folder {shown}. Name a single file of another kind ({string.Join(", ", TextExtensions)})."));
+        return files.Length > 0 ? files : throw new CliException(CliFault.NotFound($"No Parquet files found in folder {shown}. For other formats, specify a single file ({string.Join(", ", TextExtensions)})."));
     }
 
     private static FileStream Open(string path, string shown)
@@ -140,7 +149,7 @@ internal sealed class EventOptions(string file)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.InvalidInput($"{shown} cannot be read: {e.Message}"), e);
+            throw new CliException(CliFault.InvalidInput($"Cannot read {shown}: {e.Message}"), e);
         }
     }
 
@@ -153,7 +162,7 @@ internal sealed class EventOptions(string file)
             var text = result.Tokens[0].Value;
             if (double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && number is > 0 and < 1e9)
                 return number;
-            result.AddError($"{name} is a number above 0; this is '{text}'.");
+            result.AddError($"{name} must be a number greater than 0; got '{text}'.");
             return null;
         },
     };

@@ -16,9 +16,13 @@ internal sealed class GenerateCommand : Verb
 
     private static readonly string[] s_kinds = ["retail"];
 
-    private readonly Argument<string> _what = new("WHAT") { Description = "retail: two years of a chain of shops, as the datasets sales (a folder a month), products and shops" };
-    private readonly Option<int?> _rows = CommonArguments.Number("--rows", "N", $"Lines of receipts in 'sales' [default: {Shown.Number(UsualRows)}]", FewestRows, MostRows);
-    private readonly Option<int?> _seed = CommonArguments.Number("--seed", "S", "Random seed: the same seed and rows give the same files [default: 1]", 0, int.MaxValue);
+    private readonly Argument<string> _what = new("WHAT")
+    {
+        Description = "retail: two years of retail chain data, as datasets sales (one folder per month), products and shops",
+    };
+    private readonly Option<int?> _rows = CommonArguments.Number("--rows", "N", $"Receipt lines in 'sales' [default: {Shown.Number(UsualRows)}]", FewestRows, MostRows);
+    private readonly Option<int?> _seed = CommonArguments.Number(
+        "--seed", "S", "Random seed: the same seed and row count give the same files [default: 1]", 0, int.MaxValue);
 
     public GenerateCommand()
         : base("generate", "Generate sample data and upload it")
@@ -35,14 +39,16 @@ internal sealed class GenerateCommand : Verb
     {
         var what = parsed.GetRequiredValue(_what);
         if (!s_kinds.Contains(what, StringComparer.Ordinal))
-            throw new CliException(CliFault.Usage($"'{what}' cannot be generated; retail can.{NearestName.Hint(what, s_kinds)}"));
+            throw new CliException(CliFault.Usage($"Cannot generate '{what}': only retail is supported.{NearestName.Hint(what, s_kinds)}"));
         var rows = parsed.GetValue(_rows) ?? UsualRows;
         var retail = new RetailGenerator(parsed.GetValue(_seed) ?? 1, rows);
         using var folder = TaskFolder.Create();
         // The app first: where it cannot be had, nobody should wait for rows.
         await using var app = await context.ConnectAsync();
         await app.Client.ListDatasetsAsync(context.Interrupted);
-        await context.Progress.ShowAsync(new ProgressStep("Generating", $"{Shown.Count(rows, "sale")} of {RetailGenerator.Months} months", 0), progress => Task.Run(() =>
+        await context.Progress.ShowAsync(
+            new ProgressStep("Generating", $"{Shown.Count(rows, "sale")} over {RetailGenerator.Months} months", 0),
+            progress => Task.Run(() =>
         {
             RetailFiles.Write(retail, folder.Path, Report, context.Interrupted);
             return true;
@@ -53,7 +59,7 @@ internal sealed class GenerateCommand : Verb
         var made = new List<DatasetView>();
         foreach (var dataset in RetailFiles.Datasets)
         {
-            var local = LocalDataset.Read(dataset, folder.Path) with { Source = "what was made up" };
+            var local = LocalDataset.Read(dataset, folder.Path) with { Source = "generated data" };
             made.Add(await new DatasetUploader(app.Client).UploadAsync(local, dataset, context));
         }
         DatasetText.Answer(context, [.. made]);

@@ -7,7 +7,10 @@ namespace Pipeline.Embedded.Cli.Commands;
 internal sealed class JobCommand : Verb
 {
     private readonly Argument<string> _id = CommonArguments.Id();
-    private readonly Option<bool> _watch = new("--watch", "-w") { Description = "Follow its progress until it ends; the exit code tells the outcome" };
+    private readonly Option<bool> _watch = new("--watch", "-w")
+    {
+        Description = "Follow progress until the job ends; the exit code reflects the outcome",
+    };
 
     public JobCommand()
         : base("job", "Show a job: its status, output and error")

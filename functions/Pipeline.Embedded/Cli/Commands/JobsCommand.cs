@@ -13,9 +13,9 @@ internal sealed class JobsCommand : Verb
 
     private static readonly string[] s_kinds = ["batch", "grid", "scoring", "simulation", "training"];
 
-    private readonly Option<string?> _kind = new("--kind") { Description = "Only jobs of this kind, for instance batch", HelpName = "KIND" };
+    private readonly Option<string?> _kind = new("--kind") { Description = "Only jobs of this kind, e.g. batch", HelpName = "KIND" };
     private readonly Option<JobStatus?> _status = new("--status") { Description = $"Only jobs with this status: {string.Join(", ", Enum.GetNames<JobStatus>())}", HelpName = "STATUS" };
-    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Jobs to list at most [default: {UsualTop}]", 1, MostTop);
+    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Max jobs to list [default: {UsualTop}]", 1, MostTop);
 
     public JobsCommand()
         : base("jobs", "List jobs, newest first; or delete one")
@@ -25,7 +25,7 @@ internal sealed class JobsCommand : Verb
             var word = result.Tokens[0].Value;
             if (Enum.TryParse<JobStatus>(word, ignoreCase: true, out var status) && Enum.IsDefined(status) && !char.IsAsciiDigit(word[0]))
                 return status;
-            result.AddError($"'{word}' is not a status.{NearestName.Hint(word, Enum.GetNames<JobStatus>())}");
+            result.AddError($"'{word}' is not a valid status.{NearestName.Hint(word, Enum.GetNames<JobStatus>())}");
             return null;
         };
         _kind.CompletionSources.Add(s_kinds);
@@ -36,7 +36,8 @@ internal sealed class JobsCommand : Verb
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
-        [("jobs --status failed --top 5", "the five newest jobs that failed"), ("jobs delete 20261218-093000-k3x9w2pa", "delete a job with its result")];
+        [("jobs --status failed --top 5", "list the five most recent failed jobs"),
+            ("jobs delete 20261218-093000-k3x9w2pa", "delete a job and its result")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -57,7 +58,7 @@ internal sealed class JobsCommand : Verb
             new JobPage(jobs, next), CliJson.Readable.JobPage, (writer, page) => JobText.WriteCsv(writer, page.Jobs),
             JobText.Table(jobs, context.Time.LocalTimeZone), none: $"No jobs match.{(parsed.GetValue(_kind) is { } kind && !s_kinds.Contains(kind) ? NearestName.Hint(kind, s_kinds) : "")}");
         if (jobs.Count > 0 && next is not null)
-            context.Note($"There are more; --top N lists up to {Shown.Number(MostTop)}.");
+            context.Note($"More jobs exist; --top N lists up to {Shown.Number(MostTop)}.");
     }
 }
 
@@ -67,13 +68,13 @@ internal sealed class JobDeleteCommand : Verb
     private readonly Argument<string> _id = CommonArguments.Id();
 
     public JobDeleteCommand()
-        : base("delete", "Delete a job that has ended, with its result; datasets and models that it made stay") => Arguments.Add(_id);
+        : base("delete", "Delete a finished job and its result; its datasets and models are retained") => Arguments.Add(_id);
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var id = parsed.GetRequiredValue(_id);
         await using var app = await context.ConnectAsync();
         await app.Client.DeleteJobAsync(id, context.Interrupted);
-        context.Note($"Job {id} is deleted.");
+        context.Note($"Job {id} was deleted.");
     }
 }

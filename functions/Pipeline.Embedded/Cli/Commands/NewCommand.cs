@@ -7,11 +7,15 @@ namespace Pipeline.Embedded.Cli.Commands;
 internal sealed class NewCommand : Verb
 {
     private readonly Argument<string> _kind = new("KIND") { Description = "The kind of spec" };
-    private readonly Argument<string?> _path = new("FILE") { Description = "The file to write; - or nothing for standard output", Arity = ArgumentArity.ZeroOrOne };
-    private readonly Option<bool> _force = new("--force") { Description = "Replace an existing file" };
+    private readonly Argument<string?> _path = new("FILE")
+    {
+        Description = "The file to write; omit it or use - for standard output",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+    private readonly Option<bool> _force = new("--force") { Description = "Overwrite an existing file" };
 
     public NewCommand()
-        : base("new", "Write a starter spec: it runs on the sample data, and lists every other option commented out, with its default")
+        : base("new", "Write a starter spec for the sample data, with all other options and their defaults commented out")
     {
         _kind.CompletionSources.Add([.. TemplateKind.All.Select(kind => kind.Kind)]);
         Arguments.Add(_kind);
@@ -19,13 +23,14 @@ internal sealed class NewCommand : Verb
         Options.Add(_force);
     }
 
-    public override IReadOnlyList<(string Line, string Meaning)> Examples => [("new batch samples/my-query.json", "write a batch job with the sample's query, next to the sample data")];
+    public override IReadOnlyList<(string Line, string Meaning)> Examples => [("new batch samples/my-query.json", "write a batch job with the sample query, next to the sample data")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var word = parsed.GetRequiredValue(_kind);
         var kind = TemplateKind.All.FirstOrDefault(k => k.Kind.Equals(word, StringComparison.OrdinalIgnoreCase))
-            ?? throw new CliException(CliFault.Usage($"'{word}' is not a kind of spec.{NearestName.Hint(word, TemplateKind.All.Select(k => k.Kind))}"));
+            ?? throw new CliException(
+                CliFault.Usage($"'{word}' is not a valid spec kind.{NearestName.Hint(word, TemplateKind.All.Select(k => k.Kind))}"));
         var path = parsed.GetValue(_path) ?? "-";
         if (path == "-")
         {
@@ -33,14 +38,15 @@ internal sealed class NewCommand : Verb
             return;
         }
         await WriteAsync(context, path, SpecTemplate.Of(kind, path), parsed.GetValue(_force));
-        context.Note($"{path} is written. Run it: pipeline run {path}{kind.Run}");
+        context.Note($"Wrote {path}. Run it: pipeline run {path}{kind.Run}");
     }
 
     private static async Task WriteAsync(CliContext context, string path, string text, bool force)
     {
         var full = Path.GetFullPath(path, context.Environment.WorkingFolder);
         if (Directory.Exists(full))
-            throw new CliException(CliFault.InvalidInput($"{path} is a folder.", $"Name a file in it, such as {Path.Combine(path, "spec.json")}."));
+            throw new CliException(
+                CliFault.InvalidInput($"{path} is a folder.", $"Specify a file in it, such as {Path.Combine(path, "spec.json")}."));
         try
         {
             await using var file = new StreamWriter(full, new FileStreamOptions { Mode = force ? FileMode.Create : FileMode.CreateNew, Access = FileAccess.Write });
@@ -48,11 +54,11 @@ internal sealed class NewCommand : Verb
         }
         catch (IOException e) when (!force && File.Exists(full))
         {
-            throw new CliException(CliFault.Conflict($"{path} exists already.", "Name another file, or replace it with --force."), e);
+            throw new CliException(CliFault.Conflict($"{path} already exists.", "Use another file name, or overwrite it with --force."), e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.InvalidInput($"{path} cannot be written: {e.Message}"), e);
+            throw new CliException(CliFault.InvalidInput($"Cannot write {path}: {e.Message}"), e);
         }
     }
 }

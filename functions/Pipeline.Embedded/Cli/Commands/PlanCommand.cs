@@ -9,7 +9,7 @@ internal sealed class PlanCommand : Verb
 {
     private readonly Argument<string> _spec = CommonArguments.Spec();
     private readonly Option<string[]> _set = CommonArguments.Set();
-    private readonly Option<bool> _cost = new("--cost") { Description = "Show what a run costs on Azure, too" };
+    private readonly Option<bool> _cost = new("--cost") { Description = "Also estimate the cost of a run on Azure" };
 
     public PlanCommand()
         : base("plan", "Show how a job would run: stages, tasks, and what is read and pruned")
@@ -41,7 +41,9 @@ internal sealed class PlanCommand : Verb
         if (!withCost)
             plan = plan with { Cost = null };
         else if (plan.Cost is null)
-            throw new CliException(CliFault.Usage($"--cost is for batch and scoring jobs, but this spec is of kind '{plan.Kind}'. infra/README.md has formulas for the other kinds."));
+            throw new CliException(CliFault.Usage(
+                $"--cost only supports batch and scoring jobs, but this spec is of kind '{plan.Kind}'. "
+                + "infra/README.md has formulas for the other kinds."));
         context.Answer(plan, CliJson.Readable.JobPlan, PlanText.WriteCsv, one => PlanText.Write(context.Out, one));
     }
 }

@@ -9,7 +9,7 @@ internal sealed class PseudonymCommand : Verb
     private readonly Argument<string> _value = ValueArgument();
 
     public PseudonymCommand()
-        : base("pseudonym", "Tell the pseudonym of a value; or delete its key, or replace the key of all")
+        : base("pseudonym", "Look up a pseudonym, delete its key, or rotate the master key")
     {
         Arguments.Add(_value);
         Subcommands.Add(new PseudonymForgetCommand());
@@ -17,7 +17,7 @@ internal sealed class PseudonymCommand : Verb
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
-        [("pseudonym anna@example.org", "tell what stands for the address"), ("pseudonym forget anna@example.org", "make sure that nobody can tell it any more")];
+        [("pseudonym anna@example.org", "look up the address's pseudonym"), ("pseudonym forget anna@example.org", "unlink the address from its pseudonym")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -26,7 +26,7 @@ internal sealed class PseudonymCommand : Verb
         context.Out.WriteLine((await app.Client.FindPseudonymAsync(value, context.Interrupted)).Pseudonym);
     }
 
-    public static Argument<string> ValueArgument() => new("VALUE") { Description = "The real value, or - to read it from standard input, so that no history of commands has it" };
+    public static Argument<string> ValueArgument() => new("VALUE") { Description = "The original value, or - to read it from standard input and keep it out of shell history" };
 
     /// <summary>The value, without the end of the line that it came in.</summary>
     public static async Task<string> ReadAsync(CliContext context, string value)
@@ -43,14 +43,14 @@ internal sealed class PseudonymForgetCommand : Verb
     private readonly Argument<string> _value = PseudonymCommand.ValueArgument();
 
     public PseudonymForgetCommand()
-        : base("forget", "Delete the key of a value: nobody can tell its pseudonym any more, and it cannot be undone") => Arguments.Add(_value);
+        : base("forget", "Permanently delete a value's key, so that its pseudonym can no longer be looked up") => Arguments.Add(_value);
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var value = await PseudonymCommand.ReadAsync(context, parsed.GetRequiredValue(_value));
         await using var app = await context.ConnectAsync();
         await app.Client.ForgetPseudonymAsync(value, context.Interrupted);
-        context.Note("The key is deleted. Rows with the pseudonym stay, and nobody can tell whose they are by it. Should the value come again, it gets another one.");
+        context.Note("Key deleted. Existing rows remain, but their pseudonym can no longer be linked to the value. New rows get a new one.");
     }
 }
 
@@ -58,7 +58,7 @@ internal sealed class PseudonymForgetCommand : Verb
 internal sealed class PseudonymRotateCommand : Verb
 {
     public PseudonymRotateCommand()
-        : base("rotate", "Replace the key of all pseudonyms, and map those of all datasets")
+        : base("rotate", "Rotate the master key and remap the pseudonyms in all datasets")
     {
     }
 
@@ -70,10 +70,10 @@ internal sealed class PseudonymRotateCommand : Verb
         {
             var columns = (await app.Client.GetPseudonymsAsync(dataset, context.Interrupted)).Columns;
             if (columns.Count > 0) await app.Client.SetPseudonymsAsync(dataset, columns, context.Interrupted);
-            context.Note($"Dataset {Shown.Text(dataset)} is mapped.");
+            context.Note($"Dataset {Shown.Text(dataset)} was remapped.");
         }
 
-        context.Note($"All pseudonyms begin with psn{Shown.Number(rotated.Generation)}- now.");
+        context.Note($"All pseudonyms now start with psn{Shown.Number(rotated.Generation)}-.");
     }
 }
 
@@ -81,10 +81,10 @@ internal sealed class PseudonymRotateCommand : Verb
 internal sealed class DatasetPseudonymsCommand : Verb
 {
     private readonly Argument<string> _dataset = new("DATASET") { Description = "The dataset, which need not exist yet" };
-    private readonly Argument<string?> _columns = new("COLUMNS") { Description = "The columns, separated by commas; none ends it for rows that come later", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _columns = new("COLUMNS") { Description = "Comma-separated columns; 'none' turns pseudonymisation off for new rows", Arity = ArgumentArity.ZeroOrOne };
 
     public DatasetPseudonymsCommand()
-        : base("pseudonyms", "Show or say which columns of a dataset have pseudonyms in place of their values")
+        : base("pseudonyms", "Show or set the pseudonymised columns of a dataset")
     {
         Arguments.Add(_dataset);
         Arguments.Add(_columns);

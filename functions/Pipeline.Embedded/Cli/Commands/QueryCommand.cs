@@ -8,14 +8,14 @@ namespace Pipeline.Embedded.Cli.Commands;
 /// <summary><c>query SQL</c>: rows of datasets and files; without a query, a prompt for them.</summary>
 internal sealed class QueryCommand : Verb
 {
-    private readonly Argument<string?> _sql = new("SQL") { Description = "One SELECT. Its tables are datasets by their names, or files by their paths in quotes; or stream('HUB'), the events of a hub: those of the last minute, up to LIMIT or 20, and then new ones until LIMIT or Ctrl-C", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _sql = new("SQL") { Description = "A single SELECT over datasets (by name), files (by quoted path) or stream('HUB'), which returns a hub's events from the last minute (up to LIMIT, or 20) and then new ones until LIMIT or Ctrl-C", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<string?> _file = new("--file", "-f") { Description = "Read the query from a file, or from standard input (-)", HelpName = "FILE" };
     private readonly Option<string[]> _set = CommonArguments.Set();
     private readonly ResultOutput _output = new();
     private readonly TableOptions _table = new();
 
     public QueryCommand()
-        : base("query", "Run a query over datasets and files, and show its rows; without a query, open a prompt, or run those of standard input")
+        : base("query", "Query datasets and files and show the rows; without a query, open a prompt or run queries from standard input")
     {
         Arguments.Add(_sql);
         Options.Add(_file);
@@ -26,9 +26,9 @@ internal sealed class QueryCommand : Verb
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
     [
-        ("query \"select region, sum(amount) from 'sales.csv' group by region\"", "sum up a CSV file"),
+        ("query \"select region, sum(amount) from 'sales.csv' group by region\"", "aggregate a CSV file"),
         ("query \"from flights where day = \\$day\" --set day=2026-12-01", "show rows of a dataset"),
-        ("query \"select symbol, price from stream('trades') where price > 100 limit 5\"", "show events of a hub as they come"),
+        ("query \"select symbol, price from stream('trades') where price > 100 limit 5\"", "show a hub's events as they arrive"),
         ("query", "open a prompt with history and completion"),
         ("query -f report.sql --save report.xlsx", "write the rows to an Excel workbook"),
     ];
@@ -37,7 +37,7 @@ internal sealed class QueryCommand : Verb
     {
         var (sql, file) = (parsed.GetValue(_sql), parsed.GetValue(_file));
         if (sql is not null && file is not null)
-            throw new CliException(CliFault.Usage("Give one query: as an argument in quotes, or in a file with --file FILE."));
+            throw new CliException(CliFault.Usage("Specify one query, either as a quoted argument or with --file FILE."));
         var parameters = QueryFile.Parameters(parsed.GetValue(_set));
         if (sql is null && file is null)
         {
@@ -53,7 +53,7 @@ internal sealed class QueryCommand : Verb
     private async Task RunSessionAsync(CliContext context, ParseResult parsed, JsonObject parameters)
     {
         if (_output.Read(context, parsed).File is not null)
-            throw new CliException(CliFault.Usage("--save is for one query: give it as an argument in quotes, or with --file FILE."));
+            throw new CliException(CliFault.Usage("--save requires a single query: pass it as a quoted argument or with --file FILE."));
         await using var app = context.ConnectToData();
         var session = new QuerySession(context, app.Client, async (one, sql) =>
         {

@@ -9,16 +9,17 @@ internal sealed class ReleaseCommand : Verb
     private readonly Argument<string?> _release = new("RELEASE") { Description = "Show this release", Arity = ArgumentArity.ZeroOrOne };
 
     public ReleaseCommand()
-        : base("release", "List what totals other regions may have of data that may not leave, or show one release; or approve one")
+        : base("release", "List, show or approve releases: totals of region-restricted data that other regions may read")
     {
         Arguments.Add(_release);
         Subcommands.Add(new ReleaseApplyCommand());
         Subcommands.Add(new ActionCommand(
-            "delete", "Take a release back: no region gets its totals any more", new("RELEASE") { Description = "The release" }, "Release {0} is deleted.", (client, name, token) => client.DeleteReleaseAsync(name, token)));
+            "delete", "Revoke a release: no region can read its totals afterwards", new("RELEASE") { Description = "The release" },
+                "Release {0} was deleted.", (client, name, token) => client.DeleteReleaseAsync(name, token)));
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
-        [("release apply visits-by-ward.json", "approve a release"), ("release visits-by-ward", "see what its budget has left")];
+        [("release apply visits-by-ward.json", "approve a release"), ("release visits-by-ward", "show its remaining budget")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -33,12 +34,16 @@ internal sealed class ReleaseCommand : Verb
 /// <summary><c>release apply FILE</c>: approves a release.</summary>
 internal sealed class ReleaseApplyCommand : Verb
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "File that holds the release, or - for standard input" };
-    private readonly Option<string?> _name = new("--name") { Description = "The release's name [default: its own, or that of the file]", HelpName = "NAME" };
-    private readonly Option<bool> _changeBudget = new("--change-budget") { Description = "Change the budget that all releases of the dataset share" };
+    private readonly Argument<string> _file = new("FILE") { Description = "Release file, or - for standard input" };
+    private readonly Option<string?> _name = new("--name")
+    {
+        Description = "Release name [default: the name in the file, or the file name]",
+        HelpName = "NAME",
+    };
+    private readonly Option<bool> _changeBudget = new("--change-budget") { Description = "Change the budget shared by all releases of the dataset" };
 
     public ReleaseApplyCommand()
-        : base("apply", "Approve a release, in the place of the one that has its name")
+        : base("apply", "Approve a release, replacing any release with the same name")
     {
         Arguments.Add(_file);
         Options.Add(_name);

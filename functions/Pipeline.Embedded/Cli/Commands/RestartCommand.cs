@@ -6,7 +6,7 @@ namespace Pipeline.Embedded.Cli.Commands;
 internal sealed class RestartCommand : Verb
 {
     private readonly Argument<string> _id = CommonArguments.Id();
-    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the job ends; the exit code tells the outcome" };
+    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the job ends; the exit code reflects the outcome" };
 
     public RestartCommand()
         : base("restart", "Run a job again, as a new job with the same spec")

@@ -13,11 +13,15 @@ internal sealed class RunCommand : Verb
     private readonly ResultOutput _output = new();
     private readonly TableOptions _table = new();
     private readonly Option<int?> _volunteers = CommonArguments.Number("--volunteers", "N", "For a grid job: number of volunteers to run in this process", 1, JobVolunteers.Most);
-    private readonly Option<string?> _events = new("--events") { Description = "For a stream: the events, as 'send' takes them, with its options", HelpName = "FILE" };
+    private readonly Option<string?> _events = new("--events")
+    {
+        Description = "For a stream: the input events, in the formats and with the options of 'send'",
+        HelpName = "FILE",
+    };
     private readonly EventOptions _made = new("--events FILE");
 
     public RunCommand()
-        : base("run", "Run a job to its end, or a stream over given events, and show the result; datasets that the app lacks come from the data folder near the spec")
+        : base("run", "Run a job to completion, or a stream over given events, and show the result; missing datasets are uploaded from the data folder near the spec")
     {
         Arguments.Add(_spec);
         Options.Add(_set);
@@ -49,9 +53,9 @@ internal sealed class RunCommand : Verb
     private async Task RunJobAsync(CliContext context, ParseResult parsed, SpecFile spec)
     {
         if ((parsed.GetValue(_events) is not null ? _events : _made.Given(parsed)) is { } given)
-            throw new CliException(CliFault.Usage($"{given.Name} is for streams, but this spec is a job."));
+            throw new CliException(CliFault.Usage($"{given.Name} only applies to streams, but this spec is a job."));
         if (parsed.GetValue(_volunteers) is not null && spec.Kind is not "grid")
-            throw new CliException(CliFault.Usage("--volunteers is for grid jobs, but this spec is another kind of job."));
+            throw new CliException(CliFault.Usage("--volunteers only applies to grid jobs, but this spec is another kind of job."));
         var target = _output.Read(context, parsed);
         if (spec.IsQuery)
             await QueryRunner.RunAsync(context, spec with { Text = _table.Read(parsed) }, target);
@@ -62,9 +66,9 @@ internal sealed class RunCommand : Verb
     private async Task RunStreamAsync(CliContext context, ParseResult parsed, string file, SpecFile spec)
     {
         if (parsed.GetValue(_volunteers) is not null)
-            throw new CliException(CliFault.Usage("--volunteers is for grid jobs, but this spec is a stream."));
+            throw new CliException(CliFault.Usage("--volunteers only applies to grid jobs, but this spec is a stream."));
         if (file == "-" && parsed.GetValue(_events) == "-")
-            throw new CliException(CliFault.Usage("Standard input cannot be both the spec and the events."));
+            throw new CliException(CliFault.Usage("Standard input cannot supply both the spec and the events."));
         var events = _made.Read(context, parsed, parsed.GetValue(_events));
         var name = StreamApplyCommand.NameOf(spec, file);
         await using var app = await context.ConnectAsync();
@@ -76,6 +80,6 @@ internal sealed class RunCommand : Verb
         await new StreamRunner(context, app, stream).RunAsync(() => _made.SendAsync(context, parsed, stream.Hub, events, hubs.Sender));
         var rows = _output.Read(context, parsed).Top ?? StreamCommand.UsualRows;
         StreamCommand.Answer(context, await new StreamWatcher(app.Client, name, rows).AskAsync(context.Interrupted), rows);
-        context.Note($"The stream {name} and its results are kept: see 'stream {name}', or delete it with 'stream delete {name}'.");
+        context.Note($"Stream {name} and its results are retained: see 'stream {name}', or delete it with 'stream delete {name}'.");
     }
 }

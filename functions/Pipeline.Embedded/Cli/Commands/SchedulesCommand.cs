@@ -9,17 +9,19 @@ internal sealed class SchedulesCommand : Verb
     private readonly Argument<string?> _schedule = new("SCHEDULE") { Description = "Show this schedule", Arity = ArgumentArity.ZeroOrOne };
 
     public SchedulesCommand()
-        : base("schedules", "List schedules with their next times and last jobs, or show one; or work with schedules")
+        : base("schedules", "List schedules with their next runs and last jobs; or show or manage one")
     {
         Arguments.Add(_schedule);
-        Subcommands.Add(Act("pause", "Pause a schedule: it starts no jobs until it is resumed", "is paused", (client, name, token) => client.PauseScheduleAsync(name, token)));
-        Subcommands.Add(Act("resume", "Resume a paused schedule with the next time that comes", "is resumed", (client, name, token) => client.ResumeScheduleAsync(name, token)));
+        Subcommands.Add(Act("pause", "Pause a schedule: it starts no jobs until it is resumed", "was paused", (client, name, token) =>
+            client.PauseScheduleAsync(name, token)));
+        Subcommands.Add(Act("resume", "Resume a paused schedule from its next scheduled time", "was resumed", (client, name, token) => client.ResumeScheduleAsync(name, token)));
         Subcommands.Add(new ScheduleRunCommand());
-        Subcommands.Add(Act("delete", "Delete a schedule; its jobs are kept", "is deleted", (client, name, token) => client.DeleteScheduleAsync(name, token)));
+        Subcommands.Add(Act("delete", "Delete a schedule; its jobs are retained", "was deleted", (client, name, token) =>
+            client.DeleteScheduleAsync(name, token)));
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
-        [("schedules", "see what runs by itself, and why something did not"), ("schedules run daily-report --wait", "run a schedule's job now"), ("schedules pause daily-report", "start no jobs until it is resumed")];
+        [("schedules", "show scheduled jobs, and why any did not run"), ("schedules run daily-report --wait", "run a schedule's job now"), ("schedules pause daily-report", "start no jobs until it is resumed")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -38,10 +40,10 @@ internal sealed class SchedulesCommand : Verb
 internal sealed class ScheduleRunCommand : Verb
 {
     private readonly Argument<string> _schedule = new("SCHEDULE") { Description = "The schedule" };
-    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the job ends; the exit code tells the outcome" };
+    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the job ends; the exit code reflects the outcome" };
 
     public ScheduleRunCommand()
-        : base("run", "Start a job of a schedule now, with the dates of now")
+        : base("run", "Run a schedule's job now, with dates based on the current time")
     {
         Arguments.Add(_schedule);
         Options.Add(_wait);

@@ -9,9 +9,9 @@ namespace Pipeline.Embedded.Cli.Commands;
 internal sealed class SendCommand : Verb
 {
     private readonly Argument<string> _hub = new("HUB") { Description = "The event hub" };
-    private readonly Argument<string?> _file = new("FILE") { Description = "JSON lines, CSV with a header, Parquet or a folder of it; - for JSON lines from standard input", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _file = new("FILE") { Description = "JSON lines, CSV with a header, a Parquet file or folder; - for JSON lines from standard input", Arity = ArgumentArity.ZeroOrOne };
     private readonly EventOptions _events = new("FILE");
-    private readonly Option<string?> _connection = new("--connection") { Description = "Connection string of the event hubs [default: those of the app on the folder]. Also EventHubsConnection.", HelpName = "STRING" };
+    private readonly Option<string?> _connection = new("--connection") { Description = "Event Hubs connection string [default: that of the local app]. Env: EventHubsConnection.", HelpName = "STRING" };
 
     public SendCommand()
         : base("send", "Send events to an event hub: from a file, replayed at their original speed, or generated")
@@ -43,6 +43,6 @@ internal sealed class SendCommand : Verb
             one => context.Out.WriteLine(
                 $"{Shown.Text(one.Hub)}: {Shown.Count(one.Events, "event")}, {ByteSize.Format(one.Bytes)} in {Shown.Duration(TimeSpan.FromSeconds(one.Seconds))}"));
         if (connection.InProcess)
-            context.Note("The hub keeps the events. Streams process them while an app is running: start 'serve'.");
+            context.Note("The hub retains the events. Streams process them while an app is running: start 'serve'.");
     }
 }

@@ -12,8 +12,8 @@ internal sealed class ServeCommand : Verb
     public const int UsualPort = 7071;
 
     private readonly GlobalOptions _globals;
-    private readonly Option<int?> _port = CommonArguments.Number("--port", "PORT", $"Port to listen on; 0 takes a free one [default: {UsualPort}]", 0, 65535);
-    private readonly Option<string> _listen = new("--listen") { Description = "Address to listen on; 0.0.0.0 for all of this machine", HelpName = "ADDRESS", DefaultValueFactory = _ => "127.0.0.1" };
+    private readonly Option<int?> _port = CommonArguments.Number("--port", "PORT", $"Port to listen on; 0 picks a free one [default: {UsualPort}]", 0, 65535);
+    private readonly Option<string> _listen = new("--listen") { Description = "Address to listen on; 0.0.0.0 for all interfaces", HelpName = "ADDRESS", DefaultValueFactory = _ => "127.0.0.1" };
 
     private readonly Option<string?> _worker = new("--worker")
     {
@@ -38,7 +38,8 @@ internal sealed class ServeCommand : Verb
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
-        _globals.RefuseUrl(parsed, "serve starts an app on this machine; --url is for verbs that use a running one. Set its address with --listen and --port.");
+        _globals.RefuseUrl(parsed,
+            "serve starts an app on this machine; --url is for commands that use a running one. Set its address with --listen and --port.");
         var options = context.Settings.App with
         {
             Url = Address(parsed.GetRequiredValue(_listen), parsed.GetValue(_port) ?? UsualPort),
@@ -51,17 +52,18 @@ internal sealed class ServeCommand : Verb
         if (!context.Settings.Quiet)
         {
             context.Out.WriteLine($"Dashboard: {app.Host.BaseAddress}{app.Host.SignIn.Fragment}");
-            context.Out.WriteLine("This address signs in one browser. The next one gets its own.");
+            context.Out.WriteLine("This link signs in one browser. A new link is then printed for the next.");
             // The file with the keys is in a volume there, out of sight.
             if (context.Environment.Variable("DOTNET_RUNNING_IN_CONTAINER") == "true")
                 context.Out.WriteLine($"Key: {app.Host.FunctionKey}");
             context.Out.WriteLine("");
-            app.Host.SignIn.Used += () => context.Out.WriteLine($"A browser has signed in. For another one: {app.Host.BaseAddress}{app.Host.SignIn.Fragment}");
+            app.Host.SignIn.Used += () =>
+                context.Out.WriteLine($"A browser has signed in. Link for the next one: {app.Host.BaseAddress}{app.Host.SignIn.Fragment}");
             app.Host.WriteFunctions(context.Out.Writer);
             context.Out.WriteLine($"Serving {context.Settings.Root} at {app.Host.BaseAddress} (keys in {Path.Combine(context.Settings.Root, HostKeys.FileName)}; Ctrl-C stops)");
         }
         await UntilInterruptedAsync(context.Interrupted);
-        context.Note("Stopping; running activities may finish (Ctrl-C again quits at once)");
+        context.Note("Stopping; running activities may finish (Ctrl-C again quits immediately)");
         await app.Host.StopAsync();
     }
 
@@ -77,6 +79,6 @@ internal sealed class ServeCommand : Verb
         var host = listen.Contains(':') && !listen.StartsWith('[') ? $"[{listen}]" : listen;
         return Uri.TryCreate($"http://{host}:{port}", UriKind.Absolute, out var url) && url.AbsolutePath == "/" && url.UserInfo.Length == 0
             ? url
-            : throw new CliException(CliFault.Usage($"--listen must be an address of this machine, such as 127.0.0.1; this is '{listen}'."));
+            : throw new CliException(CliFault.Usage($"--listen must be an address of this machine, such as 127.0.0.1; got '{listen}'."));
     }
 }

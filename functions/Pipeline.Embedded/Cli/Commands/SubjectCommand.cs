@@ -8,7 +8,7 @@ namespace Pipeline.Embedded.Cli.Commands;
 internal sealed class SubjectCommand : Verb
 {
     public SubjectCommand()
-        : base("subject", "Collect or erase all that is kept of a person")
+        : base("subject", "Export or erase all data stored about a person")
     {
         Subcommands.Add(new SubjectExportCommand());
         Subcommands.Add(new SubjectForgetCommand());
@@ -17,13 +17,13 @@ internal sealed class SubjectCommand : Verb
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
     [
-        ("subject export email=anna@example.org", "collect every row with this value into an archive"),
+        ("subject export email=anna@example.org", "export every row with this value to an archive"),
         ("subject forget email=anna@example.org customer=4711", "erase every row with one of these values, and save the report"),
-        ("subject verify report.json", "check that a report is as the app has signed it"),
+        ("subject verify report.json", "verify a report's signature"),
     ];
 
     public override Task RunAsync(CliContext context, ParseResult parsed) =>
-        throw new CliException(CliFault.Usage("Say what to do: subject export, subject forget or subject verify."));
+        throw new CliException(CliFault.Usage("Specify a subcommand: subject export, subject forget or subject verify."));
 }
 
 /// <summary><c>subject export COLUMN=VALUE</c>: all rows of somebody as an archive.</summary>
@@ -32,7 +32,7 @@ internal sealed class SubjectExportCommand : Verb
     private readonly SubjectArguments _who = new("The archive to write [default: ID.zip]");
 
     public SubjectExportCommand()
-        : base("export", "Collect every row that has a value, into a zip archive of JSON lines") => _who.AddTo(this);
+        : base("export", "Export every row with a given value to a zip archive of JSON lines") => _who.AddTo(this);
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -49,7 +49,7 @@ internal sealed class SubjectForgetCommand : Verb
     private readonly SubjectArguments _who = new("The report to write [default: ID.json]");
 
     public SubjectForgetCommand()
-        : base("forget", "Erase every row that has a value, also from earlier versions, and save a signed report") => _who.AddTo(this);
+        : base("forget", "Erase every row with a given value, including in earlier versions, and save a signed report") => _who.AddTo(this);
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -64,10 +64,10 @@ internal sealed class SubjectForgetCommand : Verb
 /// <summary><c>subject verify REPORT</c>: whether a report is as it was signed.</summary>
 internal sealed class SubjectVerifyCommand : Verb
 {
-    private readonly Argument<string> _file = new("REPORT") { Description = "The report, as 'subject forget' has written it" };
+    private readonly Argument<string> _file = new("REPORT") { Description = "A report written by 'subject forget'" };
 
     public SubjectVerifyCommand()
-        : base("verify", "Check that a report is as the app has signed it") => Arguments.Add(_file);
+        : base("verify", "Verify a report's signature") => Arguments.Add(_file);
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -79,13 +79,13 @@ internal sealed class SubjectVerifyCommand : Verb
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.InvalidInput($"{file} cannot be read: {e.Message}"), e);
+            throw new CliException(CliFault.InvalidInput($"Cannot read {file}: {e.Message}"), e);
         }
 
         await using var app = await context.ConnectAsync();
         if (await app.Client.VerifySubjectReportAsync(report, context.Interrupted) is not { Valid: true, Id: var id })
-            throw new CliException(CliFault.Unhealthy($"{file} is not as this app has signed it: it was changed, or another app made it.", "Take the report from the job again: pipeline jobs --kind subject"));
-        context.Out.WriteLine($"The report of job {id} is as the app has signed it.");
+            throw new CliException(CliFault.Unhealthy($"{file} has an invalid signature: it was modified, or created by another app.", "Get the report from the job again: pipeline jobs --kind subject"));
+        context.Out.WriteLine($"The report of job {id} has a valid signature.");
     }
 }
 
@@ -94,7 +94,7 @@ internal sealed class SubjectArguments(string saved)
 {
     private readonly Argument<string[]> _match = new("COLUMN=VALUE")
     {
-        Description = "A column and the value that it has for this person; several for columns with other names",
+        Description = "A column and this person's value in it; repeat for differently named columns",
         Arity = ArgumentArity.OneOrMore,
     };
 
@@ -125,7 +125,7 @@ internal sealed class SubjectArguments(string saved)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.InvalidInput($"{file} cannot be written: {e.Message}"), e);
+            throw new CliException(CliFault.InvalidInput($"Cannot write {file}: {e.Message}"), e);
         }
     }
 }

@@ -9,10 +9,10 @@ internal sealed class SubmitCommand : Verb
 {
     private readonly Argument<string> _spec = CommonArguments.Spec();
     private readonly Option<string[]> _set = CommonArguments.Set();
-    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the job ends; the exit code tells the outcome" };
+    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the job ends; the exit code reflects the outcome" };
 
     public SubmitCommand()
-        : base("submit", "Start a job and print its id; or create or change its schedule, if the spec has one")
+        : base("submit", "Start a job and print its ID; or create or update its schedule if the spec has one")
     {
         Arguments.Add(_spec);
         Options.Add(_set);
@@ -29,7 +29,8 @@ internal sealed class SubmitCommand : Verb
         var spec = await SpecFile.ReadAsync(parsed.GetRequiredValue(_spec), context.Environment, context.Interrupted, QueryFile.Parameters(parsed.GetValue(_set)));
         spec.Expect(stream: false);
         if (spec.HasSchedule && parsed.GetValue(_wait))
-            throw new CliException(CliFault.Usage("--wait is for jobs, but this spec has a schedule. Run it once, now, with 'run SPEC'."));
+            throw new CliException(
+                CliFault.Usage("--wait only applies to jobs, but this spec has a schedule. To run it once now, use 'run SPEC'."));
         await using var app = await context.ConnectAsync();
         await NearbyData.UploadMissingAsync(context, app.Client, spec);
         context.Interrupted.ThrowIfCancellationRequested();
@@ -37,7 +38,7 @@ internal sealed class SubmitCommand : Verb
         {
             ScheduleText.Answer(context, await app.Client.ScheduleAsync(spec.Json, CancellationToken.None));
             if (app.InProcess)
-                context.Note("It starts jobs while an app is running: start 'serve'. What it misses until then, it makes up for.");
+                context.Note("It starts jobs while an app is running: start 'serve'. It then catches up on missed runs.");
             return;
         }
         var accepted = await app.Client.SubmitAsync(spec.Json, CancellationToken.None);

@@ -6,13 +6,13 @@ namespace Pipeline.Embedded.Cli.Commands;
 /// <summary>The options for what a file with a table does not say.</summary>
 internal sealed class TableOptions
 {
-    private readonly Option<DecimalMark?> _decimal = new("--decimal") { Description = "What stands before fractions in a text file that does not tell: point or comma", HelpName = "MARK" };
-    private readonly Option<DateOrder?> _dateOrder = new("--date-order") { Description = "What comes first in dates of a text file that does not tell: dmy or mdy", HelpName = "ORDER" };
+    private readonly Option<DecimalMark?> _decimal = new("--decimal") { Description = "Decimal separator, if it cannot be detected: point or comma", HelpName = "MARK" };
+    private readonly Option<DateOrder?> _dateOrder = new("--date-order") { Description = "Date order, if it cannot be detected: dmy or mdy", HelpName = "ORDER" };
     private readonly Option<string?> _encoding = new("--encoding") { Description = "The encoding of a text file, such as windows-1252", HelpName = "NAME" };
-    private readonly Option<string?> _separator = new("--separator") { Description = "What is between two values of a text file", HelpName = "CHARACTER" };
-    private readonly Option<int?> _header = CommonArguments.Number("--header", "LINE", "The line of a text file with the columns' names; 0 where there is none", 0, int.MaxValue);
-    private readonly Option<string[]> _types = new("--types") { Description = "Types of columns, as in --types amount=DECIMAL(12,2),id=VARCHAR", HelpName = "NAME=TYPE" };
-    private readonly Option<string?> _sheet = new("--sheet") { Description = "The sheet of an Excel workbook, where several have rows", HelpName = "NAME" };
+    private readonly Option<string?> _separator = new("--separator") { Description = "Field separator of a text file", HelpName = "CHARACTER" };
+    private readonly Option<int?> _header = CommonArguments.Number("--header", "LINE", "Line number of the header in a text file; 0 for no header", 0, int.MaxValue);
+    private readonly Option<string[]> _types = new("--types") { Description = "Column types, e.g. --types amount=DECIMAL(12,2),id=VARCHAR", HelpName = "NAME=TYPE" };
+    private readonly Option<string?> _sheet = new("--sheet") { Description = "Excel sheet to read, if several contain rows", HelpName = "NAME" };
 
     /// <summary>Gives them to a verb.</summary>
     /// <param name="verb">The verb.</param>
@@ -31,7 +31,7 @@ internal sealed class TableOptions
     public TextOptions Read(ParseResult parsed)
     {
         var separator = parsed.GetValue(_separator) is "\\t" or "tab" ? "\t" : parsed.GetValue(_separator);
-        if (separator is { Length: not 1 }) throw new CliException(CliFault.Usage($"--separator is one character, or tab; this is '{separator}'."));
+        if (separator is { Length: not 1 }) throw new CliException(CliFault.Usage($"--separator must be one character or tab; got '{separator}'."));
         try
         {
             return new TextOptions(parsed.GetValue(_decimal), parsed.GetValue(_dateOrder), parsed.GetValue(_sheet))

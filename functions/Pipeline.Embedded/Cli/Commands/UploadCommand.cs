@@ -8,17 +8,20 @@ namespace Pipeline.Embedded.Cli.Commands;
 /// <summary><c>upload PATH DATASET</c>: files become a dataset.</summary>
 internal sealed class UploadCommand : Verb
 {
-    private readonly Argument<string> _path = new("PATH") { Description = "A file with a table, or a folder of them, such as a Delta table; subfolders named key=value become columns. Or a .mtx, .fasta, .txt, .wav or .wasm file, which specs then name as DATASET/FILE" };
-    private readonly Argument<string> _dataset = new("DATASET") { Description = "The dataset's name; files of the same path are replaced, others stay" };
+    private readonly Argument<string> _path = new("PATH") { Description = "A table file or a folder of them, such as a Delta table; subfolders named key=value become columns. Or a .mtx, .fasta, .txt, .wav or .wasm file, which specs refer to as DATASET/FILE" };
+    private readonly Argument<string> _dataset = new("DATASET")
+    {
+        Description = "Dataset name; files with the same path are replaced, others are retained",
+    };
 
-    private readonly Option<bool> _replace = new("--replace") { Description = "Put the files in the place of all that the dataset has, in one step" };
+    private readonly Option<bool> _replace = new("--replace") { Description = "Atomically replace the dataset's entire contents with these files" };
 
-    private readonly Option<string?> _pseudonyms = new("--pseudonyms") { Description = "Columns that have pseudonyms in place of their values, from now on: email,name", HelpName = "COLUMNS" };
+    private readonly Option<string?> _pseudonyms = new("--pseudonyms") { Description = "Columns to pseudonymise from now on, e.g. email,name", HelpName = "COLUMNS" };
 
     private readonly TableOptions _table = new();
 
     public UploadCommand()
-        : base("upload", "Upload files to a dataset: Parquet, CSV, TSV, JSON, Excel or Arrow, compressed or not")
+        : base("upload", "Upload files to a dataset: Parquet, CSV, TSV, JSON, Excel or Arrow, optionally compressed")
     {
         Arguments.Add(_path);
         Arguments.Add(_dataset);
@@ -28,7 +31,9 @@ internal sealed class UploadCommand : Verb
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
-        [("upload sales.csv sales", "make a dataset of a CSV file"), ("upload ./flights flights", "upload a folder tree as the dataset 'flights'"), ("upload plate.mtx matrices", "upload a matrix, 'matrices/plate.mtx' in a simulation's spec")];
+        [("upload sales.csv sales", "create a dataset from a CSV file"),
+            ("upload ./flights flights", "upload a folder tree as the dataset 'flights'"),
+            ("upload plate.mtx matrices", "upload a matrix, 'matrices/plate.mtx' in a simulation's spec")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -42,14 +47,16 @@ internal sealed class UploadCommand : Verb
         if (local.IsFileByName)
         {
             context.Out.WriteLine(await new DatasetUploader(app.Client).UploadFileAsync(local, name, context));
-            if (local.Files[0].IsText) context.Note($"{Shown.Text(local.Files[0].Path)} stays as it is, for programs. If it is a table, upload it with its separator, such as --separator tab.");
+            if (local.Files[0].IsText) context.Note(
+                $"{Shown.Text(local.Files[0].Path)} is stored unchanged, for programs. If it is a table, upload it with its separator, "
+                + "such as --separator tab.");
             return;
         }
 
         var dataset = await new DatasetUploader(app.Client, text).UploadAsync(local, name, context, replace: parsed.GetValue(_replace));
         DatasetText.Answer(context, dataset);
         if (local.Others.Count > 0)
-            context.Note($"Not uploaded, as their names do not end like {TableFile.Formats}: {LocalDataset.Named(local.Others)}.");
+            context.Note($"Skipped files without a {TableFile.Formats} extension: {LocalDataset.Named(local.Others)}.");
     }
 
     private static async Task SetPseudonymsAsync(PipelineClient client, string dataset, IReadOnlyList<string> columns, CancellationToken cancellationToken)

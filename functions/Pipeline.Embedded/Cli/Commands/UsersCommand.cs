@@ -7,17 +7,17 @@ namespace Pipeline.Embedded.Cli.Commands;
 internal sealed class UsersCommand : Verb
 {
     public UsersCommand()
-        : base("users", "List the people who have keys of their own; add, change or remove them")
+        : base("users", "List users with their own keys; or add, change or remove them")
     {
         Subcommands.Add(new UserAddCommand());
         Subcommands.Add(new UserRoleCommand());
         Subcommands.Add(new UserRenewCommand());
         Subcommands.Add(new ActionCommand(
-            "remove", "Remove a user: the key is no longer accepted", User(), "User {0} is removed. The key is no longer accepted.", (client, name, token) => client.RemoveUserAsync(name, token)));
+            "remove", "Remove a user and revoke their key", User(), "User {0} was removed. The key is no longer accepted.", (client, name, token) => client.RemoveUserAsync(name, token)));
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
-        [("users add anna --role submitter --expires 90d", "give Anna a key for 90 days"), ("users renew anna --grace 0s", "replace a key that others may know, at once"), ("users remove anna", "let Anna in no more")];
+        [("users add anna --role submitter --expires 90d", "give Anna a key for 90 days"), ("users renew anna --grace 0s", "replace a compromised key immediately"), ("users remove anna", "revoke Anna's access")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -27,18 +27,18 @@ internal sealed class UsersCommand : Verb
 
     internal static Argument<string> User() => new("USER") { Description = "The user" };
 
-    internal static Option<string?> Expires() => new("--expires") { Description = "When the key ends: a date such as 2027-01-31 (UTC), or a time from now such as 90d [default: never]", HelpName = "DATE" };
+    internal static Option<string?> Expires() => new("--expires") { Description = "Key expiry: a date such as 2027-01-31 (UTC), or a duration such as 90d [default: never]", HelpName = "DATE" };
 }
 
 /// <summary><c>users add USER</c>: gives somebody a key.</summary>
 internal sealed class UserAddCommand : Verb
 {
     private readonly Argument<string> _user = new("USER") { Description = "A name for the audit log: letters, digits, '.', '-', '_' and '@'" };
-    private readonly Option<string> _role = new("--role") { Description = $"What the user may do: {string.Join(", ", AccessSettings.RoleWords)}", HelpName = "ROLE", DefaultValueFactory = _ => "reader" };
+    private readonly Option<string> _role = new("--role") { Description = $"The user's role: {string.Join(", ", AccessSettings.RoleWords)}", HelpName = "ROLE", DefaultValueFactory = _ => "reader" };
     private readonly Option<string?> _expires = UsersCommand.Expires();
 
     public UserAddCommand()
-        : base("add", "Add a user, and show the key, this once")
+        : base("add", "Add a user and show their key (once only)")
     {
         Arguments.Add(_user);
         Options.Add(_role);
@@ -57,10 +57,10 @@ internal sealed class UserAddCommand : Verb
 internal sealed class UserRoleCommand : Verb
 {
     private readonly Argument<string> _user = UsersCommand.User();
-    private readonly Argument<string> _role = new("ROLE") { Description = $"What the user may do: {string.Join(", ", AccessSettings.RoleWords)}" };
+    private readonly Argument<string> _role = new("ROLE") { Description = $"The user's role: {string.Join(", ", AccessSettings.RoleWords)}" };
 
     public UserRoleCommand()
-        : base("role", "Change what a user may do; the key stays")
+        : base("role", "Change a user's role; the key is unchanged")
     {
         Arguments.Add(_user);
         Arguments.Add(_role);
@@ -71,7 +71,7 @@ internal sealed class UserRoleCommand : Verb
     {
         await using var app = await context.ConnectAsync();
         var user = await app.Client.SetUserRoleAsync(parsed.GetRequiredValue(_user), parsed.GetRequiredValue(_role), context.Interrupted);
-        context.Note($"User {Shown.Text(user.Name)} has the role {user.Role}.");
+        context.Note($"User {Shown.Text(user.Name)} now has the role {user.Role}.");
     }
 }
 
@@ -80,10 +80,10 @@ internal sealed class UserRenewCommand : Verb
 {
     private readonly Argument<string> _user = UsersCommand.User();
     private readonly Option<string?> _expires = UsersCommand.Expires();
-    private readonly Option<string?> _grace = new("--grace") { Description = "How long the former key is still accepted; 0s for not at all [default: 1d]", HelpName = "TIME" };
+    private readonly Option<string?> _grace = new("--grace") { Description = "Grace period for the previous key; 0s for none [default: 1d]", HelpName = "TIME" };
 
     public UserRenewCommand()
-        : base("renew", "Give a user a new key, and show it, this once")
+        : base("renew", "Issue a new key for a user and show it (once only)")
     {
         Arguments.Add(_user);
         Options.Add(_expires);

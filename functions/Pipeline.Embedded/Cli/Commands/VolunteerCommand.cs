@@ -13,19 +13,19 @@ internal sealed class VolunteerCommand : Verb
     private const long DefaultDisk = 4L << 30;
 
     private readonly Option<string?> _name = new("--name") { Description = "Name on the leaderboard [default: the user's name]", HelpName = "NAME" };
-    private readonly Option<string?> _cpu = new("--cpu") { Description = "Share of a processor that each task uses [default: 100%]", HelpName = "PERCENT" };
-    private readonly Option<int?> _tasks = CommonArguments.Number("--tasks", "N", "Concurrent tasks [default: one per processor]", 1, WireChecks.MaxTasks);
+    private readonly Option<string?> _cpu = new("--cpu") { Description = "Share of a CPU core per task [default: 100%]", HelpName = "PERCENT" };
+    private readonly Option<int?> _tasks = CommonArguments.Number("--tasks", "N", "Concurrent tasks [default: one per core]", 1, WireChecks.MaxTasks);
     private readonly Option<string?> _folder = new("--folder") { Description = "Folder for account, inputs, checkpoints and results; one per project [default: .pipeline/volunteer]", HelpName = "DIR" };
     private readonly Option<string?> _disk = new("--disk") { Description = "Maximum disk space [default: 4GB]", HelpName = "SIZE" };
     private readonly Option<string?> _pauseFile = new("--pause-file") { Description = "Pause while this file exists", HelpName = "FILE" };
     private readonly Option<string?> _projectKey = new("--project-key") { Description = "Fingerprint of the project's key [default: trust the first one seen]", HelpName = "SHA256" };
     private readonly Option<int?> _count = CommonArguments.Number("--count", "N", "Stop after N results", 1, 1_000_000);
     private readonly Option<int?> _checkpoint = CommonArguments.Number("--checkpoint", "SECONDS", "Time between checkpoints of a running task [default: 20]", 1, 3_600);
-    private readonly Option<bool> _noModules = new("--no-modules") { Description = "Run no WebAssembly modules, only built-in applications" };
+    private readonly Option<bool> _noModules = new("--no-modules") { Description = "Run only built-in applications, no WebAssembly modules" };
     private readonly Option<bool> _untilIdle = new("--until-idle") { Description = "Stop when there is no more work" };
 
     public VolunteerCommand()
-        : base("volunteer", "Compute for a grid project with this machine's idle capacity")
+        : base("volunteer", "Contribute this machine's idle capacity to a grid project")
     {
         foreach (var option in new Option[] { _name, _cpu, _tasks, _folder, _disk, _pauseFile, _projectKey, _checkpoint, _count, _noModules, _untilIdle })
             Options.Add(option);
@@ -33,7 +33,7 @@ internal sealed class VolunteerCommand : Verb
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
     [
-        ("volunteer --url https://grid.example.org --cpu 50%", "compute for a project at half speed; p pauses, r resumes, Ctrl-C leaves"),
+        ("volunteer --url https://grid.example.org --cpu 50%", "compute for a project at half speed; p pauses, r resumes, Ctrl-C quits"),
         ("volunteer --tasks 2 --until-idle", "compute for the app that 'serve' runs here, until it has no more work"),
     ];
 
@@ -53,12 +53,13 @@ internal sealed class VolunteerCommand : Verb
         }
         catch (OperationCanceledException) when (context.Interrupted.IsCancellationRequested)
         {
-            throw new CliException(CliFault.Interrupted("Interrupted.", "Running tasks are saved; the same command continues them."));
+            throw new CliException(CliFault.Interrupted("Interrupted.", "Running tasks are saved; run the same command to resume."));
         }
         catch (ServerRefusedException e)
         {
             throw new CliException(e.IsOfIdentity
-                ? CliFault.Unauthorized(e.Message, $"If the project no longer knows this host, remove {settings.Folder} to register again.")
+                ? CliFault.Unauthorized(
+                    e.Message, $"If the project no longer recognises this host, remove {settings.Folder} to register again.")
                 : CliFault.InvalidInput(e.Message), e);
         }
         catch (UntrustedWorkException e)
@@ -71,7 +72,7 @@ internal sealed class VolunteerCommand : Verb
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.Unexpected($"The folder {settings.Folder} can no longer be used: {e.Message}", "Running tasks are saved as far as the disk allowed; the same command continues them."), e);
+            throw new CliException(CliFault.Unexpected($"The folder {settings.Folder} can no longer be used: {e.Message}", "Running tasks are saved as far as the disk allowed; run the same command to resume."), e);
         }
         finally
         {
@@ -86,7 +87,7 @@ internal sealed class VolunteerCommand : Verb
     {
         var here = context.Environment.WorkingFolder;
         var url = context.Settings.Url ?? RootClaim.Served(context.Settings.Root)?.Url
-            ?? throw new CliException(CliFault.Usage("No project given. Name its address with --url, or run 'serve' on this folder."));
+            ?? throw new CliException(CliFault.Usage("No project specified. Pass its address with --url, or run 'serve' on this folder."));
         var untilIdle = parsed.GetValue(_untilIdle);
         var usual = new VolunteerSettings(url, parsed.GetValue(_folder) is { } folder ? Path.GetFullPath(folder, here) : Path.Combine(context.Settings.Root, "volunteer"));
         return usual with
@@ -113,7 +114,7 @@ internal sealed class VolunteerCommand : Verb
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.CannotStart($"The folder {path} cannot be used: {e.Message}", "If another volunteer works in it, give this one its own with --folder."), e);
+            throw new CliException(CliFault.CannotStart($"Cannot use folder {path}: {e.Message}", "If another volunteer is using it, choose a different one with --folder."), e);
         }
     }
 
@@ -130,7 +131,7 @@ internal sealed class VolunteerCommand : Verb
                     continue;
                 var pauses = char.ToLowerInvariant(key) == 'p';
                 pause.SetByKey(pauses);
-                display.Tell(new VolunteerEvent(pauses ? "paused" : "resumed", pauses ? "Paused; r resumes" : "Going on"));
+                display.Tell(new VolunteerEvent(pauses ? "paused" : "resumed", pauses ? "Paused; r resumes" : "Resumed"));
             }
         }
     }
@@ -143,14 +144,15 @@ internal sealed class VolunteerCommand : Verb
             return 1;
         return double.TryParse(text.TrimEnd('%'), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent) && percent is >= 1 and <= 100
             ? percent / 100
-            : throw new CliException(CliFault.Usage($"--cpu is a percentage from 1% to 100%; this is '{text}'."));
+            : throw new CliException(CliFault.Usage($"--cpu must be a percentage between 1% and 100%; got '{text}'."));
     }
 
     private static string? Fingerprint(string? text) => text is null || GridNames.IsSha256(text.ToLowerInvariant())
         ? text?.ToLowerInvariant()
-        : throw new CliException(CliFault.Usage("--project-key is the key's SHA-256, 64 hexadecimal digits, as GET /api/grid/key shows it."));
+        : throw new CliException(
+            CliFault.Usage("--project-key must be the key's SHA-256 (64 hex digits), as returned by GET /api/grid/key."));
 
     private static long Disk(string? text) => text is null ? DefaultDisk
         : ByteSize.TryParse(text, out var bytes) && bytes >= 1 << 20 ? bytes
-        : throw new CliException(CliFault.Usage($"--disk is a size from 1MB, such as 2GB; this is '{text}'."));
+        : throw new CliException(CliFault.Usage($"--disk must be a size of at least 1MB, such as 2GB; got '{text}'."));
 }

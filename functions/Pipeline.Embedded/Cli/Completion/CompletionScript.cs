@@ -28,7 +28,7 @@ internal static class CompletionScript
     };
 
     private const string Bash = """
-        # Completion of 'pipeline' in bash. In ~/.bashrc:  eval "$(pipeline completion bash)"
+        # Completion for 'pipeline' in bash. In ~/.bashrc:  eval "$(pipeline completion bash)"
         command -v pipeline >/dev/null 2>&1 || pipeline() { @PROGRAM@ "$@"; }
         _pipeline_complete() {
             local line=${COMP_LINE:0:COMP_POINT} word=$2 typed candidate
@@ -48,7 +48,7 @@ internal static class CompletionScript
         """;
 
     private const string Zsh = """
-        # Completion of 'pipeline' in zsh. In ~/.zshrc, after compinit:  eval "$(pipeline completion zsh)"
+        # Completion for 'pipeline' in zsh. In ~/.zshrc, after compinit:  eval "$(pipeline completion zsh)"
         (( $+commands[pipeline] + $+functions[pipeline] + $+aliases[pipeline] )) || pipeline() { @PROGRAM@ "$@" }
         _pipeline_complete() {
             local line="${(j: :)words[2,CURRENT]}" candidate
@@ -71,7 +71,7 @@ internal static class CompletionScript
         """;
 
     private const string Fish = """
-        # Completion of 'pipeline' in fish. In ~/.config/fish/config.fish:  pipeline completion fish | source
+        # Completion for 'pipeline' in fish. In ~/.config/fish/config.fish:  pipeline completion fish | source
         if not type -q pipeline
             function pipeline
                 @PROGRAM@ $argv
@@ -86,7 +86,7 @@ internal static class CompletionScript
         """;
 
     private const string PowerShell = """
-        # Completion of 'pipeline' in PowerShell. In $PROFILE:  pipeline completion powershell | Out-String | Invoke-Expression
+        # Completion for 'pipeline' in PowerShell. In $PROFILE:  pipeline completion powershell | Out-String | Invoke-Expression
         if (-not (Get-Command pipeline -ErrorAction SilentlyContinue)) { function global:pipeline { & @PROGRAM@ @args } }
         Register-ArgumentCompleter -Native -CommandName pipeline -ScriptBlock {
             param($word, $ast, $position)

@@ -23,14 +23,14 @@ internal static class AccountChecks
             var client = account.CreateClient(retries: 0);
             address = $"{client.Uri} ({account.Name})";
             var (container, response) = await FirstContainerAsync(client, limit.Token);
-            findings.Add(Finding.Ok(area, account.Name, $"{client.Uri} answers"));
+            findings.Add(Finding.Ok(area, account.Name, $"{client.Uri} responds"));
             if (response.Headers.Date is { } there)
                 findings.Add(AppChecks.Clock(area, there, time));
             findings.Add(await LookAtContainersAsync(area, client, container, limit.Token));
         }
         catch (StorageException e)
         {
-            findings.Add(Finding.Fault(area, account.Name, e.Message.ReplaceLineEndings(" "), "Correct the setting, or remove it: objects are then kept in a directory."));
+            findings.Add(Finding.Fault(area, account.Name, e.Message.ReplaceLineEndings(" "), "Fix the setting, or remove it to store objects in a directory."));
         }
         catch (RequestFailedException e)
         {
@@ -40,12 +40,12 @@ internal static class AccountChecks
         {
             var cause = e is AggregateException { InnerException: { } inner } ? inner : e;
             findings.Add(Finding.Fault(area, account.Name, $"{address}: {FirstLine(cause)}", cause is Azure.Identity.AuthenticationFailedException
-                ? "Sign in (az login), or have the app run where its managed identity is; NAME__clientId picks a user-assigned one."
+                ? "Sign in (az login), or run the app where its managed identity is available; NAME__clientId picks a user-assigned one."
                 : Unreachable(azurite)));
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            findings.Add(Finding.Fault(area, account.Name, $"{address} does not answer within {Patience.TotalSeconds} s", Unreachable(azurite)));
+            findings.Add(Finding.Fault(area, account.Name, $"{address} did not respond within {Patience.TotalSeconds} s", Unreachable(azurite)));
         }
         return findings;
     }
@@ -68,13 +68,14 @@ internal static class AccountChecks
         }
         catch (RequestFailedException e) when (e.ErrorCode == BlobErrorCode.ContainerAlreadyExists || e.Status == 409)
         {
-            return Finding.Ok(area, "containers", "may be made");
+            return Finding.Ok(area, "containers", "can be created");
         }
         catch (RequestFailedException e) when (e.Status is 401 or 403)
         {
-            return Finding.Fault(area, "containers", $"can be listed but not created ({e.ErrorCode})", "Give the identity the role Storage Blob Data Owner of the account, or use a key or SAS that may create containers.");
+            return Finding.Fault(area, "containers", $"can be listed but not created ({e.ErrorCode})",
+                "Assign the identity the Storage Blob Data Owner role on the account, or use a key or SAS that can create containers.");
         }
-        return Finding.Warning(area, "containers", $"'{container}' was deleted at this moment, and created again by this check", "Check whether somebody is cleaning up the account.");
+        return Finding.Warning(area, "containers", $"'{container}' had just been deleted and was recreated by this check", "Check whether somebody is cleaning up the account.");
     }
 
     private static string Reason(RequestFailedException e) =>
@@ -84,15 +85,16 @@ internal static class AccountChecks
     {
         { Status: 0 } => Unreachable(azurite),
         { ErrorCode: "InvalidHeaderValue" } => "This Azurite is older than the client: start it with --skipApiVersionCheck.",
-        { ErrorCode: "AuthenticationFailed" } => "Check the account key (or SAS) of the connection string, and this machine's clock: signatures are good for 15 minutes.",
-        { Status: 401 or 403 } when account.ConnectionString is null => "Give the identity the role Storage Blob Data Owner of the account; a new role takes some minutes. Is the account open to this network?",
-        { Status: 401 or 403 } => "Check the account key (or SAS) of the connection string, and whether the account is open to this network.",
+        { ErrorCode: "AuthenticationFailed" } =>
+            "Check the account key (or SAS) in the connection string, and this machine's clock: signatures are valid for 15 minutes.",
+        { Status: 401 or 403 } when account.ConnectionString is null => "Assign the identity the Storage Blob Data Owner role on the account (takes a few minutes), and check access from this network.",
+        { Status: 401 or 403 } => "Check the account key (or SAS) in the connection string, and that the account allows this network.",
         { Status: 404 } => "Check the account's name.",
-        _ => "Try again, and look at the account's state in the Azure portal.",
+        _ => "Try again, and check the account's status in the Azure portal.",
     };
 
     private static string Unreachable(bool azurite) => azurite
-        ? "Start Azurite: npx azurite --skipApiVersionCheck. Or remove the setting: objects are then kept in a directory."
+        ? "Start Azurite: npx azurite --skipApiVersionCheck. Or remove the setting to store objects in a directory."
         : "Check the account's name, this machine's network and DNS, and the account's firewall.";
 
     private static string FirstLine(Exception e) => (e is AggregateException { InnerException: { } inner } ? inner : e).Message.Split('\n')[0].Trim();

@@ -37,7 +37,7 @@ internal static class AppChecks
         try
         {
             using var response = await http.GetAsync(new Uri("api/jobs?top=1", UriKind.Relative), cancellationToken);
-            findings.Add(Finding.Ok(Area, "address", $"{url} answers within {Shown.Duration(watch.Elapsed)}"));
+            findings.Add(Finding.Ok(Area, "address", $"{url} responded in {Shown.Duration(watch.Elapsed)}"));
             findings.Add(await LookAtKeyAsync(response, url, cancellationToken));
             if (key is not null && url.Scheme == Uri.UriSchemeHttp && !url.IsLoopback)
                 findings.Add(Finding.Warning(Area, "encryption", $"the key is sent to {url} unencrypted", "Use https."));
@@ -47,11 +47,12 @@ internal static class AppChecks
         catch (Exception e) when (e is HttpRequestException or HttpIOException)
         {
             var fault = AppFaults.Unreachable(url, e);
-            findings.Add(Finding.Fault(Area, "address", fault.Detail, "Check the address and that the app runs; on Azure, that your network may reach it."));
+            findings.Add(Finding.Fault(
+                Area, "address", fault.Detail, "Check the address and that the app is running; on Azure, that your network can reach it."));
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            findings.Add(Finding.Fault(Area, "address", $"{url} does not answer within {Patience.TotalSeconds} s", "Check the address, and the app's log: it may still be starting."));
+            findings.Add(Finding.Fault(Area, "address", $"{url} did not respond within {Patience.TotalSeconds} s", "Check the address, and the app's log: it may still be starting."));
         }
         return findings;
     }
@@ -63,9 +64,9 @@ internal static class AppChecks
         var detail = string.Create(CultureInfo.InvariantCulture, $"{Shown.Duration(skew)} apart");
         const string Cure = "Set this machine's clock: timedatectl set-ntp true, or 'w32tm /resync' on Windows.";
         // The header has whole seconds.
-        return skew >= WorstSkew ? Finding.Fault(area, "clock", $"{detail}: signatures will be refused", Cure)
+        return skew >= WorstSkew ? Finding.Fault(area, "clock", $"{detail}: signatures will be rejected", Cure)
             : skew >= BadSkew ? Finding.Warning(area, "clock", detail, Cure)
-            : Finding.Ok(area, "clock", "agrees with this machine's");
+            : Finding.Ok(area, "clock", "in sync with this machine");
     }
 
     private static async Task<Finding> LookAtKeyAsync(HttpResponseMessage response, Uri url, CancellationToken cancellationToken)

@@ -29,7 +29,7 @@ internal static class DoctorText
 
     /// <summary>All in one line.</summary>
     public static string Summary(DoctorReport report) => report is { Faults: 0, Warnings: 0 }
-        ? $"{Shown.Count(report.Findings.Count, "check")}: all is well."
+        ? $"{Shown.Count(report.Findings.Count, "check")}: no problems found."
         : $"{Shown.Count(report.Findings.Count, "check")}: {Shown.Count(report.Faults, "fault")}, {Shown.Count(report.Warnings, "warning")}.";
 
     public static void WriteCsv(TextWriter writer, DoctorReport report) => CsvText.Write(

@@ -18,15 +18,15 @@ internal static class FolderChecks
         while (!Directory.Exists(there))
         {
             if (File.Exists(there))
-                return Finding.Fault(area, check, $"{there} is a file, so {folder} cannot be a folder", $"Move the file away, or {elsewhere}.");
+                return Finding.Fault(area, check, $"{there} is a file, so {folder} cannot be a folder", $"Move the file, or {elsewhere}.");
             there = Path.GetDirectoryName(there) ?? throw new InvalidOperationException($"'{folder}' is not a valid path on this machine.");
         }
         if (!machine.MayWrite(there))
-            return Finding.Fault(area, check, $"{there} cannot be written to by {Environment.UserName}", $"Give the right to write (chmod u+w, or chown), or {elsewhere}.");
+            return Finding.Fault(area, check, $"{there} is not writable by {Environment.UserName}", $"Grant write permission (chmod u+w, or chown), or {elsewhere}.");
         var free = machine.FreeBytes(there);
-        var detail = $"{folder} {(there == folder ? "can be written to" : "is made at the first start")}, {ByteSize.Format(free)} free";
-        return free < Least ? Finding.Fault(area, check, detail, $"Free disk space, or {elsewhere}.")
-            : free < Enough ? Finding.Warning(area, check, detail, $"Free disk space, or {elsewhere}: data and what tasks spill may not fit.")
+        var detail = $"{folder} {(there == folder ? "is writable" : "will be created on first start")}, {ByteSize.Format(free)} free";
+        return free < Least ? Finding.Fault(area, check, detail, $"Free up disk space, or {elsewhere}.")
+            : free < Enough ? Finding.Warning(area, check, detail, $"Free up disk space, or {elsewhere}: data and spill files may not fit.")
             : Finding.Ok(area, check, detail);
     }
 }

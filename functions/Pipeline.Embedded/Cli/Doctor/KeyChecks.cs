@@ -14,14 +14,14 @@ internal static class KeyChecks
         var path = Path.Combine(patient.Root, HostKeys.FileName);
         if (!File.Exists(path))
         {
-            yield return Finding.Ok(Area, HostKeys.FileName, "created at the first start");
+            yield return Finding.Ok(Area, HostKeys.FileName, "will be created on first start");
         }
         else
         {
             var (keys, fault) = Read(path);
             yield return fault ?? Secret(HostKeys.FileName, path);
             if (keys is not null && patient.Key is { } given && given != keys.Function && given != keys.Master && given != keys.Submitter && given != keys.Reader)
-                yield return Finding.Fault(Area, "--key", $"the key of --key or PIPELINE_KEY is not in {path}", "Remove it: without one, verbs find the right one by themselves. Or name the app that it is for with --url.");
+                yield return Finding.Fault(Area, "--key", $"the key in --key or PIPELINE_KEY is not in {path}", "Remove it, and commands find the right key automatically. Or specify the app it belongs to with --url.");
         }
 
         var eventHubs = Path.Combine(patient.Root, EventHubsKey.FileName);
@@ -41,7 +41,7 @@ internal static class KeyChecks
         }
         catch (Exception e) when (e is EmbeddedHostException or IOException or UnauthorizedAccessException)
         {
-            return (null, Finding.Fault(Area, HostKeys.FileName, e.Message, "Delete it (the next start creates new keys), or give this user the right to read it."));
+            return (null, Finding.Fault(Area, HostKeys.FileName, e.Message, "Delete it (the next start creates new keys), or grant this user read permission."));
         }
     }
 
@@ -50,6 +50,6 @@ internal static class KeyChecks
         const UnixFileMode Others = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
         if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & Others) != 0)
             return Finding.Fault(Area, name, $"other users of this machine can read or change {path}", $"chmod 600 {path}; if others use this machine, delete it instead, so that the next start creates new keys.");
-        return Finding.Ok(Area, name, $"{path} is well-formed, and its owner's alone");
+        return Finding.Ok(Area, name, $"{path} is well-formed and accessible only to its owner");
     }
 }

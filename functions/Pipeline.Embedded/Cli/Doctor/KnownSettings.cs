@@ -59,11 +59,11 @@ internal static class KnownSettings
         if (Sections.TryGetValue(parts[0], out var known))
         {
             return parts.Length > 1 && known.Count > 0 && !known.Contains(parts[1], StringComparer.OrdinalIgnoreCase)
-                ? ($"{name}: nothing reads '{parts[1]}' of {parts[0]}", Cure(parts[1], known)) : null;
+                ? ($"{name}: unknown key '{parts[1]}' in {parts[0]}", Cure(parts[1], known)) : null;
         }
         if (Values.Contains(parts[0], StringComparer.OrdinalIgnoreCase) || s_others.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
             return null;
-        return ($"{name}: nothing reads it", Cure(parts[0], Values.Concat(Sections.Keys)));
+        return ($"{name}: unknown setting", Cure(parts[0], Values.Concat(Sections.Keys)));
     }
 
     /// <summary>Whether a variable of the environment, where much is not for us, looks as if it were.</summary>

@@ -12,7 +12,7 @@ internal static class LibraryChecks
         var bits = patient.Machine.VectorBits;
         yield return bits >= 256
             ? Finding.Ok(Area, "vectors", $"{bits} bits")
-            : Finding.Warning(Area, "vectors", $"{bits} bits: gene search and simulations take twice as long or more", "Run on a processor with AVX2 (any x64 of the last ten years), outside of an emulator.");
+            : Finding.Warning(Area, "vectors", $"{bits} bits: gene search and simulations take twice as long or more", "Run on a CPU with AVX2 (any x64 from the last ten years), not in an emulator.");
     }
 
     private static Finding Look(NativeLibraryCheck library)
@@ -25,7 +25,7 @@ internal static class LibraryChecks
         {
             var reason = (e is TypeInitializationException { InnerException: { } inner } ? inner : e).Message.ReplaceLineEndings(" ");
             return new Finding(Area, library.Name, library.Level, $"{library.Needed} will not work: {reason}",
-                "Build again (dotnet build functions/Pipeline.Embedded), for one of linux-x64, win-x64, win-arm64, osx-arm64.");
+                "Rebuild (dotnet build functions/Pipeline.Embedded), for one of linux-x64, win-x64, win-arm64, osx-arm64.");
         }
     }
 }

@@ -14,16 +14,17 @@ internal static class LimitChecks
         var machine = patient.Machine;
         yield return machine.Processors >= 2
             ? Finding.Ok(Area, "processors", Shown.Number(machine.Processors))
-            : Finding.Warning(Area, "processors", "1: tasks wait for each other", "Give the machine or container a second processor.");
+            : Finding.Warning(Area, "processors", "1: tasks cannot run in parallel", "Give the machine or container a second core.");
         yield return machine.Memory >= EnoughMemory
             ? Finding.Ok(Area, "memory", ByteSize.Format(machine.Memory))
             : Finding.Warning(Area, "memory", $"{ByteSize.Format(machine.Memory)}: a task may use 1 GB before it spills to disk",
-                "Give more, or lower options.memoryPerTask and options.parallelTasks in the specs.");
+                "Add memory, or lower options.memoryPerTask and options.parallelTasks in the specs.");
         if (machine.OpenFiles is { } files)
         {
             yield return files >= EnoughFiles
                 ? Finding.Ok(Area, "open files", Shown.Number(files))
-                : Finding.Warning(Area, "open files", $"{Shown.Number(files)}: many connections or partitions at once will fail with 'too many open files'",
+                : Finding.Warning(Area, "open files",
+                    $"{Shown.Number(files)}: many concurrent connections or partitions will fail with 'too many open files'",
                     $"Raise the limit: ulimit -n {EnoughFiles} in the shell, LimitNOFILE= in a systemd unit.");
         }
         yield return FolderChecks.Look(Area, "temporary folder", Path.GetTempPath(), machine, "set TMPDIR to another folder");

@@ -17,9 +17,9 @@ internal sealed record NativeLibraryCheck(string Name, Func<string> Use, string 
     /// <summary>All that the app has.</summary>
     public static IReadOnlyList<NativeLibraryCheck> All { get; } =
     [
-        new("SQLite", UseSqlite, "the task hub, and so everything", FindingLevel.Fault),
+        new("SQLite", UseSqlite, "the task hub, and therefore everything", FindingLevel.Fault),
         new("DuckDB", UseDuckDb, "jobs and streams with SQL", FindingLevel.Fault),
-        new("SkiaSharp", UseSkia, "pictures of trainings and simulations", FindingLevel.Fault),
+        new("SkiaSharp", UseSkia, "training and simulation images", FindingLevel.Fault),
         // The app says the same when a training is submitted, and does all else.
         new("PyTorch", UseTorch, "training and models", FindingLevel.Warning),
     ];
@@ -53,6 +53,6 @@ internal sealed record NativeLibraryCheck(string Name, Func<string> Use, string 
         using var picture = SKBitmap.Decode(canvas.ToPng());
         return picture.Pixels.Any(pixel => pixel.Red < 128)
             ? $"{typeof(SKBitmap).Assembly.GetName().Version?.ToString(3)}, draws text with the built-in font"
-            : throw new InvalidOperationException("the built-in font cannot be read, so pictures have no text");
+            : throw new InvalidOperationException("cannot read the built-in font, so images have no text");
     }
 }

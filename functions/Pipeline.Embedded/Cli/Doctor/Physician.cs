@@ -42,7 +42,7 @@ internal static class Physician
         }
         catch (EmbeddedHostException e)
         {
-            findings.Add(Finding.Fault("settings", "files", e.Message.ReplaceLineEndings(" "), "Correct the file; local.settings.sample.json and the host.json of the repository are examples."));
+            findings.Add(Finding.Fault("settings", "files", e.Message.ReplaceLineEndings(" "), "Fix the file; see local.settings.sample.json and the repository's host.json for examples."));
             // With the environment alone, the rest can be looked at still.
             configuration = new ConfigurationManager();
             configuration.AddInMemoryCollection(EventHubsSettings.HubNames).AddEnvironmentVariables();
@@ -74,7 +74,7 @@ internal static class Physician
         }
         catch (Exception e) when (e is not OutOfMemoryException && !cancellationToken.IsCancellationRequested)
         {
-            return [Finding.Fault(area, "check", $"could not be made: {e.GetType().Name}: {e.Message.ReplaceLineEndings(" ")}", "If nothing here explains it, report it with this line.")];
+            return [Finding.Fault(area, "check", $"could not run: {e.GetType().Name}: {e.Message.ReplaceLineEndings(" ")}", "If nothing here explains it, report it with this line.")];
         }
     }
 }

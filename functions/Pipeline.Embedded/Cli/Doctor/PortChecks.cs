@@ -20,7 +20,8 @@ internal static class PortChecks
         {
             return await AppChecks.IsPipelineAsync(served, cancellationToken)
                 ? Finding.Ok(Area, "http", $"{served} serves {patient.Root} (process {process})")
-                : Finding.Fault(Area, "http", $"process {process} holds {patient.Root} and does not answer at {served}", $"Wait until it does, or end it: kill {process}.");
+                : Finding.Fault(Area, "http", $"process {process} holds {patient.Root} but is not responding at {served}",
+                    $"Wait until it does, or stop it: kill {process}.");
         }
         var address = new Uri($"http://127.0.0.1:{patient.Port}/");
         switch (patient.Machine.Listen(patient.Port))
@@ -28,13 +29,15 @@ internal static class PortChecks
             case SocketError.Success:
                 return Finding.Ok(Area, "http", $"{address} is free");
             case SocketError.AddressAlreadyInUse when await AppChecks.IsPipelineAsync(address, cancellationToken):
-                return Finding.Warning(Area, "http", $"{address} serves a Pipeline with another folder", $"Use that one with --url {address} --key KEY, or start another with serve --port {patient.Port + 1}.");
+                return Finding.Warning(Area, "http", $"{address} serves a Pipeline app from another folder",
+                    $"Use that one with --url {address} --key KEY, or start another with serve --port {patient.Port + 1}.");
             case SocketError.AddressAlreadyInUse:
-                return Finding.Fault(Area, "http", $"another program listens on {address}", $"Stop it (ss -ltnp 'sport = :{patient.Port}' names it), or use another port: serve --port {patient.Port + 1}.");
+                return Finding.Fault(Area, "http", $"another program is listening on {address}",
+                    $"Stop it (ss -ltnp 'sport = :{patient.Port}' identifies it), or use another port: serve --port {patient.Port + 1}.");
             case SocketError.AccessDenied:
-                return Finding.Fault(Area, "http", $"this user may not listen on port {patient.Port}", "Use a port above 1023.");
+                return Finding.Fault(Area, "http", $"this user is not allowed to listen on port {patient.Port}", "Use a port above 1023.");
             case var other:
-                return Finding.Fault(Area, "http", $"{address} cannot be listened on: {other}", "Use another port: serve --port N.");
+                return Finding.Fault(Area, "http", $"cannot listen on {address}: {other}", "Use another port: serve --port N.");
         }
     }
 
@@ -43,7 +46,8 @@ internal static class PortChecks
         if (EventHubsSettings.HasConnection(patient.Configuration, EventHubServices.ConnectionName))
             return [await LookAtNamespaceAsync(patient, cancellationToken)];
         if (patient.Holder is { Url: not null })
-            return [Finding.Ok(Area, "event hubs", patient.Holder.EventHubsPort is { } taken ? $"sb://localhost:{taken} is the app's" : "none declared")];
+            return [Finding.Ok(Area, "event hubs",
+                patient.Holder.EventHubsPort is { } taken ? $"sb://localhost:{taken} is used by the app" : "none declared")];
         return
         [
             LookAtPort(patient, "event hubs", "sb://localhost:", "Port", EventHubsOptions.UsualPort),
@@ -57,18 +61,18 @@ internal static class PortChecks
         var port = int.TryParse(chosen, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : usual;
         var state = patient.Machine.Listen(port);
         return state == SocketError.Success ? Finding.Ok(Area, check, $"{address}{port} is free")
-            : chosen is null ? Finding.Ok(Area, check, $"port {port} is taken: serve takes another and shows it")
-            : Finding.Fault(Area, check, $"port {port} of the setting Pipeline__EventHubs__{setting} is taken ({state})", "Choose another port there, or remove the setting: serve then takes any free one.");
+            : chosen is null ? Finding.Ok(Area, check, $"port {port} is in use: serve will pick another and print it")
+            : Finding.Fault(Area, check, $"port {port} set in Pipeline__EventHubs__{setting} is in use ({state})", "Set another port, or remove the setting to let serve pick a free one.");
     }
 
     private static async Task<Finding> LookAtNamespaceAsync(Patient patient, CancellationToken cancellationToken)
     {
-        const string Cure = "Correct the setting EventHubsConnection, or remove it: the app then has event hubs of its own.";
+        const string Cure = "Fix the EventHubsConnection setting, or remove it to use the built-in event hubs.";
         var text = patient.Configuration[$"{EventHubServices.ConnectionName}:fullyQualifiedNamespace"] is { Length: > 0 } name ? $"Endpoint=sb://{name}/" : patient.Configuration[EventHubServices.ConnectionName]!;
         var parts = text.Split(';', StringSplitOptions.RemoveEmptyEntries);
         var endpoint = parts.Select(part => part.Split('=', 2)).FirstOrDefault(pair => pair[0].Trim().Equals("Endpoint", StringComparison.OrdinalIgnoreCase));
         if (endpoint is not [_, var address] || !Uri.TryCreate(address.Trim(), UriKind.Absolute, out var uri))
-            return Finding.Fault(Area, "event hubs", "EventHubsConnection names no endpoint", Cure);
+            return Finding.Fault(Area, "event hubs", "EventHubsConnection has no endpoint", Cure);
         var plain = parts.Any(part => part.Trim().Equals("UseDevelopmentEmulator=true", StringComparison.OrdinalIgnoreCase));
         var port = uri.Port > 0 ? uri.Port : plain ? EventHubsOptions.UsualPort : 5671;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -77,12 +81,14 @@ internal static class PortChecks
         try
         {
             await socket.ConnectAsync(uri.Host, port, limit.Token);
-            return Finding.Ok(Area, "event hubs", $"{uri.Host}:{port} of EventHubsConnection answers");
+            return Finding.Ok(Area, "event hubs", $"{uri.Host}:{port} in EventHubsConnection responds");
         }
         catch (Exception e) when (e is SocketException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            var reason = e is SocketException socketError ? socketError.SocketErrorCode.ToString() : $"no answer within {Patience.TotalSeconds} s";
-            return Finding.Fault(Area, "event hubs", $"{uri.Host}:{port} of EventHubsConnection cannot be reached ({reason})", $"Start what listens there, or open the way (firewall, port {port}). {Cure}");
+            var reason = e is SocketException socketError
+                ? socketError.SocketErrorCode.ToString()
+                : $"no response within {Patience.TotalSeconds} s";
+            return Finding.Fault(Area, "event hubs", $"{uri.Host}:{port} in EventHubsConnection is unreachable ({reason})", $"Start the server, or open port {port} in the firewall. {Cure}");
         }
     }
 }

@@ -41,14 +41,14 @@ internal static class SettingChecks
             yield return Finding.Warning(Area, "unknown", $"{detail} ({where})", cure);
         }
         if (wrong == 0)
-            yield return Finding.Ok(Area, "settings", $"{Rendering.Shown.Count(patient.SettingNames.Count, "setting")} besides host.json, all of them known");
+            yield return Finding.Ok(Area, "settings", $"{Rendering.Shown.Count(patient.SettingNames.Count, "setting")} besides host.json, all recognised");
         yield return Hubs(patient.Configuration);
         if (!faults.Any(fault => fault.Check == "region"))
             yield return Region(patient.Configuration);
     }
 
     private static Finding Region(IConfiguration configuration) =>
-        Finding.Ok(Area, "region", (configuration["PipelineRegion"] ?? configuration["REGION_NAME"]) is { Length: > 0 } region ? region : "not set (PipelineRegion): data whose policy names regions is refused here");
+        Finding.Ok(Area, "region", (configuration["PipelineRegion"] ?? configuration["REGION_NAME"]) is { Length: > 0 } region ? region : "not set (PipelineRegion): data whose policy lists regions is denied here");
 
     private static Finding? Fault(string check, Action<IConfiguration> read, IConfiguration configuration)
     {
@@ -59,7 +59,7 @@ internal static class SettingChecks
         }
         catch (Exception e) when (e is EmbeddedHostException or InvalidOperationException or StorageException or ArgumentException or FormatException)
         {
-            return Finding.Fault(Area, check, e.Message.ReplaceLineEndings(" "), "Correct it in local.settings.json, host.json or the environment; the later wins over the earlier.");
+            return Finding.Fault(Area, check, e.Message.ReplaceLineEndings(" "), "Fix it in local.settings.json, host.json or the environment; later sources take precedence.");
         }
     }
 
@@ -68,7 +68,9 @@ internal static class SettingChecks
         var slots = Enumerable.Range(1, HubSlots.Count).Select(slot => (Setting: $"PipelineHub{slot}", Hub: configuration[$"PipelineHub{slot}"]))
             .Where(slot => !string.IsNullOrWhiteSpace(slot.Hub)).Append((Setting: "PipelineShuffleHub", Hub: (string?)new HubSlots(configuration).ShuffleHub)).ToList();
         return slots.GroupBy(slot => slot.Hub, StringComparer.OrdinalIgnoreCase).FirstOrDefault(group => group.Count() > 1) is { } twice
-            ? Finding.Fault(Area, "hubs", $"{string.Join(" and ", twice.Select(slot => slot.Setting))} both name the hub '{twice.Key}': its events would be processed twice", "Give each its own hub, or set one to an empty text to disable it.")
+            ? Finding.Fault(Area, "hubs",
+                $"{string.Join(" and ", twice.Select(slot => slot.Setting))} both refer to hub '{twice.Key}': "
+                + "its events would be processed twice", "Give each its own hub, or set one to an empty string to disable it.")
             : Finding.Ok(Area, "hubs", string.Join(", ", slots.Select(slot => $"{slot.Setting} {slot.Hub}")));
     }
 }

@@ -9,7 +9,7 @@ namespace Pipeline.Embedded.Cli.Doctor;
 internal static class TaskHubChecks
 {
     private const string Area = "task hub";
-    private const string Cure = "Put a copy back, or move the file away: jobs are then lost, datasets and results are kept.";
+    private const string Cure = "Restore a backup, or move the file aside: this loses jobs, but not datasets or results.";
 
     public static Finding Look(Patient patient, CancellationToken cancellationToken)
     {
@@ -19,18 +19,18 @@ internal static class TaskHubChecks
         {
             var who = holder.ProcessId > 0 ? $"process {holder.ProcessId.ToString(CultureInfo.InvariantCulture)}" : "another process";
             return holder.Url is { } url
-                ? Finding.Ok(Area, file, $"{who} uses it, at {url}")
-                : Finding.Warning(Area, file, $"{who} uses {patient.Root} at the moment, without serving it", "Wait until that verb ends, or name another folder with --root.");
+                ? Finding.Ok(Area, file, $"{who} is using it, at {url}")
+                : Finding.Warning(Area, file, $"{who} is using {patient.Root} but not serving it", "Wait until that command ends, or choose another folder with --root.");
         }
         if (!File.Exists(path))
-            return Finding.Ok(Area, file, "created at the first start");
+            return Finding.Ok(Area, file, "will be created on first start");
         try
         {
             return Examine(path, file, cancellationToken);
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            return Finding.Fault(Area, file, $"{path} cannot be read: {e.Message.ReplaceLineEndings(" ")}", Cure);
+            return Finding.Fault(Area, file, $"cannot read {path}: {e.Message.ReplaceLineEndings(" ")}", Cure);
         }
     }
 
@@ -61,11 +61,12 @@ internal static class TaskHubChecks
         connection.Open();
         using var interrupt = cancellationToken.Register(() => SQLitePCL.raw.sqlite3_interrupt(connection.Handle));
         if (Ask(connection, "PRAGMA user_version") is long version && version is not (0 or StoreDatabase.SchemaVersion))
-            return Finding.Fault(Area, file, $"it has format {version}; this version reads {StoreDatabase.SchemaVersion}", "Use the version that wrote it, or move the file away to begin with an empty hub.");
+            return Finding.Fault(Area, file, $"it has format {version}; this version reads {StoreDatabase.SchemaVersion}",
+                "Use the version that wrote it, or move the file aside to start with an empty hub.");
         if (Ask(connection, "PRAGMA quick_check(1)") is not "ok" and var damage)
-            return Finding.Fault(Area, file, $"it is damaged: {damage?.ToString()?.ReplaceLineEndings(" ")}", Cure);
+            return Finding.Fault(Area, file, $"it is corrupt: {damage?.ToString()?.ReplaceLineEndings(" ")}", Cure);
         var live = Convert.ToInt64(Ask(connection, $"SELECT count(*) FROM instances WHERE status IN {StoreDatabase.LiveStatuses}"), CultureInfo.InvariantCulture);
-        return Finding.Ok(Area, file, $"intact, {ByteSize.Format(new FileInfo(path).Length)}{(live > 0 ? $", with {Rendering.Shown.Count(live, "orchestration")} that the next start resumes" : "")}");
+        return Finding.Ok(Area, file, $"intact, {ByteSize.Format(new FileInfo(path).Length)}{(live > 0 ? $", with {Rendering.Shown.Count(live, "orchestration")} to resume on next start" : "")}");
     }
 
     private static object? Ask(SqliteConnection connection, string sql)

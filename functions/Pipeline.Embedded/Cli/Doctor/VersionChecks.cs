@@ -40,7 +40,7 @@ internal static class VersionChecks
         if (!OperatingSystem.IsLinux())
             return Finding.Ok(Area, "system", system);
         return machine.Glibc is null ? Finding.Warning(Area, "system", $"{system}, without the GNU C library", "DuckDB and PyTorch are built for it: use a distribution that has it, such as Debian or Ubuntu, not Alpine.")
-            : Version.TryParse(machine.Glibc, out var version) && version < LeastGlibc ? Finding.Warning(Area, "system", $"{system}, glibc {machine.Glibc}", $"The native libraries want glibc {LeastGlibc} or later: use a newer distribution.")
+            : Version.TryParse(machine.Glibc, out var version) && version < LeastGlibc ? Finding.Warning(Area, "system", $"{system}, glibc {machine.Glibc}", $"The native libraries need glibc {LeastGlibc} or later: use a newer distribution.")
             : Finding.Ok(Area, "system", $"{system}, glibc {machine.Glibc}");
     }
 

@@ -35,13 +35,13 @@ internal sealed class QuerySession(CliContext context, PipelineClient client, Fu
         }
 
         if (text.ToString() is var last && !SqlStatements.IsEmpty(last)) await run(context, last.Trim());
-        else if (count == 0) throw new CliException(CliFault.Usage("Give a query: as an argument in quotes, in a file with --file FILE, or on standard input. In a terminal, 'query' alone opens a prompt."));
+        else if (count == 0) throw new CliException(CliFault.Usage("Specify a query as a quoted argument, with --file FILE, or on standard input. In a terminal, 'query' alone opens a prompt."));
     }
 
     /// <summary>Prompts for queries until somebody quits.</summary>
     public async Task PromptAsync(IConsole console)
     {
-        context.Note($"End queries with a semicolon. {SqlPrompt.Help} explains the rest.");
+        context.Note($"End queries with a semicolon. Type {SqlPrompt.Help} for help.");
         await using var prompt = new Prompt(HistoryFile(), new SqlPrompt(new SqlCompletion(_tables)), console, new PromptConfiguration(prompt: "pipeline> "));
         while (true)
         {
@@ -100,7 +100,7 @@ internal sealed class QuerySession(CliContext context, PipelineClient client, Fu
     {
         var datasets = await _tables.DatasetsAsync(one.Interrupted);
         var all = datasets.Select(d => (Name: NearbyTables.Name(d.Name), Kind: "dataset", d.Bytes)).Concat(_tables.Files().Select(f => (Name: $"'{f.Name}'", Kind: "file", Bytes: f.Length))).ToList();
-        if (all.Count == 0) one.Out.WriteLine("There are no datasets, and no files with tables in this folder.");
+        if (all.Count == 0) one.Out.WriteLine("There are no datasets, and no table files in this folder.");
         else one.WriteTable(TextTable.Of([new("table"), new("kind"), new("size", true)], all, t => [t.Name, t.Kind, ByteSize.Format(t.Bytes)]));
     }
 
@@ -108,12 +108,12 @@ internal sealed class QuerySession(CliContext context, PipelineClient client, Fu
     {
         foreach (var line in (string[])
         [
-            "Write a query and end it with a semicolon; Enter before that begins a new line.",
-            "Its tables are datasets by their names, or files by their paths: from 'sales.csv'.",
+            "End a query with a semicolon; until then, Enter starts a new line.",
+            "Refer to datasets by name and to files by path: from 'sales.csv'.",
             "",
-            "describe TABLE;   its columns and types     summarize TABLE;   facts about each column",
-            $"{SqlPrompt.Tables}           datasets and files        {SqlPrompt.Quit}, Ctrl-D      end",
-            "Tab               complete                  Up, Down           earlier queries",
+            "describe TABLE;   its columns and types     summarize TABLE;   column statistics",
+            $"{SqlPrompt.Tables}           datasets and files        {SqlPrompt.Quit}, Ctrl-D      quit",
+            "Tab               complete                  Up, Down           query history",
             "Ctrl-C            cancel the query",
         ]) context.Out.WriteLine(line);
     }

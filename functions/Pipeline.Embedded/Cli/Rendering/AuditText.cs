@@ -9,13 +9,13 @@ internal static class AuditText
     /// <summary>Writes records as the answer.</summary>
     public static void Answer(CliContext context, AuditPage page)
     {
-        context.AnswerList(page, CliJson.Readable.AuditPage, (writer, all) => WriteCsv(writer, all.Records), Table(page.Records, context.Time.LocalTimeZone), none: "Nothing is recorded yet.");
+        context.AnswerList(page, CliJson.Readable.AuditPage, (writer, all) => WriteCsv(writer, all.Records), Table(page.Records, context.Time.LocalTimeZone), none: "The audit log is empty.");
         if (page.Broken is { } broken)
-            context.Note($"Record {CsvText.Number(broken)} is missing, or not as it was written: 'audit verify' checks the whole log.");
+            context.Note($"Record {CsvText.Number(broken)} is missing or altered: 'audit verify' checks the whole log.");
     }
 
     private static TextTable Table(IReadOnlyList<AuditRecord> records, TimeZoneInfo zone) => TextTable.Of(
-        [new("record", true), new("time"), new("who"), new("what"), new("data"), new("for"), new("refused by"), new("detail")],
+        [new("record", true), new("time"), new("who"), new("what"), new("data"), new("for"), new("denied by"), new("detail")],
         records,
         r =>
         [

@@ -25,7 +25,7 @@ internal static class PlanText
         {
             terminal.WriteLine("");
             terminal.Write(Costs(cost).Render(terminal.Width, out _));
-            terminal.Write(new Text(Shown.Text($"About {Dollars(cost.Dollars)} a run, by {cost.Prices}.") + "\n"));
+            terminal.Write(new Text(Shown.Text($"About {Dollars(cost.Dollars)} per run, based on {cost.Prices}.") + "\n"));
         }
         foreach (var note in plan.Notes)
             terminal.Write(new Text($"Note: {Shown.Text(note)}\n"));
@@ -99,10 +99,10 @@ internal static class PlanText
         ]);
 
     private static TextTable Costs(PlanCost cost) => TextTable.Of(
-        [new("a run on Azure"), new("about", true)],
+        [new("per run on Azure"), new("estimate", true)],
         new (string Name, string Value)[]
         {
-            ("instances at the same time", Shown.Number(cost.Instances)),
+            ("concurrent instances", Shown.Number(cost.Instances)),
             ("executions", Shown.Number(cost.Executions)),
             ("GB-seconds", Shown.Number((long)Math.Ceiling(cost.GigabyteSeconds))),
             ("storage: writes and listings", Shown.Number(cost.Writes)),

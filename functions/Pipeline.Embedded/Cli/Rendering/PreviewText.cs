@@ -25,8 +25,8 @@ internal static class PreviewText
         if (file.Sheet is not null) yield return $"sheet {Shown.Text(file.Sheet)}";
         if (file.Encoding is not null) yield return file.Encoding;
         if (file.Separator is not null) yield return $"separated by {(file.Separator == "\t" ? "tabs" : file.Separator)}";
-        if (file.Header is { } line) yield return line == 0 ? "no line with names" : string.Create(CultureInfo.InvariantCulture, $"names in line {line}");
+        if (file.Header is { } line) yield return line == 0 ? "no header" : string.Create(CultureInfo.InvariantCulture, $"header in line {line}");
         if (file.Decimal is { } mark) yield return mark == DecimalMark.Comma ? "decimal comma" : "decimal point";
-        if (file.DateOrder is { } order) yield return order == DateOrder.Dmy ? "dates begin with the day" : "dates begin with the month";
+        if (file.DateOrder is { } order) yield return order == DateOrder.Dmy ? "day-first dates" : "month-first dates";
     }
 }

@@ -18,7 +18,7 @@ internal static class ReleaseText
     });
 
     private static TextTable Table(IReadOnlyList<ReleaseView> releases, TimeZoneInfo zone) => TextTable.Of(
-        [new("release"), new("dataset"), new("to"), new("approved"), new("by"), new("next answer"), new("budget spent")],
+        [new("release"), new("dataset"), new("to"), new("approved"), new("by"), new("next update"), new("budget spent")],
         releases,
         r => [r.Name, r.Dataset, string.Join(", ", r.To), Shown.Moment(r.ApprovedAt, zone), r.ApprovedBy, Shown.Moment(r.NextAnswer, zone), Spent(r)]);
 
@@ -36,10 +36,10 @@ internal static class ReleaseText
     {
         yield return $"release      {Shown.Text(release.Name)}: totals of {Shown.Text(release.Dataset)} for {Shown.Text(string.Join(", ", release.To))}";
         yield return $"approved     {Shown.Moment(release.ApprovedAt, zone)} by {Shown.Text(release.ApprovedBy)}";
-        yield return $"groups       shown from about {CsvText.Number(release.ShownFrom)} members";
+        yield return $"groups       shown with about {CsvText.Number(release.ShownFrom)} members or more";
         if (release.Margins.Count > 0)
             yield return $"noise        {string.Join(", ", release.Margins.Select(m => string.Create(CultureInfo.InvariantCulture, $"{Shown.Text(m.Column)} ± {m.Margin:#,0.###}")))}, in 19 of 20 totals";
-        yield return $"next answer  {Shown.Moment(release.NextAnswer, zone)}; until then it stays the same";
+        yield return $"next update  {Shown.Moment(release.NextAnswer, zone)}; totals do not change until then";
         yield return $"budget       {Spent(release)}";
     }
 

@@ -17,8 +17,12 @@ internal sealed class ResultOutput
     // The most that the app gives in one page.
     private const int RowsAPage = 100_000;
 
-    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Rows to show at most [default: {RowsForPeople} in a table, all in other formats]", 1, int.MaxValue);
-    private readonly Option<string?> _save = new(Save) { Description = "Write the rows to a file instead; its name ends in .csv, .json, .jsonl, .parquet, .arrow or .xlsx", HelpName = "FILE" };
+    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Max rows to show [default: {RowsForPeople} in a table, all in other formats]", 1, int.MaxValue);
+    private readonly Option<string?> _save = new(Save)
+    {
+        Description = "Write the rows to a file instead, with the extension .csv, .json, .jsonl, .parquet, .arrow or .xlsx",
+        HelpName = "FILE",
+    };
 
     /// <summary>Gives the options to a verb.</summary>
     public void AddTo(Command verb)
@@ -35,12 +39,12 @@ internal sealed class ResultOutput
         if (save is null)
         {
             if (context.Settings.Output is OutputFormat.Parquet or OutputFormat.Arrow or OutputFormat.Xlsx && (context.Out.IsTerminal || context.Environment.OpenOutput is null))
-                throw new CliException(CliFault.Usage($"--output {context.Settings.Output.ToString().ToLowerInvariant()} is no text for a terminal.", "Name a file with --save FILE, or send the answer to a file or program."));
+                throw new CliException(CliFault.Usage($"--output {context.Settings.Output.ToString().ToLowerInvariant()} is a binary format.", "Use --save FILE, or redirect the output to a file or program."));
             return new Target(context, context.Settings.Output, top, null);
         }
 
         var format = OutputFormats.OfFile(save) ?? (context.Settings.Output == OutputFormat.Table ? (OutputFormat?)null : context.Settings.Output)
-            ?? throw new CliException(CliFault.Usage($"--save writes files that end in .csv, .json, .jsonl, .parquet, .arrow or .xlsx; this is '{save}'."));
+            ?? throw new CliException(CliFault.Usage($"--save requires the extension .csv, .json, .jsonl, .parquet, .arrow or .xlsx; got '{save}'."));
         return new Target(context, format, top, save);
     }
 
@@ -101,7 +105,7 @@ internal sealed class ResultOutput
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                throw new CliException(CliFault.InvalidInput($"{file} cannot be written: {e.Message}"), e);
+                throw new CliException(CliFault.InvalidInput($"Cannot write {file}: {e.Message}"), e);
             }
             finally
             {

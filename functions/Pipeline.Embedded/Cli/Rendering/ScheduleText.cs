@@ -56,7 +56,7 @@ internal static class ScheduleText
                 yield return $"error     {Shown.Text(error)}";
         }
         if (schedule.Skipped > 0)
-            yield return $"skipped   {Shown.Count(schedule.Skipped, "missed time")}; \"catchUp\" in the spec says how many are made up for";
+            yield return $"skipped   {Shown.Count(schedule.Skipped, "missed run")}; \"catchUp\" in the spec sets how many are run late";
     }
 
     private static string Next(ScheduleView schedule, TimeZoneInfo zone) => schedule.Next is { } next ? Shown.Moment(next, zone) : schedule.Status == ScheduleState.Paused ? "paused" : "never";

@@ -23,7 +23,7 @@ internal static class StreamText
     {
         yield return $"{Shown.Text(state.Name)}  {state.Status}, generation {state.Generation}";
         yield return string.Create(CultureInfo.InvariantCulture,
-            $"watermark {Time(state.Watermark) ?? "none yet"} · {(state.Lag is { } lag ? $"{Shown.Count(lag, "event")} behind" : "lag not known")} · {Shown.Number((long)state.EventsPerSecond)} events/s");
+            $"watermark {Time(state.Watermark) ?? "none yet"} · {(state.Lag is { } lag ? $"{Shown.Count(lag, "event")} behind" : "lag unknown")} · {Shown.Number((long)state.EventsPerSecond)} events/s");
         var counters = state.Counters;
         yield return $"{Shown.Count(counters.Events, "event")} · {Shown.Number(counters.Late)} late · {Shown.Number(counters.Dropped)} dropped · "
             + $"{Shown.Number(counters.DeadLettered)} dead-lettered · {Shown.Count(state.Keys, "open key")} ({ByteSize.Format(state.Bytes)})";
@@ -60,7 +60,7 @@ internal static class StreamText
         var corrected = windows.Windows.Any(w => w.Revision > 0);
         List<TextTable.Column> columns = [];
         if (haveTimes)
-            columns.Add(new("window ends"));
+            columns.Add(new("window end"));
         if (haveClosings)
             columns.Add(new("closed at"));
         if (corrected)

@@ -20,9 +20,10 @@ internal static class SubjectText
         if (report.Found.Count == 0)
             context.Out.WriteLine($"Nothing was {done}.");
         else
-            context.WriteTable(TextTable.Of([new("place"), new("name"), new(done, true)], report.Found, f => [f.Place, f.Name, Shown.Number(f.Rows)]));
+            context.WriteTable(
+                TextTable.Of([new("location"), new("name"), new(done, true)], report.Found, f => [f.Place, f.Name, Shown.Number(f.Rows)]));
         if (report.Models.Count > 0)
-            context.Out.WriteLine($"Models that have learnt from these datasets: {string.Join(", ", report.Models.Select(m => Shown.Text(m)))}. Train them anew.");
+            context.Out.WriteLine($"Models trained on these datasets: {string.Join(", ", report.Models.Select(m => Shown.Text(m)))}. Retrain them.");
         if (report.Remains.Count == 0)
             return;
         context.Out.WriteLine(report.Action == "forget" ? "What may remain:" : "Not searched:");

@@ -51,7 +51,7 @@ internal sealed class VolunteerDisplay(CliContext context)
     /// <summary>The picture of a moment.</summary>
     internal Rows Render(VolunteerStatus status)
     {
-        var table = new Table().Border(TableBorder.None).AddColumns("task", "application", "unit", "done", "processor", "deadline");
+        var table = new Table().Border(TableBorder.None).AddColumns("task", "application", "work unit", "done", "CPU time", "deadline");
         foreach (var task in status.Tasks)
         {
             table.AddRow(
@@ -65,7 +65,7 @@ internal sealed class VolunteerDisplay(CliContext context)
             latest = [.. _latest];
         return new Rows(
         [
-            new Text($"{status.State} · {status.Reported} reported, {status.Failed} failed · p pauses, r resumes, Ctrl-C saves and leaves", new Style(decoration: Decoration.Bold)),
+            new Text($"{status.State} · {status.Reported} reported, {status.Failed} failed · p pauses, r resumes, Ctrl-C saves and quits", new Style(decoration: Decoration.Bold)),
             status.Tasks.Count > 0 ? table : new Text("No tasks."),
             .. latest.Select(line => (IRenderable)new Text(line, new Style(Color.Grey)) { Overflow = Overflow.Ellipsis }),
         ]);

@@ -24,7 +24,7 @@ internal sealed record EventFields(string? Key, string? Time)
         }
         catch (JsonException e)
         {
-            throw new CliException(CliFault.InvalidInput($"{where} is not JSON, so that it has no {(Key is null ? $"time '{Time}'" : $"key '{Key}'")}: {e.Message}"), e);
+            throw new CliException(CliFault.InvalidInput($"{where} is not JSON, so it has no {(Key is null ? $"time '{Time}'" : $"key '{Key}'")}: {e.Message}"), e);
         }
     }
 

@@ -48,7 +48,7 @@ internal static class EventQuery
         }
         catch (DuckDBException e)
         {
-            throw new CliException(CliFault.InvalidInput($"{name} cannot be read: {e.Message}"), e);
+            throw new CliException(CliFault.InvalidInput($"Cannot read {name}: {e.Message}"), e);
         }
     }
 }

@@ -56,8 +56,8 @@ internal sealed class HubConnection : IAsyncDisposable
     }
 
     private static CliException HasNoHubs(CliContext context) => new(CliFault.Usage(
-        $"The app {(context.Settings.Url is { } url ? $"at {url}" : $"on {context.Settings.Root}")} has no event hubs that this command knows how to reach.",
-        $"Give their connection string in {EventHubServices.ConnectionName}, or send to them with 'send HUB … --connection STRING'."));
+        $"The app {(context.Settings.Url is { } url ? $"at {url}" : $"on {context.Settings.Root}")} has no event hubs that this command can reach.",
+        $"Set their connection string in {EventHubServices.ConnectionName}, or send to them with 'send HUB … --connection STRING'."));
 
     private static IConfiguration? OfEnvironment(CliEnvironment environment)
     {

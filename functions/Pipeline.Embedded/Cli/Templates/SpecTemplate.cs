@@ -11,9 +11,9 @@ internal static class SpecTemplate
         var schema = kind.Schema();
         var lines = new List<string> { $"// {schema["description"]}", $"// Run it: pipeline run {path}{kind.Run}" };
         if (kind.Data is not null)
-            lines.Add($"// Its data is samples/data/{kind.Data}: 'run' finds it from a file in the folder samples, or below. Elsewhere, name a dataset of your own.");
+            lines.Add($"// Its data is samples/data/{kind.Data}: 'run' finds it if this file is in or below the samples folder. Otherwise, use your own dataset.");
         if (kind.Kind == "stream")
-            lines.Add($"// Events of your own: pipeline stream apply {path}, and then pipeline send HUB EVENTS.");
+            lines.Add($"// To use your own events: pipeline stream apply {path}, and then pipeline send HUB EVENTS.");
         lines.Add("// Comments and trailing commas are allowed. Options that are commented out show their default, if they have one.");
         lines.AddRange(new TemplateWriter(schema).Write(kind.Sample()));
         return string.Concat(lines.Select(line => line.Replace("schemas/KIND.json", $"schemas/{kind.Kind}.json", StringComparison.Ordinal).TrimEnd() + "\n"));

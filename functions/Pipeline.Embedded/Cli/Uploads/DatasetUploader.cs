@@ -36,7 +36,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         }
         catch (InvalidObjectNameException e)
         {
-            throw new CliException(CliFault.InvalidInput(e.Message, "Give the dataset a name of letters, digits, '-' and '_'."), e);
+            throw new CliException(CliFault.InvalidInput(e.Message, "A dataset name may contain only letters, digits, '-' and '_'."), e);
         }
         var uploaded = await context.Progress.ShowAsync(
             new ProgressStep(Label(dataset), $"{Shown.Count(local.Files.Count, "file")}, {ByteSize.Format(local.Bytes)} from {local.Source}", 0),
@@ -49,7 +49,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
                 }
                 catch (OperationCanceledException e) when (context.Interrupted.IsCancellationRequested)
                 {
-                    throw new CliException(CliFault.Interrupted($"Interrupted; the upload of '{dataset}' is not complete.", "Start it again: files that are there already are replaced by the same."), e);
+                    throw new CliException(CliFault.Interrupted($"Interrupted; the upload of '{dataset}' is incomplete.", "Run it again: files that were already uploaded are overwritten."), e);
                 }
             });
         foreach (var hint in hints.Take(MostHints)) context.Note(hint);
@@ -84,7 +84,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                throw new CliException(CliFault.InvalidInput($"{file.Path} in {local.Source} cannot be read: {e.Message}"), e);
+                throw new CliException(CliFault.InvalidInput($"Cannot read {file.Path} in {local.Source}: {e.Message}"), e);
             }
             Report(0, 1);
         }

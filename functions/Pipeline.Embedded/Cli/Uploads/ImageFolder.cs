@@ -31,7 +31,7 @@ internal static class ImageFolder
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.InvalidInput($"The images cannot be read: {e.Message}"), e);
+            throw new CliException(CliFault.InvalidInput($"Cannot read the images: {e.Message}"), e);
         }
         // What was uploaded counts as changed when an image is newer.
         File.SetLastWriteTimeUtc(path, images.Max(i => File.GetLastWriteTimeUtc(i.FullPath)));

@@ -56,7 +56,10 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
         var dataset = ReadFolder(path, full);
         return dataset.Files.Count > 0
             ? dataset
-            : throw new CliException(CliFault.InvalidInput($"There is no file with a table ({TableFile.Formats}) in {path}{(dataset.Others.Count > 0 ? $", only {Named(dataset.Others)}" : "")}.", "Save the data as one of these; folders named key=value become columns."));
+            : throw new CliException(CliFault.InvalidInput(
+                $"There is no table file ({TableFile.Formats}) in "
+                + $"{path}{(dataset.Others.Count > 0 ? $", only {Named(dataset.Others)}" : "")}.",
+                "Save the data in one of these formats; folders named key=value become columns."));
     }
 
     /// <summary>Reads a path where only tables are meant: there, a <c>.txt</c> file is text with separators, as Excel saves it.</summary>
@@ -90,7 +93,8 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
             : null;
 
     private static CliException NoTable(string path) =>
-        new(CliFault.InvalidInput($"{path} has no name that ends like {TableFile.Formats}.", "Save it as one of these; tab-separated files end in .tsv."));
+        new(CliFault.InvalidInput(
+            $"{path} does not have a {TableFile.Formats} extension.", "Save it in one of these formats; tab-separated files end in .tsv."));
 
     // Where it may be, nearest first; nowhere if the name is none: the app says what is wrong with it.
     private static IEnumerable<string> Nearby(string name, Action<string> check, string folder)

@@ -9,7 +9,7 @@ internal sealed class StreamAlertsCommand : Verb
     private const int UsualTop = 20;
 
     private readonly Argument<string> _name = new("NAME") { Description = "The stream" };
-    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Maximum number [default: {UsualTop}]", 1, 10_000);
+    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Max alerts to show [default: {UsualTop}]", 1, 10_000);
 
     public StreamAlertsCommand()
         : base("alerts", "Show the latest alerts of a stream")

@@ -8,20 +8,24 @@ namespace Pipeline.Embedded.Cli.Commands;
 /// <summary><c>stream apply FILE</c>: makes a stream, or changes it.</summary>
 internal sealed class StreamApplyCommand : Verb
 {
-    private readonly Argument<string> _spec = new("FILE") { Description = "File that holds the stream's spec, or - for standard input" };
-    private readonly Option<string?> _name = new("--name") { Description = "The stream's name [default: the spec's, or that of the file]", HelpName = "NAME" };
+    private readonly Argument<string> _spec = new("FILE") { Description = "Stream spec file, or - for standard input" };
+    private readonly Option<string?> _name = new("--name")
+    {
+        Description = "Stream name [default: the name in the spec, or the file name]",
+        HelpName = "NAME",
+    };
 
-    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Say what would become of the stream's windows, and change nothing" };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Show the effect on the stream's windows without changing anything" };
 
     public StreamApplyCommand()
-        : base("apply", "Create a stream from a spec, or change it; reference datasets that the app lacks come from the data folder near the spec")
+        : base("apply", "Create or update a stream from a spec; missing reference datasets are uploaded from the data folder near the spec")
     {
         Arguments.Add(_spec);
         Options.Add(_name);
         Options.Add(_dryRun);
     }
 
-    public override IReadOnlyList<(string Line, string Meaning)> Examples => [("stream apply samples/trading/vwap.json", "create or change the stream 'vwap'")];
+    public override IReadOnlyList<(string Line, string Meaning)> Examples => [("stream apply samples/trading/vwap.json", "create or update the stream 'vwap'")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -52,5 +56,5 @@ internal sealed class StreamApplyCommand : Verb
     public static string NameOf(SpecFile spec, string file) =>
         spec.Document.ValueKind == JsonValueKind.Object && spec.Document.TryGetProperty("name", out var name) && name.ValueKind == JsonValueKind.String ? name.GetString()!
             : file != "-" ? Path.GetFileNameWithoutExtension(file)
-            : throw new CliException(CliFault.Usage("A spec from standard input has no file name: name the stream in its field 'name', or with 'stream apply --name'."));
+            : throw new CliException(CliFault.Usage("A spec from standard input has no file name: set the spec's 'name' field, or use 'stream apply --name'."));
 }

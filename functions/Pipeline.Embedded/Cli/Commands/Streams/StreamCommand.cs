@@ -15,11 +15,15 @@ internal sealed class StreamCommand : Verb
     private static readonly TimeSpan Between = TimeSpan.FromSeconds(1);
 
     private readonly Argument<string> _name = new("NAME") { Description = "The stream" };
-    private readonly Option<bool> _watch = new("--watch", "-w") { Description = "Show it live until Ctrl-C; with --output json, a document per second" };
-    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Rows of the latest windows to show [default: {UsualRows}]", 1, 10_000);
+    private readonly Option<bool> _watch = new("--watch", "-w")
+    {
+        Description = "Refresh live until Ctrl-C; with --output json, one document per second",
+    };
+    private readonly Option<int?> _top = CommonArguments.Number(
+        "--top", "N", $"Rows from the latest windows to show [default: {UsualRows}]", 1, 10_000);
 
     public StreamCommand()
-        : base("stream", "Show a stream: watermark, lag, events a second, its latest windows; or work with streams")
+        : base("stream", "Show a stream's watermark, lag, events per second and latest windows; or manage streams")
     {
         Arguments.Add(_name);
         Options.Add(_watch);
@@ -28,11 +32,13 @@ internal sealed class StreamCommand : Verb
         {
             new StreamApplyCommand(),
             new StreamListCommand(),
-            Act("pause", "Pause a stream: it processes no events until it is resumed, and then continues where it stopped", "is paused", (client, name, token) => client.PauseStreamAsync(name, token)),
-            Act("resume", "Resume a paused stream", "is resumed", (client, name, token) => client.ResumeStreamAsync(name, token)),
-            Act("flush", "Publish all open windows of a stream, as at the end of its input; later events correct them", "is flushed", (client, name, token) => client.FlushStreamAsync(name, token)),
+            Act("pause", "Pause a stream: it processes no events until it is resumed, and then continues where it stopped", "was paused",
+                (client, name, token) => client.PauseStreamAsync(name, token)),
+            Act("resume", "Resume a paused stream", "was resumed", (client, name, token) => client.ResumeStreamAsync(name, token)),
+            Act("flush", "Emit all open windows of a stream, as at the end of its input; later events correct them", "was flushed", (client, name, token) => client.FlushStreamAsync(name, token)),
             new StreamRewindCommand(),
-            Act("delete", "Delete a stream and its state; its results are kept", "is deleted", (client, name, token) => client.DeleteStreamAsync(name, token)),
+            Act("delete", "Delete a stream and its state; its results are retained", "was deleted", (client, name, token) =>
+                client.DeleteStreamAsync(name, token)),
             new StreamAlertsCommand(),
             new StreamDeadLettersCommand(_name),
         })
@@ -43,7 +49,7 @@ internal sealed class StreamCommand : Verb
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
     [
-        ("stream apply samples/trading/vwap.json", "create or change a stream"),
+        ("stream apply samples/trading/vwap.json", "create or update a stream"),
         ("stream vwap --watch", "watch its windows as they close"),
         ("stream rewind vwap --to earliest", "replay it from the oldest event"),
     ];
@@ -69,7 +75,7 @@ internal sealed class StreamCommand : Verb
     private static async Task WatchAsync(CliContext context, StreamWatcher watcher, int rows)
     {
         if (context.Settings.Output == OutputFormat.Csv)
-            throw new CliException(CliFault.Usage("--watch supports --output table and json (a document per second), not csv."));
+            throw new CliException(CliFault.Usage("--watch supports --output table and json (one document per second), not csv."));
         if (context.Settings.Output == OutputFormat.Table && context.Out.CanRedraw)
         {
             var first = await watcher.AskAsync(context.Interrupted);

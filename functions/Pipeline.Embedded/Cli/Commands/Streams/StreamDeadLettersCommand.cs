@@ -10,12 +10,12 @@ internal sealed class StreamDeadLettersCommand : Verb
 
     private readonly Argument<string> _name = new("NAME") { Description = "The stream", Arity = ArgumentArity.ZeroOrOne };
     private readonly Argument<string> _before;
-    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Maximum number [default: {UsualTop}]", 1, 1_000);
-    private readonly Option<bool> _resend = new("--resend") { Description = "Send all of them to the hub again, once the stream or the sender is corrected" };
+    private readonly Option<int?> _top = CommonArguments.Number("--top", "N", $"Max dead letters to show [default: {UsualTop}]", 1, 1_000);
+    private readonly Option<bool> _resend = new("--resend") { Description = "Resend all dead letters to the hub, after fixing the stream or the sender" };
 
     /// <param name="before">The name, where it stands before the verb.</param>
     public StreamDeadLettersCommand(Argument<string> before)
-        : base("dead-letters", "Show the latest events that a stream could not read, and why; or send them again")
+        : base("dead-letters", "Show the latest events that a stream could not read, and why; or resend them")
     {
         _before = before;
         Arguments.Add(_name);
@@ -23,24 +23,25 @@ internal sealed class StreamDeadLettersCommand : Verb
         Options.Add(_resend);
     }
 
-    public override IReadOnlyList<(string Line, string Meaning)> Examples => [("stream dead-letters vwap --resend", "send the events again after a correction")];
+    public override IReadOnlyList<(string Line, string Meaning)> Examples => [("stream dead-letters vwap --resend", "resend the events after a fix")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
-        var name = parsed.GetValue(_name) ?? parsed.GetValue(_before) ?? throw new CliException(CliFault.Usage("NAME is missing for 'dead-letters'."));
+        var name = parsed.GetValue(_name) ?? parsed.GetValue(_before)
+            ?? throw new CliException(CliFault.Usage("Missing argument NAME for 'dead-letters'."));
         await using var app = await context.ConnectAsync();
         if (parsed.GetValue(_resend))
         {
             var sent = await app.Client.ResendDeadLettersAsync(name, context.Interrupted);
-            context.Note($"{Shown.Count(sent.Events, "event")} went to the hub {Shown.Text(sent.Hub)} again.");
+            context.Note($"Resent {Shown.Count(sent.Events, "event")} to hub {Shown.Text(sent.Hub)}.");
             return;
         }
         var top = parsed.GetValue(_top) ?? UsualTop;
         var letters = await app.Client.GetDeadLettersAsync(name, top, context.Interrupted);
-        context.AnswerList(letters, CliJson.Readable.DeadLetters, StreamText.WriteCsv, StreamText.Table(letters), none: "Every event could be read.");
+        context.AnswerList(letters, CliJson.Readable.DeadLetters, StreamText.WriteCsv, StreamText.Table(letters), none: "There are no dead letters.");
         if (letters.Events.Count == top)
             context.Note("There may be older ones: --top shows more.");
         if (letters.Events.Count > 0)
-            context.Note($"After a correction, 'stream dead-letters {name} --resend' sends all of them again.");
+            context.Note($"After a fix, 'stream dead-letters {name} --resend' resends all of them.");
     }
 }

@@ -12,13 +12,13 @@ internal sealed class StreamRewindCommand : Verb
     private readonly Option<string> _to = new("--to") { Description = "earliest; a time such as 2026-01-31T09:30:00Z; or sequence numbers by partition: 0=1200,1=1180", HelpName = "WHERE", Required = true };
 
     public StreamRewindCommand()
-        : base("rewind", "Replay a stream from the hub's log; results of that time are replaced")
+        : base("rewind", "Replay a stream from the hub's log; results for that period are replaced")
     {
         Arguments.Add(_name);
         Options.Add(_to);
     }
 
-    public override IReadOnlyList<(string Line, string Meaning)> Examples => [("stream rewind vwap --to earliest", "replay a stream from the oldest event that the hub keeps")];
+    public override IReadOnlyList<(string Line, string Meaning)> Examples => [("stream rewind vwap --to earliest", "replay a stream from the oldest retained event")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
