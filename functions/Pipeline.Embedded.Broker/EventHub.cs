@@ -52,8 +52,9 @@ internal sealed class EventHub : IDisposable
         if (description.PartitionCount != declaration.PartitionCount && !declaration.KeepsPartitions)
         {
             throw new BrokerException(
-                $"The event hub '{declaration.Name}' has {description.PartitionCount} partitions, and its keys are spread over them; it cannot be opened with "
-                + $"{declaration.PartitionCount}. Declare {description.PartitionCount}, or delete {folder} to start it empty.");
+                $"The event hub '{declaration.Name}' has {description.PartitionCount} partitions, and its keys are hashed across them; "
+                + $"it cannot be opened with {declaration.PartitionCount}. "
+                + $"Declare {description.PartitionCount}, or delete {folder} to start it empty.");
         }
 
         var partitions = new PartitionLog?[description.PartitionCount];
@@ -99,7 +100,7 @@ internal sealed class EventHub : IDisposable
         }
         catch (JsonException e)
         {
-            throw new BrokerException($"{path} is not valid: {e.Message} Delete it; the next start writes it again.", e);
+            throw new BrokerException($"{path} is not valid: {e.Message} Delete it; the next start recreates it.", e);
         }
     }
 

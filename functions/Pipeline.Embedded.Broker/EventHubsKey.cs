@@ -26,7 +26,7 @@ internal static class EventHubsKey
         var path = Path.Combine(root, FileName);
         // Of two starts at once, one reads what the other wrote.
         if (!File.Exists(path)) AtomicFile.TryCreate(path, Encoding.ASCII.GetBytes(Convert.ToBase64String(RandomNumberGenerator.GetBytes(32))));
-        return Read(path, out var fault) ?? throw new BrokerException($"{fault}. Delete it to have the next start make a new one.");
+        return Read(path, out var fault) ?? throw new BrokerException($"{fault}. Delete it; the next start creates a new one.");
     }
 
     /// <summary>The key in a file; null where it holds none.</summary>
@@ -35,7 +35,7 @@ internal static class EventHubsKey
     public static string? Read(string path, out string? fault)
     {
         var key = File.ReadAllText(path).Trim();
-        fault = key.Length >= ShortestKey ? null : $"{path} holds no key of at least {ShortestKey} characters";
+        fault = key.Length >= ShortestKey ? null : $"{path} contains no key of at least {ShortestKey} characters";
         return fault is null ? key : null;
     }
 }

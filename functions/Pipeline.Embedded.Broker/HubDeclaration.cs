@@ -25,13 +25,14 @@ internal sealed partial record HubDeclaration(string Name, int PartitionCount = 
     public void Validate()
     {
         if (!ValidName().IsMatch(Name))
-            throw new BrokerException($"'{Name}' is not a valid name for an event hub: it takes up to 50 letters, digits, '.', '-' and '_', and starts and ends with a letter or digit.");
+            throw new BrokerException($"'{Name}' is not a valid event hub name: use up to 50 letters, digits, '.', '-' and '_', starting and ending with a letter or digit.");
         if (PartitionCount is < 1 or > 256)
-            throw new BrokerException($"The event hub '{Name}' cannot have {PartitionCount} partitions: 1 to 256 are possible.");
+            throw new BrokerException($"The event hub '{Name}' cannot have {PartitionCount} partitions: use between 1 and 256.");
         if (ConsumerGroups.FirstOrDefault(group => !ValidName().IsMatch(group)) is { } wrong)
-            throw new BrokerException($"'{wrong}' is not a valid name for a consumer group of the event hub '{Name}': it takes up to 50 letters, digits, '.', '-' and '_'.");
+            throw new BrokerException($"'{wrong}' is not a valid consumer group name for event hub '{Name}': use up to 50 letters, digits, '.', '-' and '_'.");
         if (Log.RetentionTime <= TimeSpan.Zero || Log.RetentionBytes <= 0 || Log.SegmentBytes <= 0 || Log.CommitBytes <= 0 || Log.ReadBytes < GroupHeader.Size)
-            throw new BrokerException($"The event hub '{Name}' keeps nothing: retention, segment, commit and read sizes must be above zero.");
+            throw new BrokerException(
+                $"The event hub '{Name}' would store nothing: retention, segment, commit and read sizes must be positive.");
     }
 
     [GeneratedRegex("^[A-Za-z0-9]([A-Za-z0-9._-]{0,48}[A-Za-z0-9])?$")]

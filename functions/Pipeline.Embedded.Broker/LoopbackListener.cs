@@ -58,7 +58,7 @@ internal sealed class LoopbackListener : IAsyncDisposable
                     continue;
                 }
 
-                _logger.LogWarning("A client was refused: {Count} are connected to the {Who}.", MostConnections, _who);
+                _logger.LogWarning("A client was rejected: {Count} are already connected to the {Who}.", MostConnections, _who);
                 client.Dispose();
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
@@ -67,7 +67,7 @@ internal sealed class LoopbackListener : IAsyncDisposable
             }
             catch (Exception e) when (e is SocketException or IOException)
             {
-                _logger.LogDebug(e, "A client left while it connected.");
+                _logger.LogDebug(e, "A client disconnected while connecting.");
             }
         }
     }
@@ -92,7 +92,7 @@ internal sealed class LoopbackListener : IAsyncDisposable
             {
                 foreach (var socket in sockets) socket.Dispose();
                 if (port == 0 && attempt < Attempts) continue;
-                throw new BrokerException($"The {who} cannot listen on port {port}: {e.Message}. Stop what listens there, or choose another port (0 takes any free one).", e);
+                throw new BrokerException($"The {who} cannot listen on port {port}: {e.Message}. Stop the program using it, or choose another port (0 picks a free one).", e);
             }
         }
     }

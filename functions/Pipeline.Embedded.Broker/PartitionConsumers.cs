@@ -21,8 +21,8 @@ internal sealed class PartitionConsumers
             if (there.Max(other => other.Epoch) is { } owner && !(consumer.Epoch >= owner))
             {
                 throw new ConsumerConflictException(
-                    $"Partition {partition} is read in the consumer group '{group}' by an owner of epoch {owner}; "
-                    + "a consumer needs that epoch or a higher one, or another consumer group.", isOwned: true);
+                    $"Partition {partition} is owned in consumer group '{group}' by a consumer with epoch {owner}; "
+                    + "use that epoch or higher, or another consumer group.", isOwned: true);
             }
 
             if (consumer.Epoch is not null)
@@ -33,7 +33,7 @@ internal sealed class PartitionConsumers
             else if (there.Count >= Most)
             {
                 throw new ConsumerConflictException(
-                    $"Partition {partition} has {Most} consumers in the consumer group '{group}' already; close one, or use another consumer group.", isOwned: false);
+                    $"Partition {partition} already has {Most} consumers in consumer group '{group}'; close one, or use another consumer group.", isOwned: false);
             }
 
             there.Add(consumer);
@@ -41,7 +41,7 @@ internal sealed class PartitionConsumers
 
         foreach (var other in evicted)
         {
-            other.Evict($"A consumer of epoch {consumer.Epoch} has taken partition {partition} in the consumer group '{group}'.");
+            other.Evict($"A consumer with epoch {consumer.Epoch} took over partition {partition} in consumer group '{group}'.");
         }
     }
 

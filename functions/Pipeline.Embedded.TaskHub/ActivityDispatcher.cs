@@ -94,7 +94,7 @@ internal sealed class ActivityDispatcher(TaskHubServices hub) : IDisposable
     private async Task RunAsync(OrchestrationInstance instance, ActivityScheduled activity)
     {
         if (hub.Logger.IsEnabled(LogLevel.Trace))
-            hub.Logger.LogTrace("Activity '{Name}' of '{Id}' begins (task {TaskId}).", activity.Name, instance.Info.Id, activity.TaskId);
+            hub.Logger.LogTrace("Activity '{Name}' of '{Id}' started (task {TaskId}).", activity.Name, instance.Info.Id, activity.TaskId);
         HistoryEvent outcome;
         try
         {
@@ -110,7 +110,7 @@ internal sealed class ActivityDispatcher(TaskHubServices hub) : IDisposable
         catch (Exception e) when (cancellation.IsCancellationRequested)
         {
             // Whatever it makes of being cut short is no outcome: it runs again after the next start.
-            hub.Logger.LogDebug(e, "Activity '{Name}' of '{Id}' was cut short.", activity.Name, instance.Info.Id);
+            hub.Logger.LogDebug(e, "Activity '{Name}' of '{Id}' was interrupted.", activity.Name, instance.Info.Id);
             return;
         }
         catch (Exception e)

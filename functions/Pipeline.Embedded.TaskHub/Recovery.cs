@@ -25,7 +25,7 @@ internal sealed class Recovery(TaskHubServices hub)
         foreach (var (execution, activity) in orphans)
             hub.Activities.Enqueue(new OrchestrationInstance(hub, execution, StatusExtensions.ContinuedAsNew), activity);
         if (instances.Count > 0)
-            hub.Logger.LogInformation("Went on with {Count} unfinished orchestrations.", instances.Count);
+            hub.Logger.LogInformation("Resumed {Count} unfinished orchestrations.", instances.Count);
     }
 
     /// <summary>Takes up one execution.</summary>

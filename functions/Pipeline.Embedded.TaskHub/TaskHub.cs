@@ -84,7 +84,8 @@ internal sealed class TaskHub : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            services.Logger.LogWarning("The task hub stops before everything is written; the rest runs again after the next start.");
+            services.Logger.LogWarning(
+                "The task hub is stopping before everything is written; the rest will run again after the next start.");
             await services.Writer.AbandonAsync();
         }
 

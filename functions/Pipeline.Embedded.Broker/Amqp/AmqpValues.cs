@@ -66,7 +66,7 @@ internal static class AmqpValues
         {
             0xa => bytes[2..length],
             0xb => bytes[5..length],
-            _ => throw new FormatException($"0x{bytes.Span[0]:x2} is no binary, string or symbol."),
+            _ => throw new FormatException($"0x{bytes.Span[0]:x2} is not a binary, string or symbol."),
         };
     }
 

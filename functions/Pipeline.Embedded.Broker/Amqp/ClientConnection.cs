@@ -80,7 +80,7 @@ internal sealed class ClientConnection : IContainer
         }
         catch (AmqpException e)
         {
-            _services.Logger.LogDebug("The link {Link} was refused: {Reason}", link.Name, e.Error.Description);
+            _services.Logger.LogDebug("The link {Link} was rejected: {Reason}", link.Name, e.Error.Description);
             throw;
         }
     }
@@ -111,7 +111,7 @@ internal sealed class ClientConnection : IContainer
         {
             [_] => null,
             [_, var word, var id] when Is(word, "Partitions") => FindPartition(hub, id),
-            _ => throw AmqpErrors.Refusal(AmqpErrors.NotFound, $"Events go to HUB or HUB/Partitions/ID, not to '{address}'."),
+            _ => throw AmqpErrors.Refusal(AmqpErrors.NotFound, $"Send events to HUB or HUB/Partitions/ID, not to '{address}'."),
         };
         IdempotentProducers? idempotent = null;
         if (partition is { } one && Offer(attach, IdempotentProducers.Capability))
@@ -141,7 +141,7 @@ internal sealed class ClientConnection : IContainer
             var parts = AuthorizedParts(address);
             var hub = FindHub(parts[0]);
             if (parts is not [_, var groupWord, var group, var partitionWord, var id] || !Is(groupWord, "ConsumerGroups") || !Is(partitionWord, "Partitions"))
-                throw AmqpErrors.Refusal(AmqpErrors.NotFound, $"Events come from HUB/ConsumerGroups/GROUP/Partitions/ID, not from '{address}'.");
+                throw AmqpErrors.Refusal(AmqpErrors.NotFound, $"Read events from HUB/ConsumerGroups/GROUP/Partitions/ID, not from '{address}'.");
             if (!hub.HasConsumerGroup(group))
                 throw AmqpErrors.Refusal(AmqpErrors.NotFound, $"The messaging entity '{hub.Name}:{group}' could not be found: the event hub has no such consumer group.{NearestName.Hint(group, hub.ConsumerGroups)}");
             AttachConsumer(link, attach, source!, address, hub, group, FindPartition(hub, id));
@@ -191,11 +191,12 @@ internal sealed class ClientConnection : IContainer
     {
         var asked = request.ApplicationProperties;
         if (asked?["operation"] as string != "put-token" || request.Body is not string token)
-            return RequestNode.Answer(400, "Only put-token with a token as its text is known.", "");
+            return RequestNode.Answer(400, "Only put-token with a string token is supported.", "");
         if (!_services.Tokens.TryProve(token, out var claim, out var fault)) return RequestNode.Answer(401, fault, "", AmqpErrors.Unauthorized);
         if (_claims.Count >= MostClaims) DropExpiredClaims();
         if (_claims.Count >= MostClaims && !_claims.ContainsKey(claim.Path))
-            return RequestNode.Answer(403, $"A connection takes at most {MostClaims} tokens; use one for the whole hub.", "", AmqpErrors.LimitExceeded);
+            return RequestNode.Answer(
+                403, $"A connection accepts at most {MostClaims} tokens; use one for the whole hub.", "", AmqpErrors.LimitExceeded);
         _claims[claim.Path] = claim;
         return RequestNode.Answer(202, "Accepted", "");
     }
@@ -254,7 +255,7 @@ internal sealed class ClientConnection : IContainer
         null => null,
         long epoch => epoch,
         int epoch => epoch,
-        var other => throw AmqpErrors.Refusal(AmqpErrors.Argument, $"The epoch '{other}' is not a whole number."),
+        var other => throw AmqpErrors.Refusal(AmqpErrors.Argument, $"The epoch '{other}' is not an integer."),
     };
 
     // Whether the client wants a capability; if so, the answer to its attach says that the link has it.

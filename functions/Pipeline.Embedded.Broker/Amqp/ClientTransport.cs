@@ -61,7 +61,7 @@ internal sealed class ClientTransport : IAsyncTransport
             var came = await _stream.ReadAsync(direct ? buffer.AsMemory(offset, count) : _received);
             _gate?.TrySetResult();
             _unfinished.Received(direct ? buffer.AsSpan(offset, came) : _received.AsSpan(0, came));
-            if (_unfinished.Bytes > MostUnfinishedBytes) throw new IOException($"The client has sent {_unfinished.Bytes} bytes of messages that have not ended.");
+            if (_unfinished.Bytes > MostUnfinishedBytes) throw new IOException($"The client has sent {_unfinished.Bytes} bytes of incomplete messages.");
             if (direct || came == 0) return came;
             (_receivedStart, _receivedEnd) = (0, came);
         }

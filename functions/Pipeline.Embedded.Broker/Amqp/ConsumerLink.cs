@@ -90,11 +90,11 @@ internal sealed class ConsumerLink : LinkEndpoint, IEventConsumer, IDisposable
         }
         catch (Exception e) when (e is AmqpException or ObjectDisposedException)
         {
-            _logger.LogDebug(e, "The consumer link {Link} has ended.", _link.Name);
+            _logger.LogDebug(e, "The consumer link {Link} was closed.", _link.Name);
         }
         catch (Exception e)
         {
-            _logger.LogError(e, "The consumer link {Link} has ended.", _link.Name);
+            _logger.LogError(e, "The consumer link {Link} failed.", _link.Name);
             Close(AmqpErrors.Internal, e.Message);
         }
     }
@@ -176,7 +176,7 @@ internal sealed class ConsumerLink : LinkEndpoint, IEventConsumer, IDisposable
         }
         catch (AmqpException e)
         {
-            _logger.LogDebug(e, "The consumer link {Link} was closing already.", _link.Name);
+            _logger.LogDebug(e, "The consumer link {Link} was already closing.", _link.Name);
         }
     }
 }

@@ -33,7 +33,7 @@ internal static class EventDecoder
             events.Add(one.PartitionKey.IsEmpty ? one with { PartitionKey = envelope.PartitionKey } : one);
         }
 
-        if (events.Count == 0) throw new FormatException("The batch holds no events.");
+        if (events.Count == 0) throw new FormatException("The batch contains no events.");
         return (events, envelope.PartitionKey.IsEmpty ? events[0].PartitionKey : envelope.PartitionKey);
     }
 
@@ -46,7 +46,7 @@ internal static class EventDecoder
             var value = message[before..];
             var length = AmqpValues.Length(value.Span);
             if (code == MessageAnnotationsSection) (key, annotations, count) = Annotations(value[..length]);
-            else if (code is not (HeaderSection or DeliveryAnnotationsSection)) throw new FormatException($"0x{code:x2} is not a section of a message.");
+            else if (code is not (HeaderSection or DeliveryAnnotationsSection)) throw new FormatException($"0x{code:x2} is not a message section.");
             message = value[length..];
         }
 
@@ -54,7 +54,7 @@ internal static class EventDecoder
         while (!rest.IsEmpty)
         {
             if (!AmqpValues.TryReadSection(rest, out var code, out var before) || code is <= MessageAnnotationsSection or > LastSection)
-                throw new FormatException("The message holds something that is not a section.");
+                throw new FormatException("The message contains data that is not a section.");
             rest = rest[(before + AmqpValues.Length(rest[before..]))..];
         }
 
@@ -88,7 +88,7 @@ internal static class EventDecoder
             found++;
         }
 
-        if (found != stated || others?.Count > ushort.MaxValue) throw new FormatException("The message annotations are no map of keys and values.");
+        if (found != stated || others?.Count > ushort.MaxValue) throw new FormatException("The message annotations are not a valid map.");
         if (others is null) return (partitionKey, default, 0);
         var joined = new byte[others.Sum(other => other.Length)];
         var at = 0;

@@ -68,10 +68,10 @@ internal sealed class IdempotentProducers(PartitionLog partition)
     }
 
     private static AmqpException Stolen(ProducerSequence owner) => AmqpErrors.Refusal(AmqpErrors.ProducerStolen,
-        $"A producer of epoch {owner.Epoch} has taken the id {owner.ProducerId}; a producer needs that epoch or a higher one, or another id.");
+        $"Producer ID {owner.ProducerId} is owned by a producer with epoch {owner.Epoch}; use that epoch or higher, or another ID.");
 
     private static AmqpException OutOfOrder(ProducerSequence first, ProducerSequence last) => AmqpErrors.Refusal(AmqpErrors.OutOfOrderSequence,
-        $"The batch starts with the producer's event {first.Number}, and event {last.After(1)} comes next. Go on with a new producer.");
+        $"The batch starts with sequence number {first.Number}, but {last.After(1)} was expected. Continue with a new producer.");
 
     private Dictionary<long, Batch> ReadLog()
     {

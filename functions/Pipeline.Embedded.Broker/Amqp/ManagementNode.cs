@@ -18,7 +18,7 @@ internal static class ManagementNode
         var asked = request.ApplicationProperties;
         var (operation, type, name) = (asked?["operation"] as string, asked?["type"] as string, asked?["name"] as string ?? "");
         if (operation != "READ" || type is not (HubType or PartitionType))
-            return Fault(400, AmqpErrors.Argument, $"'{operation}' of '{type}' is not known; ask for READ of {HubType} or {PartitionType}.");
+            return Fault(400, AmqpErrors.Argument, $"'{operation}' of '{type}' is not supported; use READ of {HubType} or {PartitionType}.");
         if (refusal(name) is { } why) return Fault(401, AmqpErrors.Unauthorized, why);
         if (!hubs.TryGetValue(name, out var hub)) return Fault(404, AmqpErrors.NotFound, NotFound(name, hubs));
         if (type == HubType) return RequestNode.Answer(200, "OK", Describe(hub));

@@ -63,13 +63,14 @@ internal sealed class ProducerLink
         // Nor does the library hold a sender to its credit. Twice as much, since some may be on their way while credit is counted.
         if (Interlocked.Increment(ref _unacknowledged) > 2 * Credit)
         {
-            Close(AmqpErrors.CreditExceeded, $"More than {2 * Credit} messages wait to be acknowledged; the credit was {Credit}.");
+            Close(AmqpErrors.CreditExceeded, $"More than {2 * Credit} messages are unacknowledged; the credit was {Credit}.");
             return;
         }
 
         if (message.Bytes.Length > LargestMessage)
         {
-            Reject(message, AmqpErrors.TooLarge, $"The message has {message.Bytes.Length} bytes; {LargestMessage} are the most. Send smaller batches.");
+            Reject(message, AmqpErrors.TooLarge,
+                $"The message has {message.Bytes.Length} bytes; the maximum is {LargestMessage}. Send smaller batches.");
             return;
         }
 
@@ -98,7 +99,7 @@ internal sealed class ProducerLink
         catch (AmqpException e)
         {
             // The client has left; it sends again what was not acknowledged.
-            _logger.LogDebug(e, "A sender to the hub '{Hub}' left before its events were acknowledged.", _hub.Name);
+            _logger.LogDebug(e, "A sender to the hub '{Hub}' disconnected before its events were acknowledged.", _hub.Name);
         }
     }
 

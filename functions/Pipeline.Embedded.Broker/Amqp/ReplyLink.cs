@@ -34,7 +34,7 @@ internal sealed class ReplyLink
             if (_waiting.Count > MostWaiting)
             {
                 _waiting.Clear();
-                _link.Close(TimeSpan.Zero, AmqpErrors.Error(AmqpErrors.LimitExceeded, $"More than {MostWaiting} answers wait to be taken."));
+                _link.Close(TimeSpan.Zero, AmqpErrors.Error(AmqpErrors.LimitExceeded, $"More than {MostWaiting} responses are pending."));
                 return;
             }
 

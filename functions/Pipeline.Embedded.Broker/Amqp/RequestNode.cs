@@ -58,7 +58,8 @@ internal sealed class RequestNode(Func<Message, Message> answer)
         var raw = ((RawMessage)message).Bytes;
         if (raw.Length > LargestRequest)
         {
-            link.DisposeMessage(message, new Rejected { Error = AmqpErrors.Error(AmqpErrors.TooLarge, $"A request takes at most {LargestRequest} bytes.") }, true);
+            link.DisposeMessage(message,
+                new Rejected { Error = AmqpErrors.Error(AmqpErrors.TooLarge, $"A request must not exceed {LargestRequest} bytes.") }, true);
             return;
         }
 

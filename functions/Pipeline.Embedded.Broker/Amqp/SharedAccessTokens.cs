@@ -46,7 +46,7 @@ internal sealed class SharedAccessTokens
             || !parts.TryGetValue("se", out var expiry) || !parts.TryGetValue("skn", out var name)
             || !long.TryParse(expiry, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) || seconds > DateTimeOffset.MaxValue.ToUnixTimeSeconds())
         {
-            fault = "The shared access signature lacks sr, sig, se or skn, or its expiry is not a number.";
+            fault = "The shared access signature is missing sr, sig, se or skn, or its expiry is not a number.";
             return false;
         }
 
@@ -56,14 +56,14 @@ internal sealed class SharedAccessTokens
         var isBase64 = Convert.TryFromBase64String(Uri.UnescapeDataString(signature), given, out var length) && length == signed.Length;
         if (!(CryptographicOperations.FixedTimeEquals(given, signed) & isBase64 & Uri.UnescapeDataString(name) == _keyName))
         {
-            fault = $"The shared access signature is not made with the key '{_keyName}' of this endpoint. Take the connection string that the endpoint shows at its start.";
+            fault = $"The shared access signature is not signed with the key '{_keyName}' of this endpoint. Use the connection string printed at startup.";
             return false;
         }
 
         var expiresAt = DateTimeOffset.FromUnixTimeSeconds(seconds);
         if (expiresAt <= _time.GetUtcNow())
         {
-            fault = $"The shared access signature has expired at {expiresAt:u}.";
+            fault = $"The shared access signature expired at {expiresAt:u}.";
             return false;
         }
 

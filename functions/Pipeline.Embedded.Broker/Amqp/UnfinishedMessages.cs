@@ -70,7 +70,7 @@ internal sealed class UnfinishedMessages
             {
                 0xc0 => (list[2], 3),
                 0xd0 => (BinaryPrimitives.ReadUInt32BigEndian(list[5..]), 9),
-                _ => throw new FormatException("A transfer is a list."),
+                _ => throw new FormatException("A transfer must be a list."),
             };
             for (; fields > 0; fields--) at += AmqpValues.Length(list[at..]);
             return frameLength - FrameHeader - before - at;

@@ -33,10 +33,10 @@ internal static class WebSocketHandshake
         var protocol = s_protocols.FirstOrDefault(headers.GetValueOrDefault("Sec-WebSocket-Protocol", "").Split(',', StringSplitOptions.TrimEntries).Contains);
         if (path.TrimEnd('/') != Path || protocol is null || !headers.TryGetValue("Sec-WebSocket-Key", out var key))
         {
-            const string Advice = "This port speaks AMQP, plainly or through a web socket at " + Path + ".\n";
+            const string Advice = "This port speaks AMQP, directly or over a WebSocket at " + Path + ".\n";
             await plain.WriteAsync(Encoding.ASCII.GetBytes(
                 $"HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: {Advice.Length}\r\nConnection: close\r\n\r\n{Advice}"));
-            throw new IOException($"The client asked for '{path}' over HTTP.");
+            throw new IOException($"The client requested '{path}' over HTTP.");
         }
 
         var accept = Convert.ToBase64String(Sha1(key + AcceptSuffix));
@@ -54,7 +54,7 @@ internal static class WebSocketHandshake
         while (!request.AsSpan(0, length).EndsWith("\r\n\r\n"u8))
         {
             var read = length < LongestRequest ? await stream.ReadAsync(request.AsMemory(length)) : 0;
-            length += read > 0 ? read : throw new IOException($"The client's HTTP request does not end within {LongestRequest} bytes.");
+            length += read > 0 ? read : throw new IOException($"The client's HTTP request exceeds {LongestRequest} bytes.");
         }
 
         return Encoding.ASCII.GetString(request, 0, length);

@@ -79,7 +79,7 @@ internal sealed class KafkaConnection : IDisposable
         }
         catch (FormatException e)
         {
-            _services.Logger.LogWarning("A Kafka client was cut off: {Reason}", e.Message);
+            _services.Logger.LogWarning("A Kafka client was disconnected: {Reason}", e.Message);
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException or OperationCanceledException)
         {
@@ -93,11 +93,11 @@ internal sealed class KafkaConnection : IDisposable
     private int CheckLength(int length)
     {
         const int TlsHello = 0x160301;
-        if (length >> 8 == TlsHello) throw new FormatException("It speaks TLS. Set its security protocol to SASL_PLAINTEXT.");
+        if (length >> 8 == TlsHello) throw new FormatException("It uses TLS. Set its security protocol to SASL_PLAINTEXT.");
         var largest = _handler.IsAuthenticated ? LargestRequest : LargestRequestOfAStranger;
         return length >= SmallestRequest && length <= largest
             ? length
-            : throw new FormatException($"It announced a request of {length} bytes; {SmallestRequest} to {largest} are possible.");
+            : throw new FormatException($"It announced a request of {length} bytes; the valid range is {SmallestRequest} to {largest}.");
     }
 
     private async Task<MessageWriter?> AnswerAsync(Request request)
@@ -132,17 +132,17 @@ internal sealed class KafkaConnection : IDisposable
             }
             catch (FormatException e)
             {
-                _services.Logger.LogWarning("A Kafka client was cut off: {Reason}", e.Message);
+                _services.Logger.LogWarning("A Kafka client was disconnected: {Reason}", e.Message);
                 Dispose();
             }
             catch (Exception e) when (e is IOException or ObjectDisposedException or OperationCanceledException)
             {
-                _services.Logger.LogDebug(e, "A Kafka client left before it was answered.");
+                _services.Logger.LogDebug(e, "A Kafka client disconnected before the response was sent.");
                 Dispose();
             }
             catch (Exception e)
             {
-                _services.Logger.LogError(e, "A request of a Kafka client could not be answered.");
+                _services.Logger.LogError(e, "A Kafka client request failed.");
                 Dispose();
             }
         }

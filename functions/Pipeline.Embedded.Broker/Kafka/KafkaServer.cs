@@ -67,7 +67,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         }
         catch (Exception e)
         {
-            _services.Logger.LogError(e, "The connection of a Kafka client has failed.");
+            _services.Logger.LogError(e, "A Kafka client connection failed.");
         }
 
         _clients.TryRemove(client, out _);

@@ -18,11 +18,11 @@ internal sealed class PlainCredentials(string key)
     public string? FindFault(ReadOnlySpan<byte> token)
     {
         if (Encoding.UTF8.GetString(token).Split('\0') is not [_, User, var password])
-            return $"The user is not {User}. Take that as the user, and the endpoint's connection string as the password.";
+            return $"The username must be {User}. Use the endpoint's connection string as the password.";
         var parts = password.Split(';', StringSplitOptions.TrimEntries);
         // The name is proved with the key, so that an answer does not tell which of them was right.
         var isRight = CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(Find(parts, KeyPart)), _key) & Find(parts, NamePart) == EventHubsKey.Name;
-        return isRight ? null : $"The password is not this endpoint's connection string: it lacks the key '{EventHubsKey.Name}' that the endpoint keeps in {EventHubsKey.FileName}.";
+        return isRight ? null : $"The password is not this endpoint's connection string: it lacks the key '{EventHubsKey.Name}' stored in {EventHubsKey.FileName}.";
     }
 
     private static string Find(string[] parts, string name) =>

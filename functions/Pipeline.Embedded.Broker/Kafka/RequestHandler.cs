@@ -10,7 +10,8 @@ internal sealed class RequestHandler(KafkaServices services, int port) : IDispos
 {
     // As clients are told to write it: librdkafka goes on with a connection whose name it knows, and makes another one for any other.
     private const string Host = "localhost";
-    private const string NoTransactions = "Transactions are not served. Remove the transactional id; the idempotent producer works without.";
+    private const string NoTransactions =
+        "Transactions are not supported. Remove the transactional ID; the idempotent producer works without it.";
 
     private readonly TopicReader _reader = new(services.Hubs, services.Time, services.Logger);
 
@@ -24,13 +25,14 @@ internal sealed class RequestHandler(KafkaServices services, int port) : IDispos
     {
         if (!ApiVersions.AreServed(header.Api, header.Version))
         {
-            if (header.Api != ApiKey.ApiVersions) throw new FormatException($"The request {header.Api} is not served in version {header.Version}.");
+            if (header.Api != ApiKey.ApiVersions) throw new FormatException(
+                $"The request {header.Api} is not supported in version {header.Version}.");
             ApiVersions.Write(to, ErrorCode.UnsupportedVersion);
             return true;
         }
 
         if (!IsAuthenticated && header.Api is not (ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate))
-            throw new FormatException("The client has not said who it is. Set its security protocol to SASL_PLAINTEXT and its mechanism to PLAIN.");
+            throw new FormatException("The client has not authenticated. Set its security protocol to SASL_PLAINTEXT and its mechanism to PLAIN.");
 
         switch (header.Api)
         {

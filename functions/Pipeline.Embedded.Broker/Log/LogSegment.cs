@@ -62,7 +62,7 @@ internal sealed class LogSegment : IDisposable
             && long.TryParse(numbers[0], NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
             && long.TryParse(numbers[1], NumberStyles.None, CultureInfo.InvariantCulture, out var sequence)
             ? new LogSegment(path, offset, sequence, OpenFile(path, FileMode.Open))
-            : throw new LogDamagedException($"{path} is not a file of an event log: its name should be OFFSET-SEQUENCENUMBER{Extension}. Move it elsewhere.");
+            : throw new LogDamagedException($"{path} is not an event log segment: its name should be OFFSET-SEQUENCENUMBER{Extension}. Move it elsewhere.");
     }
 
     /// <summary>Whether nobody knows what is on the disk behind <see cref="End"/>: nothing may be written there.</summary>
@@ -183,8 +183,9 @@ internal sealed class LogSegment : IDisposable
 
     /// <summary>What to say where a group is not what was written.</summary>
     public LogDamagedException Damaged(long offset) => new(
-        $"The event log is damaged: {Path} holds no intact events at byte {offset - BaseOffset} (offset {offset}), though they were stored. "
-        + "Put the file back from a copy, read on from a later position, or delete the partition's folder to start it empty.");
+        $"The event log is corrupt: {Path} contains no intact events at byte {offset - BaseOffset} (offset {offset}), "
+        + "though they were stored. Restore the file from a backup, resume from a later position, "
+        + "or delete the partition's folder to start it empty.");
 
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();

@@ -74,12 +74,13 @@ internal sealed class PartitionLog : IDisposable
             {
                 if (segments[i - 1].End == segments[i].BaseOffset) continue;
                 throw new LogDamagedException(
-                    $"The event log is damaged: {segments[i - 1].Path} ends at offset {segments[i - 1].End}, and the next file starts at "
-                    + $"{segments[i].BaseOffset}. Put the missing file back from a copy, or delete the partition's folder to start it empty.");
+                    $"The event log is corrupt: {segments[i - 1].Path} ends at offset {segments[i - 1].End}, but the next file starts at "
+                    + $"{segments[i].BaseOffset}. Restore the missing file from a backup, "
+                    + "or delete the partition's folder to start it empty.");
             }
 
             var (next, torn) = SegmentRecovery.Recover(segments[^1]);
-            if (torn > 0) logger.LogWarning("{File}: cut off {Bytes} bytes that an interrupted write had left; no acknowledged event was in them.", segments[^1].Path, torn);
+            if (torn > 0) logger.LogWarning("{File}: truncated {Bytes} bytes left by an interrupted write; no acknowledged event was lost.", segments[^1].Path, torn);
             return new PartitionLog(folder, segments, next, options, time, logger);
         }
         catch
@@ -172,7 +173,8 @@ internal sealed class PartitionLog : IDisposable
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private IOException NotWritable(Exception cause) =>
-        new($"The event log {_folder} takes no more events since writing it failed: {cause.Message} Free space or repair the disk, and start again.", cause);
+        new($"The event log {_folder} no longer accepts events because a write failed: {cause.Message} Free up space or repair the disk, "
+            + "then restart.", cause);
 
     private LogCursor Find(LogPosition position)
     {
@@ -359,12 +361,12 @@ internal sealed class PartitionLog : IDisposable
                 }
 
                 expired.Delete();
-                _logger.LogInformation("{File}: deleted, its events were older or more than the hub keeps.", expired.Path);
+                _logger.LogInformation("{File}: deleted, as its events exceeded the hub's retention time or size.", expired.Path);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or LogDamagedException)
         {
-            _logger.LogError(e, "{Folder}: what is too old could not be deleted.", _folder);
+            _logger.LogError(e, "{Folder}: expired segments could not be deleted.", _folder);
         }
     }
 }

@@ -80,7 +80,7 @@ internal static class EventHubsSettings
         if (section[key] is not { } text) return usual;
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= least && number <= most
             ? number
-            : throw new EmbeddedHostException($"The setting {section.Path}:{key} is '{text}'; it must be a whole number from {least} to {most}.");
+            : throw new EmbeddedHostException($"The setting {section.Path}:{key} is '{text}'; it must be an integer between {least} and {most}.");
     }
 
     private static void Refuse(IConfigurationSection section, params string[] known)

@@ -15,7 +15,7 @@ internal sealed class ActivityTriggerBinding(ActivityTriggerAttribute attribute)
 
     public override string Type => "activityTrigger";
 
-    public override string AllowedTypes => "any type that JSON can be read into";
+    public override string AllowedTypes => "any JSON-deserialisable type";
 
     public override bool AllowsDurableClient => false;
 

@@ -177,7 +177,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         }
 
         if (!_keysAreNew) return;
-        writer.WriteLine($"Function key (kept in {KeysPath} and not shown again, with lesser ones for submitters and readers): {FunctionKey}");
+        writer.WriteLine($"Function key (stored in {KeysPath} and not shown again, along with the submitter and reader keys): {FunctionKey}");
         writer.WriteLine();
     }
 
@@ -225,7 +225,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SqliteException or InvalidDataException)
         {
-            throw new EmbeddedHostException($"The task hub in {Root} cannot be opened: {e.Message}", e);
+            throw new EmbeddedHostException($"Cannot open the task hub in {Root}: {e.Message}", e);
         }
     }
 
@@ -254,7 +254,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or LogDamagedException)
         {
-            throw new EmbeddedHostException($"The event hubs in {Root} cannot be opened: {e.Message}", e);
+            throw new EmbeddedHostException($"Cannot open the event hubs in {Root}: {e.Message}", e);
         }
     }
 
@@ -265,7 +265,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         using var abort = timeout.Token.Register(_abort.Cancel);
         var stopping = StopPartsAsync(timeout.Token);
         if (await Task.WhenAny(stopping, GraceAsync(timeout.Token)) == stopping) await stopping;
-        else _loggers.CreateLogger<EmbeddedHost>().LogWarning("Functions still run that do not heed their cancellation token; not waiting for them");
+        else _loggers.CreateLogger<EmbeddedHost>().LogWarning("Some functions ignore their cancellation token and are still running; not waiting");
         await timeout.CancelAsync();
     }
 

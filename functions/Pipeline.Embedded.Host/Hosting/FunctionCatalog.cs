@@ -92,7 +92,7 @@ internal sealed class FunctionCatalog
             .Where(group => group.Count() > 1)
             .Select(group =>
                 $"{group.Count()} functions are named '{group.Key}': {string.Join(", ", group.Select(f => f.EntryPoint))}. " +
-                "Function names are unique without regard to case."));
+                "Function names must be unique, ignoring case."));
         faults.AddRange(TriggerBindings.Conflicts(functions));
         if (faults.Count > 0)
             throw new EmbeddedHostException($"The functions cannot be hosted.{string.Concat(faults.Select(f => $"\n  - {f}"))}");
@@ -113,7 +113,7 @@ internal sealed class FunctionCatalog
             .Select(found => $"\n  - {found.function.EntryPoint}: {found.missing}")
             .ToList();
         if (faults.Count > 0)
-            throw new EmbeddedHostException($"Dependency injection cannot make these functions' classes.{string.Concat(faults)}");
+            throw new EmbeddedHostException($"Dependency injection cannot create these function classes.{string.Concat(faults)}");
     }
 
     private static string? Missing(Type type, IServiceProviderIsService services)
@@ -126,7 +126,7 @@ internal sealed class FunctionCatalog
             : constructors[0].GetParameters().FirstOrDefault(p => !p.HasDefaultValue && !IsService(p, services));
         return missing is null
             ? null
-            : $"no service is registered for its constructor's parameter '{missing.Name}' ({Readable(missing.ParameterType)}). " +
+            : $"no service is registered for its constructor parameter '{missing.Name}' ({Readable(missing.ParameterType)}). " +
               "Register one where the app configures its services.";
     }
 
@@ -145,13 +145,13 @@ internal sealed class FunctionCatalog
         var where = $"{method.ReflectedType!.FullName}.{method.Name}";
         if (string.IsNullOrWhiteSpace(name)) throw Fault(where, "its function name is empty.");
         if (!method.IsPublic || !method.ReflectedType.IsVisible)
-            throw Fault(where, "it is not public. A function is a public method of a public class.");
+            throw Fault(where, "it is not public. A function must be a public method of a public class.");
         if (method.IsGenericMethodDefinition || method.ReflectedType.ContainsGenericParameters)
-            throw Fault(where, "it is generic. A function and its class are not.");
+            throw Fault(where, "it is generic. Neither a function nor its class may be generic.");
         if (method.ReflectedType.IsAbstract && !method.IsStatic)
             throw Fault(where, "its class is abstract. Make the method static or the class concrete.");
         if (method.ReturnType == typeof(void) && method.IsDefined(typeof(AsyncStateMachineAttribute)))
-            throw Fault(where, "it is 'async void', so its end cannot be awaited. Return Task.");
+            throw Fault(where, "it is 'async void', so it cannot be awaited. Return Task.");
 
         var parameters = method.GetParameters();
         var marked = parameters
@@ -161,8 +161,8 @@ internal sealed class FunctionCatalog
         if (marked.Count != 1)
         {
             throw Fault(where, marked.Count == 0
-                ? "no parameter has a trigger. Put one on the parameter that takes its payload, for instance [HttpTrigger]."
-                : $"{marked.Count} parameters have a trigger: {string.Join(", ", marked.Select(p => p.parameter.Name))}. Leave one.");
+                ? "no parameter has a trigger. Add one to the parameter that receives the payload, e.g. [HttpTrigger]."
+                : $"{marked.Count} parameters have a trigger: {string.Join(", ", marked.Select(p => p.parameter.Name))}. Keep only one.");
         }
 
         var (payload, trigger) = marked[0];
@@ -183,7 +183,7 @@ internal sealed class FunctionCatalog
         if (parameter.ParameterType.IsByRef || parameter.ParameterType.IsByRefLike) throw ByRef(parameter, where);
         return binding.BindTrigger(parameter) ?? throw Fault(
             where,
-            $"its parameter '{parameter.Name}' is {Readable(parameter.ParameterType)}, but what a {binding.Kind} trigger gives is " +
+            $"its parameter '{parameter.Name}' is {Readable(parameter.ParameterType)}, but the {binding.Kind} trigger binds to " +
             $"{binding.AllowedTypes}.");
     }
 
@@ -200,18 +200,18 @@ internal sealed class FunctionCatalog
                 throw Fault(where, $"its parameter '{parameter.Name}' has [DurableClient] and must be DurableTaskClient.");
             return binding.AllowsDurableClient
                 ? _ => new ValueTask<object?>(client())
-                : throw Fault(where, $"its parameter '{parameter.Name}' is a client of the task hub, which an {binding.Kind} " +
-                    "cannot have. Use the context that its trigger gives.");
+                : throw Fault(where, $"its parameter '{parameter.Name}' is a task hub client, which an {binding.Kind} " +
+                    "cannot have. Use the context that its trigger provides.");
         }
 
         if (parameter.GetCustomAttribute<BindingAttribute>() is { } input)
         {
             throw Fault(where, $"its parameter '{parameter.Name}' has [{input.GetType().Name.Replace("Attribute", "")}], which the " +
-                "embedded host does not bind.");
+                "embedded host does not support.");
         }
 
         if (type == typeof(DurableTaskClient))
-            throw Fault(where, $"nothing can give its parameter '{parameter.Name}' (DurableTaskClient) a value. Did you forget [DurableClient]?");
+            throw Fault(where, $"its parameter '{parameter.Name}' (DurableTaskClient) cannot be bound. Did you forget [DurableClient]?");
         if (binding.BindOther(parameter) is { } bound) return bound;
         if (parameter.HasDefaultValue)
         {
@@ -219,11 +219,11 @@ internal sealed class FunctionCatalog
             return _ => new ValueTask<object?>(value);
         }
 
-        throw Fault(where, $"nothing can give its parameter '{parameter.Name}' ({Readable(type)}) a value.");
+        throw Fault(where, $"its parameter '{parameter.Name}' ({Readable(type)}) cannot be bound.");
     }
 
     private static EmbeddedHostException ByRef(ParameterInfo parameter, string where) =>
-        Fault(where, $"its parameter '{parameter.Name}' is passed by reference, which an asynchronous call cannot do.");
+        Fault(where, $"its parameter '{parameter.Name}' is passed by reference, which asynchronous calls do not support.");
 
     internal static EmbeddedHostException Fault(string where, string what) => new($"{where}: {what}");
 

@@ -47,14 +47,14 @@ internal sealed class FunctionInvoker
         prepare?.Invoke(context);
         using var scope = _logger.BeginScope(new InvocationScope(context));
         var debug = _logger.IsEnabled(LogLevel.Debug);
-        if (debug) _logger.LogDebug("{Function} starts", function.Name);
+        if (debug) _logger.LogDebug("{Function} started", function.Name);
         await _pipeline(context);
-        if (debug) _logger.LogDebug("{Function} has ended", function.Name);
+        if (debug) _logger.LogDebug("{Function} finished", function.Name);
         return context;
     }
 
     private static Task RunFunctionAsync(FunctionContext context) => context is EmbeddedFunctionContext embedded
         ? embedded.RunAsync()
         : throw new InvalidOperationException(
-            $"A middleware passed on a {context.GetType().Name} of its own making; pass on the context that it was given.");
+            $"A middleware passed on its own {context.GetType().Name}; it must pass on the context that it received.");
 }

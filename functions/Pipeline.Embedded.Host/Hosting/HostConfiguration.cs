@@ -92,7 +92,7 @@ internal static class HostConfiguration
     {
         using var document = Read(path);
         if (!document.RootElement.TryGetProperty("version", out var version) || version.ToString() != "2.0")
-            throw new EmbeddedHostException($"{path}: it needs \"version\": \"2.0\".");
+            throw new EmbeddedHostException($"{path}: \"version\": \"2.0\" is required.");
         CheckLogLevels(document.RootElement, path);
         try
         {
@@ -133,7 +133,7 @@ internal static class HostConfiguration
             throw new EmbeddedHostException($"{path} is encrypted. Decrypt it with 'func settings decrypt'.");
         if (!document.RootElement.TryGetProperty("Values", out var values)) return;
         if (values.ValueKind != JsonValueKind.Object)
-            throw new EmbeddedHostException($"{path}: \"Values\" must be an object of names and texts.");
+            throw new EmbeddedHostException($"{path}: \"Values\" must be an object with string values.");
 
         // They stand for environment variables, in which two underscores separate the parts of a name.
         configuration.AddInMemoryCollection(values.EnumerateObject().Select(value =>
@@ -153,11 +153,11 @@ internal static class HostConfiguration
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new EmbeddedHostException($"{path} cannot be read: {e.Message}", e);
+            throw new EmbeddedHostException($"Cannot read {path}: {e.Message}", e);
         }
 
         if (document.RootElement.ValueKind == JsonValueKind.Object) return document;
         document.Dispose();
-        throw new EmbeddedHostException($"{path} must hold a JSON object.");
+        throw new EmbeddedHostException($"{path} must contain a JSON object.");
     }
 }

@@ -20,7 +20,7 @@ internal sealed partial class HostSettings
         if (!HubNames().IsMatch(HubName))
         {
             throw new EmbeddedHostException(
-                $"host.json: extensions.durableTask.hubName is '{HubName}'; a hub's name has 3 to 45 letters and digits and starts with a letter.");
+                $"host.json: extensions.durableTask.hubName is '{HubName}'; it must have 3 to 45 letters and digits and start with a letter.");
         }
 
         EventHubs = new Lazy<EventHubTriggerSettings>(() => EventHubTriggerSettings.Read(configuration));
@@ -62,7 +62,8 @@ internal sealed partial class HostSettings
     /// <exception cref="EmbeddedHostException">There is no such setting.</exception>
     public string Resolve(string text, string where) => SettingReference().Replace(text, match =>
         _configuration[match.Groups[1].Value.Replace("__", ":")] ?? throw FunctionCatalog.Fault(
-            where, $"'{text}' names the setting {match.Groups[1].Value}, which is not set. Set it in local.settings.json or the environment."));
+            where, $"'{text}' refers to the setting {match.Groups[1].Value}, which is not set. "
+                + "Set it in local.settings.json or the environment."));
 
     /// <summary>Puts settings in the place of <c>%Name%</c> in an attribute's text; null where one of them is missing or blank.</summary>
     /// <param name="text">The text.</param>
@@ -86,7 +87,7 @@ internal sealed partial class HostSettings
         // No variable of a Linux shell has a dot in its name, so that underscores do as well.
         var key = new[] { $"AzureWebJobs.{functionName}.Disabled", $"AzureWebJobs:{functionName}:Disabled" }
             .FirstOrDefault(key => _configuration[key]?.Trim().ToUpperInvariant() is "TRUE" or "1");
-        return key is null ? null : $"the setting {key} says so";
+        return key is null ? null : $"by the setting {key}";
     }
 
     private string? Setting(string name) => _configuration[name.Replace("__", ":")]?.Trim();
@@ -98,7 +99,7 @@ internal sealed partial class HostSettings
         return int.TryParse(text, out var value) && value > 0
             ? value
             : throw new EmbeddedHostException(
-                $"host.json: {key[(Section.Length + 1)..].Replace(':', '.')} is '{text}'; it must be an integer above 0.");
+                $"host.json: {key[(Section.Length + 1)..].Replace(':', '.')} is '{text}'; it must be a positive integer.");
     }
 
     [GeneratedRegex("^[A-Za-z][A-Za-z0-9]{2,44}$")]

@@ -17,7 +17,9 @@ internal sealed class OutputBindings(HostSettings settings, EventHubSenders send
         {
             if (resultType is null) throw FunctionCatalog.Fault(where, $"it has [{Name(ofResult)}] but returns nothing to send.");
             if (trigger == TriggerKind.Http)
-                throw FunctionCatalog.Fault(where, $"it has [{Name(ofResult)}], but what an HTTP function returns is its response. Return a class with one property for each, and mark the response [HttpResult].");
+                throw FunctionCatalog.Fault(where,
+                    $"it has [{Name(ofResult)}], but an HTTP function's return value is its response. "
+                    + "Return a class with one property for each, and mark the response [HttpResult].");
             outputs.Add(Create(ofResult, null, where));
         }
 
@@ -27,14 +29,15 @@ internal sealed class OutputBindings(HostSettings settings, EventHubSenders send
         }
 
         if (outputs.Count > 0 && trigger is TriggerKind.Orchestration or TriggerKind.Entity)
-            throw FunctionCatalog.Fault(where, $"it has an output, which an {trigger} cannot have: it may run again from its history. Send from an activity.");
+            throw FunctionCatalog.Fault(where,
+                $"it has an output binding, which an {trigger} cannot have: it may be replayed from its history. Send from an activity.");
         return outputs;
     }
 
     private EventHubOutputBinding Create(OutputBindingAttribute attribute, PropertyInfo? property, string where) => attribute switch
     {
         EventHubOutputAttribute hub => new EventHubOutputBinding(hub, property, settings, senders, where),
-        _ => throw FunctionCatalog.Fault(where, $"it has [{Name(attribute)}], which the embedded host does not bind."),
+        _ => throw FunctionCatalog.Fault(where, $"it has [{Name(attribute)}], which the embedded host does not support."),
     };
 
     private static string Name(OutputBindingAttribute attribute) => attribute.GetType().Name.Replace("Attribute", "");

@@ -17,16 +17,16 @@ internal sealed record RetryPlan(int MaxRetries, TimeSpan First, TimeSpan Longes
         var attribute = method.GetCustomAttribute<RetryAttribute>();
         if (attribute is null) return null;
         if (kind is not (TriggerKind.Timer or TriggerKind.EventHub))
-            throw FunctionCatalog.Fault(where, $"it has a retry attribute, which a {kind} trigger does not heed. Remove it.");
+            throw FunctionCatalog.Fault(where, $"it has a retry attribute, which the {kind} trigger does not support. Remove it.");
         if (attribute.MaxRetryCount < -1)
-            throw FunctionCatalog.Fault(where, "its retry attribute has a negative count; use -1 for retries without end.");
+            throw FunctionCatalog.Fault(where, "its retry attribute has a negative count; use -1 for unlimited retries.");
         return attribute switch
         {
             FixedDelayRetryAttribute fixedDelay =>
                 Plan(Interval(fixedDelay.DelayInterval, where), Interval(fixedDelay.DelayInterval, where)),
             ExponentialBackoffRetryAttribute backoff =>
                 Plan(Interval(backoff.MinimumInterval, where), Interval(backoff.MaximumInterval, where)),
-            _ => throw FunctionCatalog.Fault(where, $"the embedded host does not know its retry attribute {attribute.GetType().Name}."),
+            _ => throw FunctionCatalog.Fault(where, $"the embedded host does not support its retry attribute {attribute.GetType().Name}."),
         };
 
         RetryPlan Plan(TimeSpan first, TimeSpan longest) => new(attribute.MaxRetryCount, first, longest);
@@ -45,5 +45,5 @@ internal sealed record RetryPlan(int MaxRetries, TimeSpan First, TimeSpan Longes
     private static TimeSpan Interval(string text, string where) =>
         TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var interval) && interval >= TimeSpan.Zero
             ? interval
-            : throw FunctionCatalog.Fault(where, $"its retry attribute has the interval '{text}'; write it as 00:00:05.");
+            : throw FunctionCatalog.Fault(where, $"its retry attribute has the invalid interval '{text}'; use the format 00:00:05.");
 }

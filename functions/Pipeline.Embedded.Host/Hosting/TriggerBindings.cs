@@ -19,7 +19,7 @@ internal sealed class TriggerBindings(HostSettings settings)
         ActivityTriggerAttribute activity => new ActivityTriggerBinding(activity),
         EntityTriggerAttribute entity => new EntityTriggerBinding(entity),
         _ => throw FunctionCatalog.Fault(
-            where, $"the embedded host has no trigger of the kind [{attribute.GetType().Name.Replace("Attribute", "")}]."),
+            where, $"the embedded host does not support the trigger [{attribute.GetType().Name.Replace("Attribute", "")}]."),
     };
 
     /// <summary>Functions that would get in each other's way.</summary>

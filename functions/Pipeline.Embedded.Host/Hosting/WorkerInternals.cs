@@ -40,7 +40,7 @@ internal static class WorkerInternals
 
     private static ConstructorInvoker ConstructorOf(Type type, int parameters) =>
         ConstructorInvoker.Create(type.GetConstructors(Instance).SingleOrDefault(constructor => constructor.GetParameters().Length == parameters)
-            ?? throw Changed(type, $"a constructor of {parameters} parameters"));
+            ?? throw Changed(type, $"a constructor with {parameters} parameters"));
 
     private static EmbeddedHostException Changed(Type type, string what) => new(
         $"{type.Assembly.GetName().Name} {type.Assembly.GetName().Version} no longer has {what}, which the embedded host needs. Use the version that this app was built with.");

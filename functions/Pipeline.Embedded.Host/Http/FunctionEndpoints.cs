@@ -90,7 +90,7 @@ internal sealed class FunctionEndpoints(FunctionInvoker invoker, HostKeys keys, 
                 catch (Exception e) when (e is InvalidOperationException or RouteCreationException or ArgumentException)
                 {
                     throw FunctionCatalog.Fault(
-                        function.EntryPoint, $"its route '{binding.Template}' has the constraint '{policy.Content}', which is not one: {e.Message}");
+                        function.EntryPoint, $"its route '{binding.Template}' has the invalid constraint '{policy.Content}': {e.Message}");
                 }
             }
         }
@@ -111,12 +111,13 @@ internal sealed class FunctionEndpoints(FunctionInvoker invoker, HostKeys keys, 
         }
         catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
         {
-            _logger.LogDebug("{Function}: the client went away", function.Name);
+            _logger.LogDebug("{Function}: the client disconnected", function.Name);
         }
         catch (BadHttpRequestException e)
         {
             // What the server itself refuses, such as a body over its limit, keeps its own status.
-            _logger.LogWarning("{Function}: {Method} {Path} is refused: {Fault}", function.Name, http.Request.Method, http.Request.Path, e.Message);
+            _logger.LogWarning(
+                "{Function}: {Method} {Path} was rejected: {Fault}", function.Name, http.Request.Method, http.Request.Path, e.Message);
             Fail(http, e.StatusCode);
         }
         catch (Exception e)

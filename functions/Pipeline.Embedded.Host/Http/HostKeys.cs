@@ -67,7 +67,7 @@ internal sealed record HostKeys(string Master, string Function, string Durable, 
             var keys = JsonSerializer.Deserialize<HostKeys>(File.ReadAllText(path), s_json);
             return new[] { keys?.Master, keys?.Function, keys?.Durable }.All(key => key?.Length >= 20) && keys!.Submitter is null or { Length: >= 20 } && keys.Reader is null or { Length: >= 20 }
                 ? keys!
-                : throw new EmbeddedHostException($"{path} lacks a key, or one is shorter than 20 characters. {advice}");
+                : throw new EmbeddedHostException($"{path} is missing a key, or one is shorter than 20 characters. {advice}");
         }
         catch (JsonException e)
         {

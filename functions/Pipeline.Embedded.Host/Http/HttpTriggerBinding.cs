@@ -52,7 +52,7 @@ internal sealed class HttpTriggerBinding : TriggerBinding
 
     public override string Detail => $"[{MethodList}] /{Template}";
 
-    public override string AllowedTypes => "HttpRequest, or a type that the body's JSON can be read into";
+    public override string AllowedTypes => "HttpRequest, or a type that the JSON body can be deserialised into";
 
     public override ParameterBinder BindTrigger(ParameterInfo parameter) => parameter.ParameterType == typeof(HttpRequest)
         ? context => new ValueTask<object?>(Http(context).Request)

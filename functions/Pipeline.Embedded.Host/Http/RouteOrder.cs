@@ -38,8 +38,9 @@ internal sealed class RouteOrder(ParameterPolicyFactory policies)
                 .Where(group => group.Key != route);
             foreach (var group in taken)
             {
-                yield return $"Function '{route.Function.Name}' gets no {string.Join(" or ", group)} requests to /{route.Http.Template}: " +
-                    $"'{group.Key.Function.Name}' (/{group.Key.Http.Template}) takes them. As on Azure, functions are tried by name and the " +
+                yield return $"Function '{route.Function.Name}' receives no {string.Join(" or ", group)} requests to " +
+                    $"/{route.Http.Template}: " +
+                    $"'{group.Key.Function.Name}' (/{group.Key.Http.Template}) shadows it. As on Azure, functions are tried by name and the " +
                     $"first match wins. Rename one so that '{route.Function.Name}' sorts first, or change a route.";
             }
         }

@@ -26,7 +26,7 @@ internal static class WebServer
         if (!url.IsAbsoluteUri || url.Scheme != Uri.UriSchemeHttp || url.PathAndQuery != "/")
         {
             throw new EmbeddedHostException(
-                $"'{url}' is not an address to listen on. Give scheme, host and port, for instance http://127.0.0.1:7071.");
+                $"'{url}' is not a valid listen address. Specify scheme, host and port, e.g. http://127.0.0.1:7071.");
         }
 
         // The empty builder saves much of the start: no configuration files, no log providers, no services that are not asked for.
@@ -83,7 +83,7 @@ internal static class WebServer
         {
             throw new EmbeddedHostException(
                 $"Port {url.Port} of {url.Host} is in use by another program. Stop it, or choose another port with " +
-                $"--port {url.Port + 1}; 0 takes any free one.", e);
+                $"--port {url.Port + 1}; 0 picks a free one.", e);
         }
         catch (Exception e) when (e is SocketException or IOException)
         {
@@ -105,7 +105,7 @@ internal static class WebServer
         else if (url.IsLoopback && url.Port == 0) kestrel.Listen(IPAddress.Loopback, 0);
         else if (url.IsLoopback) kestrel.ListenLocalhost(url.Port);
         else throw new EmbeddedHostException(
-            $"'{url.Host}' is not an address to listen on. Use 127.0.0.1, localhost, an address of this machine, or 0.0.0.0 for all.");
+            $"'{url.Host}' is not a valid listen address. Use 127.0.0.1, localhost, an address of this machine, or 0.0.0.0 for all.");
     }
 
     private sealed class QuietLifetime : IHostLifetime

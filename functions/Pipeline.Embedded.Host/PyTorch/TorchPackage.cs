@@ -31,7 +31,7 @@ internal sealed class TorchPackage(TorchRelease release, Lazy<ISettings> setting
             ? new TorchPackage(release, new Lazy<ISettings>(() => Settings.LoadDefaultSettings(root: null)), log) : null;
 
     /// <inheritdoc/>
-    public string Summary => $"the first training downloads PyTorch {TorchRelease.Version} ({ByteSize.Format(release.Bytes)})";
+    public string Summary => $"the first training job downloads PyTorch {TorchRelease.Version} ({ByteSize.Format(release.Bytes)})";
 
     private string Packages => SettingsUtility.GetGlobalPackagesFolder(settings.Value);
 
@@ -49,7 +49,7 @@ internal sealed class TorchPackage(TorchRelease release, Lazy<ISettings> setting
     /// <inheritdoc/>
     public string Fetch()
     {
-        log.LogWarning("Downloading PyTorch {Version} ({Size}), once on this machine", TorchRelease.Version, ByteSize.Format(release.Bytes));
+        log.LogWarning("Downloading PyTorch {Version} ({Size}), once per machine", TorchRelease.Version, ByteSize.Format(release.Bytes));
         return FetchAsync(_ => { }, CancellationToken.None).GetAwaiter().GetResult();
     }
 
@@ -76,14 +76,14 @@ internal sealed class TorchPackage(TorchRelease release, Lazy<ISettings> setting
             }
         }
         throw new TorchUnavailableException($"Training needs PyTorch, which could not be downloaded: {(faults.Count == 0 ? "NuGet has no sources" : string.Join("; ", faults))}. "
-            + $"Connect this machine to the network and try again, or bring the package {release.Id} {TorchRelease.Version} to it and name its folder: dotnet nuget add source FOLDER.");
+            + $"Connect this machine to the network and try again, or copy the package {release.Id} {TorchRelease.Version} to it and add its folder: dotnet nuget add source FOLDER.");
     }
 
     private async Task<bool> FetchAsync(PackageSource source, Action<double> onProgress, CancellationToken cancellationToken)
     {
         using var cache = new SourceCacheContext { DirectDownload = true, NoCache = true };
         var feed = await Repository.Factory.GetCoreV3(source).GetResourceAsync<FindPackageByIdResource>(cancellationToken)
-            ?? throw new InvalidDataException("this is no source of packages");
+            ?? throw new InvalidDataException("not a package source");
         Directory.CreateDirectory(Packages);
         var path = Path.Combine(Packages, $"{release.Id}.{Guid.NewGuid():n}.tmp");
         await using var file = new FileStream(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete, 1, FileOptions.Asynchronous | FileOptions.DeleteOnClose);
@@ -99,7 +99,7 @@ internal sealed class TorchPackage(TorchRelease release, Lazy<ISettings> setting
             {
                 await stop.CancelAsync();
                 await ((Task)download).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                throw new IOException($"nothing has come for {Patience.TotalSeconds:0} s");
+                throw new IOException($"no data received for {Patience.TotalSeconds:0} s");
             }
             onProgress(Math.Min(1, (double)bytes / release.Bytes));
         }
@@ -117,6 +117,6 @@ internal sealed class TorchPackage(TorchRelease release, Lazy<ISettings> setting
         file.Position = 0;
         using var package = new PackageArchiveReader(file, leaveStreamOpen: true);
         if (package.GetContentHash(cancellationToken) != release.ContentHash)
-            throw new InvalidDataException($"what {source.Source} has as {Identity} is not the published package: its SHA-512 differs");
+            throw new InvalidDataException($"{Identity} from {source.Source} is not the published package: its SHA-512 differs");
     }
 }

@@ -88,7 +88,7 @@ internal sealed class BlobListener(
             catch (Exception e)
             {
                 // Once per outage: the store may be away for long.
-                if (!failing) logger.LogError(e, "{Function} cannot look for blobs in {Path}; trying again", function.Name, _pattern.Text);
+                if (!failing) logger.LogError(e, "{Function} cannot poll for blobs in {Path}; retrying", function.Name, _pattern.Text);
                 failing = true;
             }
 
@@ -169,7 +169,7 @@ internal sealed class BlobListener(
             }
             catch (Exception e)
             {
-                logger.LogError(e, "{Function} could not handle {Path}; it is tried again", function.Name, path);
+                logger.LogError(e, "{Function} could not process {Path}; it will be retried", function.Name, path);
             }
             finally
             {
@@ -235,7 +235,7 @@ internal sealed class BlobListener(
         var path = $"{function.Name}/{name}.json";
         await store.WriteAsync(PoisonContainer, path, new MemoryStream(record), WriteCondition.None, CancellationToken.None);
         logger.LogError(
-            "{Function} failed {Attempts} times for {Path} and is not tried again until the blob changes. The last error is in {Record}",
+            "{Function} failed {Attempts} times for {Path} and will not be retried until the blob changes. The last error is in {Record}",
             function.Name, attempts, $"{found.Container}/{found.Path}", $"{PoisonContainer}/{path}");
     }
 

@@ -43,7 +43,7 @@ internal sealed class BlobPathPattern
         catch (InvalidObjectNameException e)
         {
             throw new FormatException(
-                $"The blob path '{text}' does not start with a container: {e.Message} Write container/path, for instance jobs/inbox/{{name}}.", e);
+                $"The blob path '{text}' does not start with a container: {e.Message} Use container/path, e.g. jobs/inbox/{{name}}.", e);
         }
 
         // Without a path, every object of the container is meant.
@@ -65,9 +65,9 @@ internal sealed class BlobPathPattern
                 var end = path.IndexOf('}', i);
                 var name = end < 0 ? "" : path[(i + 1)..end];
                 if (name.Length == 0 || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_') || char.IsAsciiDigit(name[0]))
-                    throw new FormatException($"The blob path '{text}' has a '{{' that no name and '}}' follow.");
+                    throw new FormatException($"The blob path '{text}' has a '{{' that is not followed by a name and '}}'.");
                 if (names.Contains(name, StringComparer.OrdinalIgnoreCase))
-                    throw new FormatException($"The blob path '{text}' has the name '{name}' twice.");
+                    throw new FormatException($"The blob path '{text}' uses the name '{name}' twice.");
                 prefix ??= literal.ToString();
                 regex.Append(Regex.Escape(literal.ToString())).Append($"(?<{name}>.+)");
                 literal.Clear();
@@ -76,7 +76,7 @@ internal sealed class BlobPathPattern
             }
             else if (c == '}')
             {
-                throw new FormatException($"The blob path '{text}' has a '}}' without its '{{'.");
+                throw new FormatException($"The blob path '{text}' has a '}}' without a matching '{{'.");
             }
             else
             {

@@ -15,7 +15,7 @@ internal sealed class BlobTriggerBinding : TriggerBinding
         if (attribute.Connection is { Length: > 0 } connection && connection is not (ObjectStoreFactory.DataAccount or ObjectStoreFactory.HostAccount))
         {
             throw FunctionCatalog.Fault(
-                where, $"its blob trigger has the connection '{connection}'; the embedded host listens to the app's own store, {ObjectStoreFactory.DataAccount} or {ObjectStoreFactory.HostAccount}.");
+                where, $"its blob trigger has the connection '{connection}'; the embedded host only watches the app's store, {ObjectStoreFactory.DataAccount} or {ObjectStoreFactory.HostAccount}.");
         }
 
         try
@@ -36,7 +36,7 @@ internal sealed class BlobTriggerBinding : TriggerBinding
 
     public override string Detail => Pattern.Text;
 
-    public override string AllowedTypes => "Stream, byte[], ReadOnlyMemory<byte>, BinaryData, string, or a type that JSON can be read into";
+    public override string AllowedTypes => "Stream, byte[], ReadOnlyMemory<byte>, BinaryData, string, or a JSON-deserialisable type";
 
     public override ParameterBinder BindTrigger(ParameterInfo parameter)
     {

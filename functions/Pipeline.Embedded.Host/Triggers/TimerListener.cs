@@ -70,7 +70,7 @@ internal sealed class TimerListener(
     private async Task<TimerStatus> FireAsync(TimerStatus status, bool isPastDue)
     {
         if (isPastDue)
-            logger.LogInformation("{Function} was due at {Due:u} and runs now", function.Name, status.Next);
+            logger.LogInformation("{Function} was due at {Due:u} and is running now", function.Name, status.Next);
         var info = new TimerInfo
         {
             IsPastDue = isPastDue,
@@ -93,7 +93,7 @@ internal sealed class TimerListener(
         catch (SqliteException e)
         {
             // A timer that ended for a disk that is full would stand still until the next start.
-            logger.LogError(e, "{Function} has run, which cannot be written down: a restart takes it for missed", function.Name);
+            logger.LogError(e, "{Function} ran, but the run could not be recorded: a restart will treat it as missed", function.Name);
         }
 
         return next;

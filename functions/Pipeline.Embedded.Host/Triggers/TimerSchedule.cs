@@ -27,7 +27,7 @@ internal sealed class TimerSchedule
         {
             return interval > TimeSpan.Zero
                 ? new TimerSchedule(null, interval)
-                : throw new FormatException($"'{text}' is not a time span above zero.");
+                : throw new FormatException($"'{text}' is not a positive time span.");
         }
 
         try
@@ -37,7 +37,7 @@ internal sealed class TimerSchedule
         catch (CronFormatException e)
         {
             throw new FormatException(
-                $"'{text}' is not a schedule: {e.Message} Use six fields (second minute hour day month weekday), for instance " +
+                $"'{text}' is not a valid schedule: {e.Message} Use six fields (second minute hour day month weekday), for example " +
                 "'0 */5 * * * *' for every five minutes, or a time span such as '00:05:00'.", e);
         }
     }

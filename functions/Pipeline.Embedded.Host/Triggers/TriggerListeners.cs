@@ -54,5 +54,5 @@ internal sealed class TriggerListeners(
     }
 
     private IObjectStore Store(HostedFunction function) => services.GetService<IObjectStore>()?.Innermost() ?? throw FunctionCatalog.Fault(
-        function.EntryPoint, "it has a trigger that needs a store of objects, but the app registers no IObjectStore. Call AddPipelineStorage.");
+        function.EntryPoint, "it has a trigger that needs an object store, but the app registers no IObjectStore. Call AddPipelineStorage.");
 }

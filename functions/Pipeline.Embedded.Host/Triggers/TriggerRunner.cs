@@ -43,9 +43,9 @@ internal sealed class TriggerRunner(
         var logs = logger.IsEnabled(level);
         try
         {
-            if (logs) logger.Log(level, "{Function} starts: {Reason}", function.Name, reason);
+            if (logs) logger.Log(level, "{Function} started: {Reason}", function.Name, reason);
             await invoker.InvokeAsync(function, triggerData, cancelled, prepare: context => context.Retries = retries);
-            if (logs) logger.Log(level, "{Function} has ended: {Reason}", function.Name, reason);
+            if (logs) logger.Log(level, "{Function} finished: {Reason}", function.Name, reason);
             return null;
         }
         // Every trigger meets it again and again until the store is back: where it was met says nothing.

@@ -52,7 +52,9 @@ internal static class HistoryMessages
         TimerScheduled e => new() { TimerCreated = new() { FireAt = Time(e.DueAt) } },
         SubOrchestrationScheduled e => new() { SubOrchestrationInstanceCreated = new() { InstanceId = e.InstanceId, Name = e.Name, Input = e.Input, Version = e.Version } },
         EventSent e => new() { EventSent = new() { InstanceId = e.InstanceId, Name = e.Name, Input = e.Payload } },
-        _ => throw new NotSupportedException($"Orchestration '{info.Id}' uses {(@event as ScheduledAction)?.Kind ?? @event.GetType().Name}, which 'serve --worker' does not offer yet."),
+        _ => throw new NotSupportedException(
+            $"Orchestration '{info.Id}' uses {(@event as ScheduledAction)?.Kind ?? @event.GetType().Name}, "
+            + "which 'serve --worker' does not support yet."),
     };
 
     private static P.ExecutionStartedEvent Started(InstanceInfo info, string? input)

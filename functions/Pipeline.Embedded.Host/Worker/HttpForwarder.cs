@@ -25,7 +25,8 @@ internal sealed class HttpForwarder(IHttpForwarder forwarder) : IDisposable
         var error = await forwarder.SendAsync(http, worker.AbsoluteUri, _client, s_config, new Transformer(invocationId));
         if (error == ForwarderError.None) return;
         http.RequestAborted.ThrowIfCancellationRequested();
-        throw new WorkerException($"The worker did not answer: {error}. {http.Features.Get<IForwarderErrorFeature>()?.Exception?.Message}");
+        throw new WorkerException(
+            $"The worker did not respond: {error}. {http.Features.Get<IForwarderErrorFeature>()?.Exception?.Message}");
     }
 
     public void Dispose() => _client.Dispose();

@@ -52,7 +52,7 @@ internal static class OrchestratorMessages
             },
         P.OrchestratorAction.OrchestratorActionTypeOneofCase.SendEvent =>
             new EventSent(at, action.Id, action.SendEvent.Instance.InstanceId, action.SendEvent.Name, action.SendEvent.Data),
-        var other => throw new NotSupportedException($"An orchestrator asks for {other}, which 'serve --worker' does not offer yet."),
+        var other => throw new NotSupportedException($"An orchestrator requested {other}, which 'serve --worker' does not support yet."),
     };
 
     // The engine in the worker gives activities a list of inputs, and this one only ever has one.

@@ -61,7 +61,7 @@ internal sealed class RunningWorker : IAsyncDisposable
         catch (WorkerEndedException)
         {
             await worker.DisposeAsync();
-            throw new WorkerException($"The worker ended at its start:\n{worker.LastLines()}");
+            throw new WorkerException($"The worker exited during startup:\n{worker.LastLines()}");
         }
         catch
         {
@@ -103,7 +103,7 @@ internal sealed class RunningWorker : IAsyncDisposable
     {
         var init = Succeeded(await Channel.AskAsync("workerInitRequest", new JsonObject { ["hostVersion"] = "4.0.0", ["workerDirectory"] = folder, ["functionAppDirectory"] = folder }, "workerInitResponse"));
         Http = new Uri(init["capabilities"]?["HttpUri"]?.GetValue<string>() ?? throw new WorkerException(
-            "The worker takes no HTTP requests of its own. Call ConfigureFunctionsWebApplication in its Program.cs."));
+            "The worker does not accept HTTP requests itself. Call ConfigureFunctionsWebApplication in its Program.cs."));
         var listed = Succeeded(await Channel.AskAsync("functionsMetadataRequest", new JsonObject { ["functionAppDirectory"] = folder }, "functionMetadataResponse"));
         var functions = listed["functionMetadataResults"]?.AsArray() ?? [];
         await Task.WhenAll(functions.Select(async function =>

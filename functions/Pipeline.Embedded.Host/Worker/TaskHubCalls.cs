@@ -14,7 +14,7 @@ internal sealed class TaskHubCalls(TaskHubAccess access) : Interceptor
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
     {
         if (!HostKeys.Equal(context.RequestHeaders.GetValue("Durable-ConnectionName"), access.Connection))
-            throw new RpcException(new Status(StatusCode.PermissionDenied, "The task hub answers the worker that this host has started, and nobody else."));
+            throw new RpcException(new Status(StatusCode.PermissionDenied, "The task hub only accepts calls from the worker that this host started."));
         try
         {
             return await continuation(request, context);

@@ -73,9 +73,9 @@ internal sealed class WorkerApp : IAsyncDisposable
         var hasBlobs = HasAccount(ObjectStoreFactory.DataAccount) || HasAccount(ObjectStoreFactory.HostAccount);
         foreach (var function in catalog.All)
         {
-            if (!there.ContainsKey(function.Name)) function.Disabled ??= "the published app does not have it";
+            if (!there.ContainsKey(function.Name)) function.Disabled ??= "not in the published app";
             else if (function.Trigger.Kind == TriggerKind.Blob && !hasBlobs)
-                function.Disabled ??= $"the official worker reads blobs from an account only; set {ObjectStoreFactory.HostAccount}, for instance to Azurite's";
+                function.Disabled ??= $"the official worker only reads blobs from a storage account; set {ObjectStoreFactory.HostAccount}, e.g. to Azurite";
         }
     }
 

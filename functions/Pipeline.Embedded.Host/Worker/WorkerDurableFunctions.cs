@@ -84,7 +84,7 @@ internal sealed class WorkerDurableFunctions(FunctionCatalog catalog, WorkerHost
     }
 
     private static string TextOf(string name, JsonObject answer) =>
-        answer["returnValue"]?["string"]?.GetValue<string>() ?? throw new WorkerException($"'{name}' gave no answer.");
+        answer["returnValue"]?["string"]?.GetValue<string>() ?? throw new WorkerException($"'{name}' returned no result.");
 
     private static string? Json(JsonNode? value)
     {

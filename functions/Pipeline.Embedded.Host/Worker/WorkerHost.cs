@@ -73,7 +73,7 @@ internal sealed class WorkerHost : IAsyncDisposable
         }
         catch (WorkerException e)
         {
-            throw new EmbeddedHostException($"The published app in {_program.Folder} does not start: {e.Message}", e);
+            throw new EmbeddedHostException($"The published app in {_program.Folder} failed to start: {e.Message}", e);
         }
     }
 
@@ -145,14 +145,14 @@ internal sealed class WorkerHost : IAsyncDisposable
         await worker.DisposeAsync();
         // Ctrl-C reaches the worker, too; it ends in peace, and this host is about to.
         if (exitCode == 0) return;
-        _logger.LogError("The worker has ended with exit code {ExitCode}; starting it again. It last said:\n{Lines}", exitCode, worker.LastLines());
+        _logger.LogError("The worker exited with code {ExitCode}; restarting it. Last output:\n{Lines}", exitCode, worker.LastLines());
         try
         {
             await ReadyAsync();
         }
         catch (WorkerException e)
         {
-            _logger.LogError("{Fault} The next call tries again.", e.Message);
+            _logger.LogError("{Fault} The next call will retry.", e.Message);
         }
         catch (ObjectDisposedException)
         {

@@ -73,7 +73,7 @@ internal sealed class WorkerInvoker(WorkerHost worker, HttpForwarder http, Func<
                     : new JsonObject { ["modelBindingData"] = events.Single() });
                 break;
             default:
-                throw new NotSupportedException($"'serve --worker' cannot pass a {data.GetType().Name} on.");
+                throw new NotSupportedException($"'serve --worker' cannot forward a {data.GetType().Name}.");
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed record WorkerProgram(string Folder, string Assembly)
         return found is [var only]
             ? new WorkerProgram(path, only[..^Marker.Length] + ".dll")
             : throw new EmbeddedHostException(
-                $"{path} is not a published app: it holds {(found.Length == 0 ? "no program" : "several programs")}. Publish the app into a folder of its own with " +
+                $"{path} is not a published app: it contains {(found.Length == 0 ? "no program" : "several programs")}. Publish the app to its own folder with " +
                 "'dotnet publish functions/Pipeline.Azure --output FOLDER'.");
     }
 

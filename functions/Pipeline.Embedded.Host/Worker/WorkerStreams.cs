@@ -29,7 +29,7 @@ internal class WorkerStreams
             || incoming.Current["startStream"]?["workerId"]?.GetValue<string>() is not { } id
             || !_expected.TryRemove(id, out var expected))
         {
-            throw new RpcException(new Status(StatusCode.PermissionDenied, "This host has not started you."));
+            throw new RpcException(new Status(StatusCode.PermissionDenied, "This host did not start this worker."));
         }
 
         expected.Connected.SetResult();

@@ -16,7 +16,7 @@ internal static class ContinuationToken
         }
         catch (FormatException e)
         {
-            throw new ArgumentException($"'{token}' is not a continuation token. Pass on what the last page gave.", nameof(token), e);
+            throw new ArgumentException($"'{token}' is not a continuation token. Use the one from the previous page.", nameof(token), e);
         }
     }
 }

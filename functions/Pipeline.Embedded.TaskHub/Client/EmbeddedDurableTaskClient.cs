@@ -252,7 +252,7 @@ internal sealed class EmbeddedDurableTaskClient(TaskHubServices hub, string name
         Enum.TryParse<OrchestrationRuntimeStatus>(text, ignoreCase: true, out var status) && Enum.IsDefined(status)
             ? status
             : throw new ArgumentException(
-                $"Invalid orchestration runtime status: '{text}' for deduplication. Valid are "
+                $"Invalid orchestration runtime status: '{text}' for deduplication. Valid values are "
                 + string.Join(", ", Enum.GetNames<OrchestrationRuntimeStatus>()) + ".");
 
     private static string Cannot(string verb, string instanceId, OrchestrationRuntimeStatus status) =>

@@ -96,7 +96,7 @@ internal sealed class Entity : IThreadPoolWorkItem
         }
         catch (Exception e)
         {
-            hub.Logger.LogError(e, "Entity '{Id}' could not be read from the store; trying again.", id);
+            hub.Logger.LogError(e, "Entity '{Id}' could not be read from the store; retrying.", id);
             hub.TryAgain(() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false));
         }
         finally

@@ -40,7 +40,7 @@ internal sealed class EntityCommit(
         foreach (var (info, input) in batch.Starts)
         {
             if (!outbox.TryStart(session, info, input, hub.Now))
-                hub.Logger.LogWarning("{Entity} started '{Id}', which runs already; it is left alone.", before.Id, info.Id);
+                hub.Logger.LogWarning("{Entity} started '{Id}', which is already running; the start is ignored.", before.Id, info.Id);
         }
 
         return before with { State = batch.State, ModifiedAt = hub.Now };

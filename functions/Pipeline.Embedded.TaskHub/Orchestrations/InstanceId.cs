@@ -23,7 +23,7 @@ internal static class InstanceId
         {
             throw new ArgumentException(
                 $"The instance ID contains {(char.IsControl(c) ? $"the control character U+{(int)c:X4}" : $"'{c}'")}. Durable Functions "
-                + "allows neither /, \\, #, ? nor control characters there: use another character, for instance '-'.", nameof(id));
+                + "allows neither /, \\, #, ? nor control characters there: use another character, for example '-'.", nameof(id));
         }
 
         return id;

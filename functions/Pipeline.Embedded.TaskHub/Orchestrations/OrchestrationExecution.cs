@@ -205,7 +205,7 @@ internal sealed class OrchestrationExecution : IExecution
 
     public void ContinueAsNew(ContinueAsNewOptions options)
     {
-        nextInput = Payloads.Serialize(options.NewInput, "input for the next round");
+        nextInput = Payloads.Serialize(options.NewInput, "input for continue-as-new");
         next = options;
     }
 

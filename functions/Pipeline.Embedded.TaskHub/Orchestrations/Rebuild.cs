@@ -22,7 +22,7 @@ internal sealed class Rebuild(TaskHubServices hub, OrchestrationInstance broken)
         catch (Exception e)
         {
             hub.Logger.LogError(
-                e, "Orchestration '{Name}' with id '{Id}' could not be read from the store; trying again.", broken.Info.Name, broken.Info.Id);
+                e, "Orchestration '{Name}' with id '{Id}' could not be read from the store; retrying.", broken.Info.Name, broken.Info.Id);
             hub.TryAgain(this);
         }
     }

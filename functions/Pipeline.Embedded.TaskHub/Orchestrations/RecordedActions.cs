@@ -57,7 +57,7 @@ internal sealed class RecordedActions(IReadOnlyCollection<ScheduledAction> recor
 
     private static NonDeterministicOrchestrationException Mismatch(string what) => EngineFailures.NonDeterministic(
         $"Non-Deterministic workflow detected: {what} Either the orchestrator was changed while this instance was running, or it "
-        + "decides by something that is not the same in every replay (the clock, a random number, an environment variable, I/O).");
+        + "depends on something that differs between replays (the clock, a random number, an environment variable, I/O).");
 
     private static string Numbered(ScheduledAction action) =>
         $"{action.Kind} with sequence number {action.TaskId}" + (action.Target is null ? string.Empty : $" named '{action.Target}'");

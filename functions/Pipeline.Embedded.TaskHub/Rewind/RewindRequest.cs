@@ -16,8 +16,8 @@ internal sealed class RewindRequest(TaskHubServices hub, RewindPlan root) : Requ
         var plans = All(root).ToList();
         Refusal = plans.Find(plan => !StillFits(session, plan)) is { } changed
             ? new InstanceStateException(
-                $"The orchestration instance '{changed.Info.Id}', or one below it, was changed while it was being rewound. Check it, "
-                + "and try again.",
+                $"The orchestration instance '{changed.Info.Id}', or a sub-orchestration, was changed while it was being rewound. "
+                + "Check it and try again.",
                 OrchestrationRuntimeStatus.Failed)
             : null;
         if (Refusal is null)

@@ -37,7 +37,8 @@ internal static class EntityMessageCodec
             Kind.Lock => new LockMessage(entity, JsonSerializer.Deserialize<string[]>(data!)!, caller!),
             Kind.Unlock => new UnlockMessage(entity, row.GetInt64(4)),
             var kind => throw new InvalidDataException(
-                $"The store holds an entity message of kind {kind}, which this version does not know. Was it written by a newer one?"),
+                $"The store contains an entity message of kind {kind}, which this version does not support. "
+                    + "Was it written by a newer one?"),
         };
         message.Sequence = row.GetInt64(0);
         return message;

@@ -93,7 +93,7 @@ internal static class HistoryCodec
             Kind.EntitiesLocked => new EntitiesLocked(at, task, JsonSerializer.Deserialize<string[]>(data!)!),
             Kind.EntitiesUnlocked => new EntitiesUnlocked(at, task, JsonSerializer.Deserialize<string[]>(data!)!),
             var kind => throw new InvalidDataException(
-                $"The store holds a history row of kind {kind}, which this version does not know. Was it written by a newer one?"),
+                $"The store contains a history row of kind {kind}, which this version does not support. Was it written by a newer one?"),
         };
         @event.Sequence = row.GetInt64(0);
         return @event;

@@ -116,7 +116,7 @@ internal static class StoreDatabase
             case var other:
                 throw new InvalidDataException(
                     $"'{writer.DataSource}' is a task hub of format {other}; this version reads format {SchemaVersion}. "
-                    + "Use the version that wrote it, or move the file away to begin with an empty hub.");
+                    + "Use the version that wrote it, or move the file aside to start with an empty hub.");
         }
     }
 

@@ -174,7 +174,7 @@ internal sealed class StoreWriter : IDisposable
         }
         catch (Exception e)
         {
-            logger.LogError(e, "{Commit} was written, but could not be acted upon.", commit.GetType().Name);
+            logger.LogError(e, "{Commit} was written, but could not be applied.", commit.GetType().Name);
         }
     }
 
@@ -185,8 +185,8 @@ internal sealed class StoreWriter : IDisposable
             stall = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             logger.LogError(
                 error,
-                "The task hub cannot write to its disk ({Reason}). Work waits, nothing is lost. Free some space, or mend the disk: "
-                + "{Count} commits are waiting and are tried again every {Pause} ms.",
+                "The task hub cannot write to its disk ({Reason}). Work is paused; nothing is lost. Free up space or fix the disk: "
+                + "{Count} commits are pending and are retried every {Pause} ms.",
                 error.Message, count, RetryPause.TotalMilliseconds);
         }
 
@@ -203,7 +203,7 @@ internal sealed class StoreWriter : IDisposable
         if (stall is not { } over)
             return;
         stall = null;
-        logger.LogInformation("The task hub can write to its disk again and goes on.");
+        logger.LogInformation("The task hub can write to its disk again and has resumed.");
         over.SetResult();
     }
 

@@ -352,8 +352,8 @@ public class AmqpTests
         await running.Endpoint.DisposeAsync();
 
         Assert.Contains("has 4 partitions", (await FailAsync(new HubDeclaration("ticks", 8))).Message);
-        Assert.Contains("1 to 256", (await FailAsync(new HubDeclaration("ticks", 0))).Message);
-        Assert.Contains("not a valid name for an event hub", (await FailAsync(new HubDeclaration("../ticks"))).Message);
+        Assert.Contains("between 1 and 256", (await FailAsync(new HubDeclaration("ticks", 0))).Message);
+        Assert.Contains("not a valid event hub name", (await FailAsync(new HubDeclaration("../ticks"))).Message);
         Assert.Contains("declared 2 times", (await FailAsync(new HubDeclaration("a"), new HubDeclaration("A"))).Message);
 
         Task<BrokerException> FailAsync(params HubDeclaration[] hubs) => Assert.ThrowsAsync<BrokerException>(

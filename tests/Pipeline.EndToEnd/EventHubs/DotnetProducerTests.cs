@@ -157,7 +157,7 @@ public class DotnetProducerTests
         var notSent = await Assert.ThrowsAsync<UnauthorizedAccessException>(() => producer.SendAsync([new EventData("a")]));
         var notDescribed = await Assert.ThrowsAsync<UnauthorizedAccessException>(() => producer.GetPartitionIdsAsync());
 
-        Assert.Contains("Take the connection string that the endpoint shows", notSent.Message);
-        Assert.Contains("Take the connection string that the endpoint shows", notDescribed.Message);
+        Assert.Contains("Use the connection string printed at startup", notSent.Message);
+        Assert.Contains("Use the connection string printed at startup", notDescribed.Message);
     }
 }

@@ -61,7 +61,7 @@ public class IdempotentProducerTests
         var refused = await Assert.ThrowsAsync<EventHubsException>(() => SendAsync(first));
 
         Assert.Equal(EventHubsException.FailureReason.ProducerDisconnected, refused.Reason);
-        Assert.Contains("A producer of epoch 2", refused.Message);
+        Assert.Contains("a producer with epoch 2", refused.Message);
         await SendAsync(second);
         Assert.Equal(3, running.Count);
     }

@@ -29,7 +29,7 @@ public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
         File.Delete(filler);
 
         Assert.Equal($"Completed {CrashWorkload.SumOfATree("tree")}", await http.GetStringAsync(new Uri("end/tree", UriKind.Relative), limit.Token));
-        Assert.Contains("Free some space", complaint, StringComparison.Ordinal);
+        Assert.Contains("Free up space", complaint, StringComparison.Ordinal);
         var ran = CrashJournal.Read(journal);
         Assert.Equal(CrashWorkload.ActivitiesOfATree, ran.Count);
         Assert.Equal(ran.Count, ran.Select(run => run.Label).Distinct().Count());

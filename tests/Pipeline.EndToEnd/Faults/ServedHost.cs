@@ -62,6 +62,6 @@ internal sealed partial class ServedHost : IAsyncDisposable
         ["AzureFunctionsJobHost__logging__logLevel__Pipeline.Durable"] = "Trace",
     };
 
-    [GeneratedRegex(@"Activity '\w+' of '(?<instance>[^']+)' begins \(task (?<task>\d+)\)")]
+    [GeneratedRegex(@"Activity '\w+' of '(?<instance>[^']+)' started \(task (?<task>\d+)\)")]
     private static partial Regex Beginning();
 }

@@ -72,6 +72,6 @@ public sealed class HostedOrchestrationTests : IDisposable
 
         var error = await Assert.ThrowsAsync<EmbeddedHostException>(() => DurableHttpApi.StartAsync(_root));
 
-        Assert.Contains($"The task hub in {_root} cannot be opened", error.Message);
+        Assert.Contains($"Cannot open the task hub in {_root}", error.Message);
     }
 }

@@ -206,7 +206,7 @@ public class ConfluentClientTests
 
         var refused = Assert.Throws<KafkaException>(() => producer.InitTransactions(Patience));
 
-        Assert.Contains("Remove the transactional id", refused.Message);
+        Assert.Contains("Remove the transactional ID", refused.Message);
     }
 
     private static void Send(RunningEndpoint running, int count, Action<ProducerConfig>? configure = null)

@@ -94,6 +94,6 @@ public sealed partial class WorkerHttpTests(OfficialWorker worker) : IClassFixtu
     [GeneratedRegex(@"(?<=code=|""key:)\w+|(?<=""(publicKey|signature)"":"")[^""]+|\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)?|[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}")]
     private static partial Regex Changing();
 
-    [GeneratedRegex("^(\\w+) starts$")]
+    [GeneratedRegex("^(\\w+) started$")]
     private static partial Regex Starts();
 }

@@ -22,7 +22,7 @@ public sealed class AzureDifferenceTests : DurableTest
         var error = await Assert.ThrowsAsync<ArgumentException>(() => StartAsync("Any", id: id));
 
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
-        Assert.Contains("use another character, for instance '-'", error.Message, StringComparison.Ordinal);
+        Assert.Contains("use another character, for example '-'", error.Message, StringComparison.Ordinal);
         Assert.Null(await Client.GetInstanceAsync(id, Limit));
     }
 
@@ -34,7 +34,7 @@ public sealed class AzureDifferenceTests : DurableTest
         var error = await Assert.ThrowsAsync<ArgumentException>(() => StartAsync("Any", id: new string('a', 257)));
 
         Assert.StartsWith("The instance ID has 257 characters. Durable Functions allows 256.", error.Message, StringComparison.Ordinal);
-        Assert.Contains("the Durable Task Scheduler refuses it", Assert.Single(Warnings), StringComparison.Ordinal);
+        Assert.Contains("the Durable Task Scheduler rejects it", Assert.Single(Warnings), StringComparison.Ordinal);
     }
 
     // A store of an earlier version may have them. A child's id is not looked at by the official host either, so it leads there.
@@ -70,10 +70,10 @@ public sealed class AzureDifferenceTests : DurableTest
         Assert.Equal(OrchestrationRuntimeStatus.Terminated, (await EndAsync(second)).RuntimeStatus);
         Assert.Equal(
             [
-                $"Orchestration 'Later' with id '{first}' was sent an event before the time it is scheduled for. On Azure that event is lost. " +
-                "Send events only when it runs.",
-                $"Orchestration 'Later' with id '{second}' was terminated before the time it is scheduled for. On Azure it starts then " +
-                "nevertheless. Have it look first whether it is still wanted.",
+                $"Orchestration 'Later' with id '{first}' was sent an event before its scheduled start. On Azure that event is lost. " +
+                "Send events only once it is running.",
+                $"Orchestration 'Later' with id '{second}' was terminated before its scheduled start. On Azure it still starts " +
+                "at that time. Have it check first whether it is still needed.",
             ],
             Warnings);
     }
@@ -116,9 +116,10 @@ public sealed class AzureDifferenceTests : DurableTest
 
         Assert.Equal(
             [
-                $"Orchestration 'Parent' with id '{id}' was terminated with its sub-orchestrations. On Azure those go on. Terminate each by its id.",
-                $"Orchestration 'Parent' with id '{id}' was purged with its sub-orchestrations. On Azure those stay. Purge each by its id, or all " +
-                "by their time.",
+                $"Orchestration 'Parent' with id '{id}' was terminated with its sub-orchestrations. On Azure they keep running. " +
+                "Terminate each by its ID.",
+                $"Orchestration 'Parent' with id '{id}' was purged with its sub-orchestrations. On Azure they are not purged. " +
+                "Purge each by its ID, or all by time range.",
             ],
             Warnings);
     }

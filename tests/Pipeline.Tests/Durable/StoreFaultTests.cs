@@ -21,7 +21,7 @@ public sealed class StoreFaultTests : DurableTest
 
         Assert.Equal(500_000, Result<int>(await EndAsync(await starting)));
         Assert.Single(Log.Lines, line => line.Level == LogLevel.Error);
-        Assert.Contains(Log.Lines, line => line.Text.Contains("Work waits, nothing is lost", StringComparison.Ordinal));
+        Assert.Contains(Log.Lines, line => line.Text.Contains("Work is paused; nothing is lost", StringComparison.Ordinal));
         Assert.Contains(Log.Lines, line => line.Text.Contains("can write to its disk again", StringComparison.Ordinal));
         Assert.Equal(50, Functions.Runs["Echo"]);
     }

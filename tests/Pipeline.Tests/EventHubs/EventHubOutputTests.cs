@@ -70,7 +70,7 @@ public sealed class EventHubOutputTests : IDisposable
     [Theory]
     [InlineData(typeof(NothingToSend), "it has [EventHubOutput] but returns nothing to send")]
     [InlineData(typeof(ResponseAsOutput), "Return a class with one property for each, and mark the response [HttpResult]")]
-    [InlineData(typeof(NoConnection), "its Event Hub output names no connection")]
+    [InlineData(typeof(NoConnection), "its Event Hub output specifies no connection")]
     public async Task Start_OutputThatCannotBe_SaysWhy(Type functions, string expected)
     {
         var error = await Assert.ThrowsAsync<EmbeddedHostException>(() => TestHost.StartAsync([functions]));

@@ -145,7 +145,7 @@ public sealed class EventHubTriggerTests : IDisposable
         await using var host = await _fixture.StartAsync(typeof(Unset), _seen);
 
         var function = Assert.Single(host.Host.Functions);
-        Assert.Equal("the setting PipelineHub4 names no event hub", function.Disabled);
+        Assert.Equal("the setting PipelineHub4 specifies no event hub", function.Disabled);
         Assert.Null(host.Host.EventHubsConnectionString);
     }
 
@@ -165,14 +165,14 @@ public sealed class EventHubTriggerTests : IDisposable
     {
         var error = await Assert.ThrowsAsync<EmbeddedHostException>(() => _fixture.StartAsync(typeof(Twice), _seen));
 
-        Assert.Contains("Give each a consumer group of its own", error.Message);
+        Assert.Contains("Give each its own consumer group", error.Message);
     }
 
     [Theory]
-    [InlineData("""{"maxEventBatchSize":0}""", "extensions.eventHubs.maxEventBatchSize is '0'; it must be a whole number from 1 to 100000")]
+    [InlineData("""{"maxEventBatchSize":0}""", "extensions.eventHubs.maxEventBatchSize is '0'; it must be an integer between 1 and 100000")]
     [InlineData("""{"maxBatchSize":10}""", "there is no extensions.eventHubs.maxBatchSize")]
     [InlineData("""{"maxEventBatchSize":10,"minEventBatchSize":11}""", "it must be at most maxEventBatchSize, 10")]
-    [InlineData("""{"maxWaitTime":"00:20:00"}""", "from 00:00:00.0010000 to 00:10:00")]
+    [InlineData("""{"maxWaitTime":"00:20:00"}""", "between 00:00:00.0010000 and 00:10:00")]
     [InlineData("""{"initialOffsetOptions":{"type":"fromBegin"}}""", "fromStart, fromEnd or fromEnqueuedTime")]
     [InlineData("""{"initialOffsetOptions":{"type":"fromEnqueuedTime"}}""", "enqueuedTimeUtc is ''; it must be a time such as")]
     public async Task Start_HostJsonThatCannotBe_SaysWhatIsPossible(string eventHubs, string expected)
@@ -192,7 +192,7 @@ public sealed class EventHubTriggerTests : IDisposable
 
         await using var again = await _fixture.StartAsync(
             typeof(Singles), _seen, """{"initialOffsetOptions":{"type":"fromEnd"}}""", ("Pipeline:EventHubs:Hubs:events:Partitions", "1"));
-        await again.Logs.WaitForAsync("Singles takes events/0");
+        await again.Logs.WaitForAsync("Singles reads events/0");
         await TriggerFixture.AppendAsync(again, 0, "after");
 
         Assert.Equal("after", await _seen.Reader.ReadAsync());

@@ -84,7 +84,7 @@ public class HostedEventHubsTests
 
     [Theory]
     [InlineData("Pipeline:EventHubs:Hubs:ticks:Partition", "4", "Did you mean 'Partitions'?")]
-    [InlineData("Pipeline:EventHubs:Hubs:ticks:Partitions", "many", "from 1 to 256")]
+    [InlineData("Pipeline:EventHubs:Hubs:ticks:Partitions", "many", "between 1 and 256")]
     [InlineData("Pipeline:EventHubs:Prot", "1", "Did you mean 'Port'?")]
     public void Read_WrongSetting_SaysWhatIsMeant(string key, string value, string expected) =>
         Assert.Contains(expected, Assert.Throws<EmbeddedHostException>(() => Read((key, value))).Message);

@@ -29,21 +29,21 @@ public sealed class FunctionCatalogTests
     [Theory]
     [InlineData(typeof(NoTrigger), "NoTrigger.Run: no parameter has a trigger")]
     [InlineData(typeof(TwoTriggers), "TwoTriggers.Run: 2 parameters have a trigger: a, b")]
-    [InlineData(typeof(WrongPayload), "WrongPayload.Run: its parameter 'context' is String, but what a Orchestration trigger gives is TaskOrchestrationContext")]
-    [InlineData(typeof(Unbindable), "Unbindable.Run: nothing can give its parameter 'what' (List<Uri>) a value")]
-    [InlineData(typeof(ClientUnmarked), "ClientUnmarked.Run: nothing can give its parameter 'client' (DurableTaskClient) a value. Did you forget [DurableClient]?")]
-    [InlineData(typeof(ClientInActivity), "ClientInActivity.Run: its parameter 'client' is a client of the task hub, which an Activity cannot have")]
+    [InlineData(typeof(WrongPayload), "WrongPayload.Run: its parameter 'context' is String, but the Orchestration trigger binds to TaskOrchestrationContext")]
+    [InlineData(typeof(Unbindable), "Unbindable.Run: its parameter 'what' (List<Uri>) cannot be bound")]
+    [InlineData(typeof(ClientUnmarked), "ClientUnmarked.Run: its parameter 'client' (DurableTaskClient) cannot be bound. Did you forget [DurableClient]?")]
+    [InlineData(typeof(ClientInActivity), "ClientInActivity.Run: its parameter 'client' is a task hub client, which an Activity cannot have")]
     [InlineData(typeof(NotPublic), "NotPublic.Run: it is not public")]
     [InlineData(typeof(ByReference), "ByReference.Run: its parameter 'x' is passed by reference")]
     [InlineData(typeof(AsyncVoid), "AsyncVoid.Run: it is 'async void'")]
     [InlineData(typeof(Generic), "Generic.Run: it is generic")]
     [InlineData(typeof(BadRoute), "BadRoute.Run: its route 'api/a/{b' is not valid")]
-    [InlineData(typeof(BadSchedule), "BadSchedule.Run: '* * *' is not a schedule")]
+    [InlineData(typeof(BadSchedule), "BadSchedule.Run: '* * *' is not a valid schedule")]
     [InlineData(typeof(BadBlobPath), "BadBlobPath.Run: The blob path 'UP/{name}' does not start with a container")]
     [InlineData(typeof(OtherConnection), "OtherConnection.Run: its blob trigger has the connection 'Elsewhere'")]
-    [InlineData(typeof(UnknownSetting), "UnknownSetting.Run: '%No_Such%' names the setting No_Such, which is not set")]
-    [InlineData(typeof(UnknownTrigger), "UnknownTrigger.Run: the embedded host has no trigger of the kind [TideTrigger]")]
-    [InlineData(typeof(RetriedActivity), "RetriedActivity.Run: it has a retry attribute, which a Activity trigger does not heed")]
+    [InlineData(typeof(UnknownSetting), "UnknownSetting.Run: '%No_Such%' refers to the setting No_Such, which is not set")]
+    [InlineData(typeof(UnknownTrigger), "UnknownTrigger.Run: the embedded host does not support the trigger [TideTrigger]")]
+    [InlineData(typeof(RetriedActivity), "RetriedActivity.Run: it has a retry attribute, which the Activity trigger does not support")]
     [InlineData(typeof(SameNames), "2 functions are named 'Same': Pipeline.Tests.Hosting.FunctionCatalogTests+SameNames.One, Pipeline.Tests.Hosting.FunctionCatalogTests+SameNames.Two")]
     [InlineData(typeof(SameRoutes), "SameRoutes.One and Pipeline.Tests.Hosting.FunctionCatalogTests+SameRoutes.Two have the same route 'api/x/{a}' and a method in common")]
     public void Load_FunctionThatCannotWork_IsRefusedByClassMethodAndFault(Type type, string expected)
@@ -67,7 +67,7 @@ public sealed class FunctionCatalogTests
     {
         var error = await Assert.ThrowsAsync<EmbeddedHostException>(() => TestHost.StartAsync([typeof(NeedsService)]));
 
-        Assert.Contains("NeedsService.Run: no service is registered for its constructor's parameter 'service' (IComparer<Uri>)", error.Message);
+        Assert.Contains("NeedsService.Run: no service is registered for its constructor parameter 'service' (IComparer<Uri>)", error.Message);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class FunctionCatalogTests
     {
         var error = await Assert.ThrowsAsync<EmbeddedHostException>(() => TestHost.StartAsync([typeof(BadConstraint)]));
 
-        Assert.Contains("BadConstraint.Run: its route 'api/a/{b:nosuch}' has the constraint 'nosuch'", error.Message);
+        Assert.Contains("BadConstraint.Run: its route 'api/a/{b:nosuch}' has the invalid constraint 'nosuch'", error.Message);
     }
 
     internal static FunctionCatalog Load(params Type[] types)

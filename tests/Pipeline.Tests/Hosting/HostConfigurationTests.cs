@@ -10,11 +10,11 @@ public sealed class HostConfigurationTests
 {
     [Theory]
     [InlineData("{", "is not valid JSON")]
-    [InlineData("[]", "must hold a JSON object")]
-    [InlineData("{}", "needs \"version\": \"2.0\"")]
+    [InlineData("[]", "must contain a JSON object")]
+    [InlineData("{}", "\"version\": \"2.0\" is required")]
     [InlineData("""{"version":"2.0","version":"2.0"}""", "version")]
     [InlineData("""{"version":"2.0","logging":{"logLevel":{"default":"Loud"}}}""", "logging.logLevel.default is 'Loud'; it must be one of Trace, Debug")]
-    [InlineData("""{"version":"2.0","extensions":{"durableTask":{"maxConcurrentActivityFunctions":0}}}""", "maxConcurrentActivityFunctions is '0'; it must be an integer above 0")]
+    [InlineData("""{"version":"2.0","extensions":{"durableTask":{"maxConcurrentActivityFunctions":0}}}""", "maxConcurrentActivityFunctions is '0'; it must be a positive integer")]
     public async Task HostJson_Malformed_StartSaysFileAndFault(string text, string expected)
     {
         var error = await Assert.ThrowsAsync<EmbeddedHostException>(() => TestHost.StartAsync([], hostJson: text));

@@ -35,7 +35,7 @@ public sealed class HostStartTests
 
     [Theory]
     [InlineData("{", "is not valid JSON")]
-    [InlineData("""{"master":"m","function":"","durable":null}""", "lacks a key, or one is shorter than 20 characters")]
+    [InlineData("""{"master":"m","function":"","durable":null}""", "is missing a key, or one is shorter than 20 characters")]
     public async Task Keys_FileIsMalformed_StartSaysSoAndWhatToDo(string text, string expected)
     {
         var root = Directory.CreateTempSubdirectory("pipeline-keys-").FullName;
@@ -77,7 +77,7 @@ public sealed class HostStartTests
         var error = await Assert.ThrowsAsync<EmbeddedHostException>(
             () => TestHost.StartAsync([], options: options => options with { Url = new Uri(url) }));
 
-        Assert.Contains("is not an address to listen on", error.Message);
+        Assert.Contains("is not a valid listen address", error.Message);
     }
 
     [Fact]

@@ -38,8 +38,8 @@ public sealed class RoutePrecedenceTests(RoutePrecedenceTests.Fixture fixture) :
     [Fact]
     public void Start_RouteHidesAnother_WarnsOnceAndNamesBoth() => Assert.Equal(
         [
-            "Function 'Beta' gets no GET requests to /api/items/latest: 'alpha' (/api/items/{*rest}) takes them. As on Azure, functions are " +
-            "tried by name and the first match wins. Rename one so that 'Beta' sorts first, or change a route.",
+            "Function 'Beta' receives no GET requests to /api/items/latest: 'alpha' (/api/items/{*rest}) shadows it. As on Azure, " +
+            "functions are tried by name and the first match wins. Rename one so that 'Beta' sorts first, or change a route.",
         ],
         _host.Logs.All.Where(line => line.Level == LogLevel.Warning).Select(line => line.Message));
 

@@ -45,11 +45,11 @@ internal sealed class OffsetFiles(ILogger logger)
         {
             if (AtomicFile.TryRead(path) is not { } bytes) return new Content("", []);
             if (JsonSerializer.Deserialize<Content>(bytes, s_json) is { Partitions: not null } content) return content;
-            logger.LogWarning("{File} holds no offsets; the group starts where its consumers start without any.", path);
+            logger.LogWarning("{File} contains no offsets; the group starts as if none were committed.", path);
         }
         catch (JsonException e)
         {
-            logger.LogWarning("{File} is damaged: {Reason} The group starts where its consumers start without offsets.", path, e.Message);
+            logger.LogWarning("{File} is corrupt: {Reason} The group starts as if no offsets were committed.", path, e.Message);
         }
 
         return new Content("", []);

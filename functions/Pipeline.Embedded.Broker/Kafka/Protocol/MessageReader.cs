@@ -19,7 +19,7 @@ internal sealed class MessageReader(ReadOnlyMemory<byte> message)
 
     public string? NullableString() => Int16() is >= 0 and var length ? Encoding.UTF8.GetString(Take(length).Span) : null;
 
-    public string String() => NullableString() ?? throw new FormatException("The request lacks a text.");
+    public string String() => NullableString() ?? throw new FormatException("The request is missing a string.");
 
     /// <summary>Bytes behind their length; none for null.</summary>
     public ReadOnlyMemory<byte> Bytes() => Int32() is > 0 and var length ? Take(length) : default;

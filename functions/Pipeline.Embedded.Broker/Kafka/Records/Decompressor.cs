@@ -33,13 +33,13 @@ internal static class Decompressor
                 Compression.Snappy => UnpackSnappy(records.Span),
                 Compression.Lz4 => Read(LZ4Stream.Decode(Stream(records))),
                 Compression.Zstandard => Read(UnpackZstandard(records)),
-                _ => throw new RefusedException(ErrorCode.UnsupportedCompressionType, $"There is no compression of number {(int)compression}."),
+                _ => throw new RefusedException(ErrorCode.UnsupportedCompressionType, $"Unknown compression type {(int)compression}."),
             };
         }
         catch (Exception e) when (e is not RefusedException)
         {
             // Each library has exceptions of its own for bytes that it did not write.
-            throw new RefusedException(ErrorCode.CorruptMessage, $"The records cannot be unpacked by {compression}: {e.Message}");
+            throw new RefusedException(ErrorCode.CorruptMessage, $"Cannot decompress the records with {compression}: {e.Message}");
         }
     }
 
@@ -98,6 +98,6 @@ internal static class Decompressor
 
     private static void CheckSize(long length)
     {
-        if (length is < 0 or > MostBytes) throw new RefusedException(ErrorCode.MessageTooLarge, $"The batch's records have more than {MostBytes} bytes.");
+        if (length is < 0 or > MostBytes) throw new RefusedException(ErrorCode.MessageTooLarge, $"The batch's records exceed {MostBytes} bytes.");
     }
 }

@@ -28,10 +28,11 @@ internal static class EventEncoder
             if (i == batch.Count - 1 && batch.ProducerId >= 0) annotations += EncodeSequence(batch, to);
             places.Add(Encode(records.Take(records.Number()), start, annotations, to));
             if (to.Length - start > ProducerLink.LargestMessage)
-                throw new RefusedException(ErrorCode.MessageTooLarge, $"An event has {to.Length - start} bytes; {ProducerLink.LargestMessage} are the most.");
+                throw new RefusedException(
+                    ErrorCode.MessageTooLarge, $"An event has {to.Length - start} bytes; the maximum is {ProducerLink.LargestMessage}.");
         }
 
-        if (!records.IsAtEnd) throw new RefusedException(ErrorCode.InvalidRecord, $"The batch holds more than the {batch.Count} records that it tells of.");
+        if (!records.IsAtEnd) throw new RefusedException(ErrorCode.InvalidRecord, $"The batch contains more than the {batch.Count} records it declares.");
         var encoded = to.Written;
         return [.. places.Select(place => new EventToAppend(default, encoded[place.Start..place.Sections], place.Annotations, encoded[place.Sections..place.End]))];
     }
@@ -64,7 +65,7 @@ internal static class EventEncoder
         var hasValue = from.TryBytes(out var value);
         var headers = from.Number();
         if (headers > 0) EncodeHeaders(ref from, headers, to);
-        if (!from.IsAtEnd) throw new RefusedException(ErrorCode.InvalidRecord, "A record is longer than what is in it.");
+        if (!from.IsAtEnd) throw new RefusedException(ErrorCode.InvalidRecord, "A record is longer than its contents.");
         if (hasValue)
         {
             AmqpEncoding.Section(to, AmqpEncoding.DataSection);

@@ -38,17 +38,17 @@ internal readonly record struct RecordBatch(
     {
         var header = bytes.Span;
         if (header.Length > MagicAt && header[MagicAt] != Magic)
-            throw new RefusedException(ErrorCode.UnsupportedForMessageFormat, $"Records come in batches of version {Magic}, not {header[MagicAt]}.");
+            throw new RefusedException(ErrorCode.UnsupportedForMessageFormat, $"Record batches must be version {Magic}, not {header[MagicAt]}.");
         if (header.Length < HeaderSize || BinaryPrimitives.ReadInt32BigEndian(header[LengthAt..]) != header.Length - LengthAt - sizeof(int))
-            throw new RefusedException(ErrorCode.InvalidRecord, "A partition takes one batch of records in a request, and a whole one.");
+            throw new RefusedException(ErrorCode.InvalidRecord, "A request must contain exactly one complete record batch per partition.");
         if (BinaryPrimitives.ReadUInt32BigEndian(header[ChecksumAt..]) != Checksum.Of(header[(ChecksumAt + sizeof(uint))..]))
-            throw new RefusedException(ErrorCode.CorruptMessage, "The batch's checksum is not that of its bytes.");
+            throw new RefusedException(ErrorCode.CorruptMessage, "The batch's checksum does not match its contents.");
 
         var attributes = BinaryPrimitives.ReadInt16BigEndian(header[21..]);
         if ((attributes & (TransactionalBit | ControlBit)) != 0)
-            throw new RefusedException(ErrorCode.TransactionalIdAuthorizationFailed, "Transactions are not served.");
+            throw new RefusedException(ErrorCode.TransactionalIdAuthorizationFailed, "Transactions are not supported.");
         var count = BinaryPrimitives.ReadInt32BigEndian(header[57..]);
-        if (count < 1) throw new RefusedException(ErrorCode.InvalidRecord, "The batch holds no records.");
+        if (count < 1) throw new RefusedException(ErrorCode.InvalidRecord, "The batch contains no records.");
         return new RecordBatch(
             (Compression)(attributes & CompressionMask), BinaryPrimitives.ReadInt64BigEndian(header[43..]),
             BinaryPrimitives.ReadInt16BigEndian(header[51..]), BinaryPrimitives.ReadInt32BigEndian(header[53..]), count, bytes[HeaderSize..]);

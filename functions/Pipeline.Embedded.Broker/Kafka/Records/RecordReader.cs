@@ -22,7 +22,7 @@ internal ref struct RecordReader(ReadOnlySpan<byte> records)
             if (next < 0x80) return (long)(value >> 1) ^ -(long)(value & 1);
         }
 
-        throw Fault("A number is longer than any can be.");
+        throw Fault("A varint is too long.");
     }
 
     /// <summary>The next bytes.</summary>

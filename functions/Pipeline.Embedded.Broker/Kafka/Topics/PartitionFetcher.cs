@@ -83,7 +83,7 @@ internal sealed class PartitionFetcher(PartitionLog partition)
     private void Seek(long offset)
     {
         (_events, _next, _position) = ([], 0, -1);
-        if (offset < Bounds.First) throw new RefusedException(ErrorCode.OffsetOutOfRange, $"There is no offset {offset}: the first that is kept is {Bounds.First}.");
+        if (offset < Bounds.First) throw new RefusedException(ErrorCode.OffsetOutOfRange, $"There is no offset {offset}: the earliest retained is {Bounds.First}.");
         _reader = partition.OpenReader(LogPosition.FromSequenceNumber(offset));
         _position = offset;
     }

@@ -43,8 +43,10 @@ internal sealed class ProducerSequences(PartitionLog partition, ProducerIds ids)
             if (producer.Batches.Count > 0 && batch.BaseSequence != producer.Next)
             {
                 throw Distance(producer.Next, batch.BaseSequence) < 0
-                    ? new RefusedException(ErrorCode.DuplicateSequenceNumber, $"The batch from number {batch.BaseSequence} on was stored long ago.")
-                    : new RefusedException(ErrorCode.OutOfOrderSequenceNumber, $"The batch starts at number {batch.BaseSequence}; {producer.Next} comes next.");
+                    ? new RefusedException(
+                        ErrorCode.DuplicateSequenceNumber, $"The batch at sequence number {batch.BaseSequence} was already stored.")
+                    : new RefusedException(ErrorCode.OutOfOrderSequenceNumber,
+                        $"The batch starts at sequence number {batch.BaseSequence}; expected {producer.Next}.");
             }
 
             var appending = append();
@@ -58,7 +60,7 @@ internal sealed class ProducerSequences(PartitionLog partition, ProducerIds ids)
         if (_producers.TryGetValue(batch.ProducerId, out var known))
         {
             if (batch.ProducerEpoch < known.Epoch)
-                throw new RefusedException(ErrorCode.InvalidProducerEpoch, $"Producer {batch.ProducerId} has begun anew since, with epoch {known.Epoch}.");
+                throw new RefusedException(ErrorCode.InvalidProducerEpoch, $"Producer {batch.ProducerId} has since restarted with epoch {known.Epoch}.");
             // What could not be stored is forgotten with the rest: the producer sends it again.
             if (batch.ProducerEpoch == known.Epoch && !known.Batches.Any(earlier => earlier.Appending.IsFaulted)) return known;
         }

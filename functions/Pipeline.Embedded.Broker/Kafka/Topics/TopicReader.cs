@@ -52,7 +52,7 @@ internal sealed class TopicReader(IReadOnlyDictionary<string, EventHub> hubs, Ti
         }
         catch (RefusedException e)
         {
-            logger.LogWarning("{Topic}/{Partition} cannot be read from offset {Offset} on: {Reason}", topic, asked.Id, asked.Offset, e.Message);
+            logger.LogWarning("Cannot read {Topic}/{Partition} from offset {Offset}: {Reason}", topic, asked.Id, asked.Offset, e.Message);
             return new Found(asked, e.Error, null);
         }
     }

@@ -37,7 +37,7 @@ internal sealed class TopicWriter(IReadOnlyDictionary<string, EventHub> hubs, IL
         }
         catch (RefusedException e)
         {
-            logger.LogWarning("Records for {Topic}/{Partition} were refused: {Reason}", topic, batch.Partition, e.Message);
+            logger.LogWarning("Records for {Topic}/{Partition} were rejected: {Reason}", topic, batch.Partition, e.Message);
             return new Produce.Result(batch.Partition, e.Error);
         }
         catch (Exception e)

@@ -22,8 +22,10 @@ internal sealed class EventHubOutputBinding : OutputBinding
         Hub = settings.Resolve(attribute.EventHubName, where);
         Connection = attribute.Connection is { Length: > 0 } connection
             ? connection
-            : throw FunctionCatalog.Fault(where, $"its Event Hub output names no connection. Write Connection = \"{EventHubServices.ConnectionName}\", or another setting's name.");
-        if (Hub.Length == 0) throw FunctionCatalog.Fault(where, $"its Event Hub output '{attribute.EventHubName}' names no event hub.");
+            : throw FunctionCatalog.Fault(where,
+                $"its Event Hub output specifies no connection. Set Connection = \"{EventHubServices.ConnectionName}\", "
+                + "or another setting's name.");
+        if (Hub.Length == 0) throw FunctionCatalog.Fault(where, $"its Event Hub output '{attribute.EventHubName}' specifies no event hub.");
     }
 
     /// <summary>The hub's name.</summary>

@@ -88,7 +88,7 @@ internal sealed class EventHubListener : ITriggerListener
             catch (Exception e)
             {
                 // Once per outage: hub and store may be away for long.
-                if (!failing) _logger.LogError(e, "{Function} cannot share out the partitions of the event hub {Hub}; trying again", _function.Name, _binding.Hub);
+                if (!failing) _logger.LogError(e, "{Function} cannot balance the partitions of event hub {Hub}; retrying", _function.Name, _binding.Hub);
                 failing = true;
                 pause = s_pauseAfterFailure < pause ? s_pauseAfterFailure : pause;
             }
@@ -147,7 +147,7 @@ internal sealed class EventHubListener : ITriggerListener
             return;
         }
 
-        _logger.LogInformation("{Function} has lost {Hub}/{Partition} to another host", _function.Name, _binding.Hub, partition);
+        _logger.LogInformation("{Function} lost {Hub}/{Partition} to another host", _function.Name, _binding.Hub, partition);
         pump.Abandon();
         _abandoned.Add(pump);
         _running.Remove(partition);
@@ -183,7 +183,7 @@ internal sealed class EventHubListener : ITriggerListener
         }
         catch (Exception e)
         {
-            _logger.LogWarning(e, "{Function} cannot give {Hub}/{Partition} free; another host takes it when the lease has ended", _function.Name, _binding.Hub, partition);
+            _logger.LogWarning(e, "{Function} cannot release {Hub}/{Partition}; another host takes over when the lease expires", _function.Name, _binding.Hub, partition);
         }
     }
 

@@ -20,7 +20,9 @@ internal sealed class EventHubTriggerBinding : TriggerBinding
         IsBatched = attribute.IsBatched;
         Connection = attribute.Connection is { Length: > 0 } connection
             ? connection
-            : throw FunctionCatalog.Fault(where, $"its Event Hub trigger names no connection. Write Connection = \"{EventHubServices.ConnectionName}\", or another setting's name.");
+            : throw FunctionCatalog.Fault(where,
+                $"its Event Hub trigger specifies no connection. Set Connection = \"{EventHubServices.ConnectionName}\", "
+                + "or another setting's name.");
         Hub = settings.TryResolve(attribute.EventHubName, out _missing) ?? "";
         var group = attribute.ConsumerGroup is { Length: > 0 } given ? settings.TryResolve(given, out var missing) : HubDeclaration.DefaultConsumerGroup;
         ConsumerGroup = group ?? HubDeclaration.DefaultConsumerGroup;
@@ -49,13 +51,13 @@ internal sealed class EventHubTriggerBinding : TriggerBinding
 
     public override bool IsFrequent => true;
 
-    public override string? Disabled => Hub.Length == 0 ? $"the setting {_missing} names no event hub" : null;
+    public override string? Disabled => Hub.Length == 0 ? $"the setting {_missing} specifies no event hub" : null;
 
     public override string Detail => Hub.Length == 0 ? "" : $"{Hub} ({ConsumerGroup})";
 
     public override string AllowedTypes => IsBatched
-        ? "EventData[], string[], byte[][], ReadOnlyMemory<byte>[], BinaryData[], or an array of a type that JSON can be read into (IsBatched = false takes one)"
-        : "EventData, string, byte[], ReadOnlyMemory<byte>, BinaryData, or a type that JSON can be read into";
+        ? "EventData[], string[], byte[][], ReadOnlyMemory<byte>[], BinaryData[], or an array of a JSON-deserialisable type (IsBatched = false binds one event)"
+        : "EventData, string, byte[], ReadOnlyMemory<byte>, BinaryData, or a JSON-deserialisable type";
 
     public override ParameterBinder? BindTrigger(ParameterInfo parameter)
     {
@@ -86,7 +88,7 @@ internal sealed class EventHubTriggerBinding : TriggerBinding
         .Where(same => same.Count() > 1)
         .Select(same =>
             $"{string.Join(" and ", same.Select(one => one.Function.EntryPoint))} all listen to the event hub '{same.First().Binding.Hub}' in the consumer group "
-            + $"'{same.First().Binding.ConsumerGroup}', so that each event would reach only one of them. Give each a consumer group of its own.");
+            + $"'{same.First().Binding.ConsumerGroup}', so each event would reach only one of them. Give each its own consumer group.");
 
     private static string Upper(string text) => text.ToUpperInvariant();
 
@@ -115,7 +117,7 @@ internal sealed class EventHubTriggerBinding : TriggerBinding
             catch (JsonException e)
             {
                 throw new InvalidOperationException(
-                    $"The event with sequence number {received.SequenceNumber} cannot be read as {type.Name}: {e.Message} Take EventData to handle such events yourself.", e);
+                    $"The event with sequence number {received.SequenceNumber} cannot be read as {type.Name}: {e.Message} Use EventData to handle such events yourself.", e);
             }
         };
     }

@@ -75,7 +75,7 @@ internal sealed record EventHubTriggerSettings
         {
             throw Fault(
                 "partitionOwnershipExpirationInterval", $"{read.OwnershipExpiration:c}",
-                $"at least twice loadBalancingUpdateInterval, {read.LoadBalancingInterval:c}, or owners would lose their partitions between two signs");
+                $"at least twice loadBalancingUpdateInterval, {read.LoadBalancingInterval:c}, or owners would lose their partitions between renewals");
         }
 
         return read;
@@ -107,7 +107,7 @@ internal sealed record EventHubTriggerSettings
         if (section[key] is not { } text) return usual;
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= most
             ? number
-            : throw Fault(key, text, $"a whole number from 1 to {most}");
+            : throw Fault(key, text, $"an integer between 1 and {most}");
     }
 
     private static TimeSpan Time(IConfigurationSection section, string key, TimeSpan usual, TimeSpan least, TimeSpan most)
@@ -115,7 +115,7 @@ internal sealed record EventHubTriggerSettings
         if (section[key] is not { } text) return usual;
         return TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var time) && time >= least && time <= most
             ? time
-            : throw Fault(key, text, $"a time span such as {usual:c}, from {least:c} to {most:c}");
+            : throw Fault(key, text, $"a time span such as {usual:c}, between {least:c} and {most:c}");
     }
 
     private static EmbeddedHostException Fault(string key, string given, string wanted) =>

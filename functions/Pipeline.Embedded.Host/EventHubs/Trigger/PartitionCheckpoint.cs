@@ -65,7 +65,7 @@ internal sealed class PartitionCheckpoint
         if (found is { Value: var before } && before.SequenceNumber >= 0)
         {
             if (SameHub(before.HubCreatedAt, hub.CreatedAt)) claimed = claimed with { SequenceNumber = before.SequenceNumber, Offset = before.Offset };
-            else logger.LogWarning("The checkpoint {Path} is of an event hub that was made at {Old:u}; the present one was made at {New:u} and begins anew", path, before.HubCreatedAt, hub.CreatedAt);
+            else logger.LogWarning("Resetting checkpoint {Path}: it belongs to an event hub created at {Old:u}, but the current hub was created at {New:u}", path, before.HubCreatedAt, hub.CreatedAt);
         }
 
         // What is there but cannot be read is replaced, whatever its version.
@@ -129,7 +129,7 @@ internal sealed class PartitionCheckpoint
         }
         catch (Exception e)
         {
-            _logger.LogWarning(e, "The checkpoint {Path} cannot be written; trying again. Until then a restart delivers events again", _path);
+            _logger.LogWarning(e, "Cannot write checkpoint {Path}; retrying. Until then, a restart redelivers events", _path);
             return false;
         }
     }
@@ -151,7 +151,7 @@ internal sealed class PartitionCheckpoint
         }
         catch (Exception e)
         {
-            _logger.LogWarning(e, "The checkpoint {Path} cannot be read; trying again", _path);
+            _logger.LogWarning(e, "Cannot read checkpoint {Path}; retrying", _path);
         }
 
         return false;

@@ -84,20 +84,20 @@ internal sealed class PartitionPump : IDisposable
             }
             catch (PartitionTakenException e)
             {
-                _logger.LogInformation("{Function} has lost {Hub}/{Partition}: {Reason}", _function.Name, _partition.EventHubName, _partition.PartitionId, e.Message);
+                _logger.LogInformation("{Function} lost {Hub}/{Partition}: {Reason}", _function.Name, _partition.EventHubName, _partition.PartitionId, e.Message);
                 Abandon();
             }
             catch (PositionUnknownException e) when (checkpoint?.Latest.SequenceNumber >= 0)
             {
                 _logger.LogError(
-                    "{Function} cannot go on in {Hub}/{Partition} where it had come to, and begins anew: {Reason}",
+                    "{Function} cannot resume {Hub}/{Partition} from its checkpoint and restarts: {Reason}",
                     _function.Name, _partition.EventHubName, _partition.PartitionId, e.Message);
                 checkpoint.BeginAnew();
             }
             catch (Exception e)
             {
                 var pause = TimeSpan.FromSeconds(Math.Min(1 << Math.Min(_failures++, 10), s_longestPause.TotalSeconds));
-                _logger.LogError(e, "{Function} gets no events of {Hub}/{Partition}; trying again in {Pause} s", _function.Name, _partition.EventHubName, _partition.PartitionId, pause.TotalSeconds);
+                _logger.LogError(e, "{Function} cannot receive from {Hub}/{Partition}; retrying in {Pause} s", _function.Name, _partition.EventHubName, _partition.PartitionId, pause.TotalSeconds);
                 await Task.Delay(pause, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -118,7 +118,7 @@ internal sealed class PartitionPump : IDisposable
         var from = checkpoint.Latest;
         var position = from.SequenceNumber < 0 ? _binding.Settings.InitialOffset : LogPosition.AfterSequenceNumber(from.SequenceNumber);
         await using var events = await _source.OpenAsync(_partition.PartitionId, position, from.Epoch, _stop.Token);
-        _logger.LogDebug("{Function} takes {Hub}/{Partition} behind event {Sequence}", _function.Name, _partition.EventHubName, _partition.PartitionId, from.SequenceNumber);
+        _logger.LogDebug("{Function} reads {Hub}/{Partition} after event {Sequence}", _function.Name, _partition.EventHubName, _partition.PartitionId, from.SequenceNumber);
         await PumpAsync(events, checkpoint);
     }
 

@@ -59,7 +59,7 @@ internal sealed class DurableEndpoints(DurableInstances instances, DurableEntiti
         }
         catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
         {
-            logger.LogDebug("The client went away: {Method} {Path}", http.Request.Method, http.Request.Path);
+            logger.LogDebug("The client disconnected: {Method} {Path}", http.Request.Method, http.Request.Path);
         }
         catch (Exception e)
         {
