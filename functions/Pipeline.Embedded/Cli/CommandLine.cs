@@ -15,7 +15,8 @@ internal sealed class CommandLine
     private readonly GlobalOptions _globals = new();
     private readonly RootCommand _root = new(
         "Distributed processing as one serverless app, locally or on Azure: batch jobs over partitioned data, "
-        + "continuous queries over events, training, simulation and volunteer grids.") { HelpName = "pipeline" };
+        + "continuous queries over events, training, simulation and volunteer grids.")
+    { HelpName = "pipeline" };
 
     private CommandLine(CliEnvironment environment)
     {

@@ -62,7 +62,8 @@ internal static class JobRunner
             if (await LeavesAsync(context, app, id))
                 throw new CliException(CliFault.Interrupted(
                     $"Job {id} will continue{(app.InProcess ? " when an app next runs on the folder" : "")}.",
-                    $"See: {(app.InProcess ? "serve" : $"job {id} --watch")}") with { Job = id });
+                    $"See: {(app.InProcess ? "serve" : $"job {id} --watch")}") with
+                { Job = id });
             context.Note($"Cancelling job {id} (Ctrl-C again quits immediately)");
             throw new CliException(await CancelAsync(app, id));
         }
@@ -101,7 +102,8 @@ internal static class JobRunner
         catch (Exception e) when (e is CliException or OperationCanceledException)
         {
             return CliFault.Interrupted($"Interrupted; job {id} could not be cancelled and may still be running: {e.Message}",
-                $"Try: cancel {id}") with { Job = id };
+                $"Try: cancel {id}") with
+            { Job = id };
         }
     }
 }

@@ -30,7 +30,8 @@ internal sealed partial class GridState
             case UnitsAssimilated e: Apply(e); break;
             case UnitRetired e: Apply(e); break;
             case JobClosed e: Apply(e); break;
-            default: throw new InvalidDataException(
+            default:
+                throw new InvalidDataException(
                 $"The log contains an event type that this version does not support: {happened.GetType().Name}.");
         }
     }

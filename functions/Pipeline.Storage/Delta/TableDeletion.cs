@@ -18,7 +18,8 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     {
         if (!IsSilent(marked))
             throw new StorageException($"Dataset '{marked.Dataset}' is being deleted. Retry when that finishes; "
-                + "an interrupted deletion times out in a minute.") { MayHeal = true };
+                + "an interrupted deletion times out in a minute.")
+            { MayHeal = true };
     }
 
     /// <summary>Says that a dataset is being deleted: from now on nobody sees it.</summary>

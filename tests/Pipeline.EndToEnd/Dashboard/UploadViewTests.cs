@@ -12,7 +12,7 @@ public sealed class UploadViewTests(DashboardSite site)
         await using var tab = await site.OpenAsync("/datasets");
 
         await DropAsync(tab, "Visits 2026.csv", "day;visitors;place\n01/02/2026;1,5;<b>Köln</b>\n03/04/2026;2,25;Bonn\n"u8.ToArray());
-        await tab.SeesAsync("'01/02/2026' can be in two months. Choose it above.");
+        await tab.SeesAsync("'01/02/2026' could be day first or month first. Choose it above.");
         await tab.Page.GetByLabel("Date order").SelectOptionAsync("dmy");
         await DashboardPage.SeesAsync(Cell(tab, "2026-02-01"));
         Assert.Equal("semicolon (detected)", await tab.Page.GetByLabel("Separator", new PageGetByLabelOptions { Exact = true })

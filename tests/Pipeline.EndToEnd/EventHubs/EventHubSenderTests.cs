@@ -78,7 +78,7 @@ public class EventHubSenderTests
 
         var refused = await Assert.ThrowsAsync<EventHubException>(() => sender.SendAsync(RunningEndpoint.HubName, [new OutgoingEvent(new byte[1 << 20])]));
 
-        Assert.Contains("Put the data into storage", refused.Message);
+        Assert.Contains("Put the data in storage", refused.Message);
         await sender.SendAsync(RunningEndpoint.HubName, [Event("small")]);
         Assert.Equal(1, running.Count);
     }
@@ -104,7 +104,7 @@ public class EventHubSenderTests
 
         var refused = await Assert.ThrowsAsync<EventHubException>(() => sender.SendAsync(RunningEndpoint.HubName, [Event("a")]));
 
-        Assert.Contains("refuses", refused.Message);
+        Assert.Contains("rejected the request", refused.Message);
         Assert.DoesNotContain(running.Key, refused.ToString());
     }
 
@@ -145,7 +145,7 @@ public class EventHubSenderTests
 
     [Theory]
     [InlineData("", "Set EventHubsConnection to a connection string")]
-    [InlineData("Endpoint=sb://localhost;UseDevelopmentEmulator=true", "lacks SharedAccessKeyName or SharedAccessKey")]
+    [InlineData("Endpoint=sb://localhost;UseDevelopmentEmulator=true", "is missing SharedAccessKeyName or SharedAccessKey")]
     [InlineData("nonsense", "has no Endpoint")]
     public void Connection_ThatIsNone_SaysWhatIsMissing(string connection, string expected)
     {

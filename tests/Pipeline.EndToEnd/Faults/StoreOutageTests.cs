@@ -44,7 +44,7 @@ public sealed class StoreOutageTests : IDisposable
             Assert.Equal((HttpStatusCode.ServiceUnavailable, "10"), (answer.StatusCode, answer.Headers.RetryAfter?.ToString()));
             var problem = await answer.Content.ReadFromJsonAsync<Problem>(Responses.Json);
             Assert.Equal(ProblemTypes.StorageUnavailable, problem!.Type);
-            Assert.Contains("Connect its disk again", problem.Detail, StringComparison.Ordinal);
+            Assert.Contains("Reconnect its disk", problem.Detail, StringComparison.Ordinal);
         }
         Assert.Equal($"{32 * Enumerable.Range(0, Files).Sum(i => Rows - i)}", (await app.ResultAsync(id)).Rows[0][0].GetRawText().Trim('"'));
     }

@@ -30,7 +30,7 @@ public sealed class VolunteerCrashTests : IDisposable
                 () => Task.FromResult(Directory.Exists(tasks) && Directory.EnumerateFiles(tasks, "checkpoint", SearchOption.AllDirectories).Any()), saved => saved);
         }
         var outcome = (await PipelineCommand.RunAsync(_folder, Arguments(app, "two", "--count", "1"))).Expect(0);
-        Assert.Contains("runs from its checkpoint", outcome.Out, StringComparison.Ordinal);
+        Assert.Contains("started from its checkpoint", outcome.Out, StringComparison.Ordinal);
 
         Assert.Equal(Rows(await app.ResultAsync(undisturbed)), Rows(await app.ResultAsync(killed)));
     }
@@ -46,7 +46,7 @@ public sealed class VolunteerCrashTests : IDisposable
         await volunteer.OutLineAsync("interrupted-");
         volunteer.Interrupt();
         var outcome = (await volunteer.EndAsync()).Expect(130);
-        Assert.Contains("the same command continues them", outcome.Error, StringComparison.Ordinal);
+        Assert.Contains("run the same command to resume", outcome.Error, StringComparison.Ordinal);
         Assert.Single(Directory.EnumerateFiles(Path.Combine(_folder, "one", "tasks"), "checkpoint", SearchOption.AllDirectories));
     }
 

@@ -53,7 +53,7 @@ public abstract class UploadedSpecs(SalesApp sales) : IAsyncLifetime
 
         var receipt = await ReceiptAsync("receipts/inbox/huge.json");
 
-        Assert.Contains("at most", Assert.Single(receipt.Errors).Detail, StringComparison.Ordinal);
+        Assert.Contains("the limit is", Assert.Single(receipt.Errors).Detail, StringComparison.Ordinal);
     }
 
     [SkippableFact]

@@ -35,7 +35,7 @@ public class BatchSpecTests
     }
 
     [Theory]
-    [InlineData("""{ "query": "select 1", "parameters": { "a": {} } }""", "/parameters/a", "this is an object")]
+    [InlineData("""{ "query": "select 1", "parameters": { "a": {} } }""", "/parameters/a", "got an object")]
     [InlineData("""{ "query": "select 1", "parameters": { "a": [[1]] } }""", "/parameters/a", "not lists or objects")]
     [InlineData("""{ "tables": { "t": "a" } }""", "/query", "missing")]
     [InlineData("""{ "tables": { "t": "../secrets" }, "query": "select 1" }""", "/tables/t", "'/'")]
@@ -50,8 +50,8 @@ public class BatchSpecTests
     [InlineData("""{ "tables": { "t": "a" }, "query": "select 1", "output": { "dataset": "b", "compression": "gzpi" } }""", "/output/compression", "Did you mean 'gzip'?")]
     [InlineData("""{ "tables": { "t": "a" }, "query": "select 1", "output": { "dataset": "b", "mode": "overwrite" } }""", "/output/mode", "fail, append, replace")]
     [InlineData("""{ "tables": { "t": "a" }, "query": "select 1", "options": { "paralelTasks": 5 } }""", "/options/paralelTasks", "Did you mean 'parallelTasks'?")]
-    [InlineData("""{ "tables": { "t": "a" }, "query": "select 1", "options": { "parallelTasks": 0 } }""", "/options/parallelTasks", "outside 1 to 1000")]
-    [InlineData("""{ "tables": { "t": "a" }, "query": "select 1", "options": { "memoryPerTask": "1KB" } }""", "/options/memoryPerTask", "outside 16.0 MB")]
+    [InlineData("""{ "tables": { "t": "a" }, "query": "select 1", "options": { "parallelTasks": 0 } }""", "/options/parallelTasks", "between 1 and 1000")]
+    [InlineData("""{ "tables": { "t": "a" }, "query": "select 1", "options": { "memoryPerTask": "1KB" } }""", "/options/memoryPerTask", "between 16.0 MB")]
     [InlineData("""{ "table": { "t": "a" }, "tables": { "t": "a" }, "query": "select 1" }""", "/table", "Did you mean 'tables'?")]
     public void Read_Fault_NamesThePlaceAndTheCure(string fields, string pointer, string detail)
     {

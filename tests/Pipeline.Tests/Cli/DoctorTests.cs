@@ -256,7 +256,7 @@ public sealed class DoctorTests : IDisposable
 
     [Theory]
     [InlineData("""{"Values":{"PipelineGridShards":"many"}}""", "grid", "PipelineGridShards is 'many'")]
-    [InlineData("""{"Values":{"PipelineRegion":"?"}}""", "region", "which is not a region")]
+    [InlineData("""{"Values":{"PipelineRegion":"?"}}""", "region", "is not a valid region name")]
     [InlineData("""{"Values":{"PipelineDefaultRole":"boss"}}""", "access", "must be reader, submitter, operator or none")]
     [InlineData("""{"Values":{"PipelineHub1":"a","PipelineHub2":"A"}}""", "hubs", "PipelineHub1 and PipelineHub2 both refer to hub 'a'")]
     [InlineData("""{"Values":{"AzureFunctionsJobHost__extensions__durableTask__hubName":"x"}}""", "host.json", "hubName is 'x'")]

@@ -51,10 +51,10 @@ public sealed class QueryFileTests : IDisposable
     [Theory]
     [InlineData("select * from 'sale.csv'", "There is no file or folder sale.csv.")]
     [InlineData("select a from t where a = $day", "The parameter $day has no value.")]
-    [InlineData("select `region` from t", "double quotes here, not in backticks")]
-    [InlineData("select region from `t`", "double quotes here, not in backticks")]
-    [InlineData("selct 1", "Not valid SQL: syntax error at or near \"selct\" (line 1, column 1)")]
-    [InlineData("drop table flights", "Only a SELECT is allowed")]
+    [InlineData("select `region` from t", "double quotes, not backticks")]
+    [InlineData("select region from `t`", "double quotes, not backticks")]
+    [InlineData("selct 1", "Invalid SQL: syntax error at or near \"selct\" (line 1, column 1)")]
+    [InlineData("drop table flights", "Only SELECT is allowed")]
     [InlineData("select * from read_csv('/etc/passwd')", "read_csv")]
     public async Task ToSpec_WhatIsNoQueryOfTables_SaysWhy(string sql, string reason) =>
         Assert.Contains(reason, (await Assert.ThrowsAsync<CliException>(() => QueryFile.ToSpecAsync(sql, "query", [], _folder.Path, default))).Fault.Detail, StringComparison.Ordinal);

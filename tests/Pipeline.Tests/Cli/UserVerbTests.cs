@@ -21,7 +21,7 @@ public sealed class UserVerbTests(WholeApp app) : IClassFixture<WholeApp>
         var renewed = (await RunAsync(key, "users", "renew", "anna", "--grace", "0s")).Out.Trim();
         var refused = await RunAsync(key, "jobs");
         Assert.Equal(6, refused.ExitCode);
-        Assert.Contains("This key of anna expired", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("This key for anna expired", refused.Error, StringComparison.Ordinal);
         Assert.Equal(0, (await RunAsync(renewed, "users", "role", "anna", "reader")).ExitCode);
         Assert.Equal(6, (await RunAsync(renewed, "users", "remove", "anna")).ExitCode);
         Assert.Equal(0, (await RunAsync(app.Host.FunctionKey, "users", "remove", "anna")).ExitCode);

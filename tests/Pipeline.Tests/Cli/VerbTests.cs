@@ -360,7 +360,7 @@ public sealed class VerbTests : IAsyncLifetime, IDisposable
         await File.WriteAllTextAsync(_folder["a.parquet"], "PAR1");
         var run = await RunAsync("upload", "a.parquet", dataset);
         Assert.Equal(3, run.ExitCode);
-        Assert.StartsWith($"error: '{dataset}' cannot be a name: ", run.Error, StringComparison.Ordinal);
+        Assert.StartsWith($"error: '{dataset}' is not a valid name: ", run.Error, StringComparison.Ordinal);
         Assert.Empty(_app.Requests);
     }
 

@@ -42,8 +42,8 @@ public sealed class GridSpecTests
     [InlineData("\"application\": \"square\", \"minQuorum\": 3, \"targetResults\": 2", "/targetResults: 2 results cannot reach a quorum of 3. Use at least 3.")]
     [InlineData("\"application\": \"square\", \"targetResults\": 5, \"maxSuccessResults\": 4", "/maxSuccessResults: Must be at least 5, the initial number of results.")]
     [InlineData("\"application\": \"square\", \"maxTotalResults\": 5", "/maxTotalResults: Must be at least 6, the limit on successful results.")]
-    [InlineData("\"application\": \"square\", \"delayBound\": \"1ms\"", "/delayBound: 1ms is outside 1s to 60d.")]
-    [InlineData("\"application\": \"square\", \"minQuorums\": 3", "/minQuorums: There is no field 'minQuorums' here. Did you mean 'minQuorum'?")]
+    [InlineData("\"application\": \"square\", \"delayBound\": \"1ms\"", "/delayBound: Must be between 1s and 60d; got 1ms.")]
+    [InlineData("\"application\": \"square\", \"minQuorums\": 3", "/minQuorums: Unknown field 'minQuorums'. Did you mean 'minQuorum'?")]
     [InlineData("\"application\": \"square\", \"project\": \"../x\"", "/project: A project name must contain only letters, digits, '-' and '_', and start with a letter or a digit.")]
     public void Read_Fault_IsToldWithItsPlace(string fields, string expected) =>
         Assert.Contains(expected, Assert.Throws<SpecException>(() => Read($$"""{ "kind": "grid", "name": "n", {{fields}} }""")).Message, StringComparison.Ordinal);

@@ -35,7 +35,7 @@ public class SimulationSpecTests
     [InlineData("""{ "program": "heat" }""", "/steps", "missing")]
     [InlineData("""{ "program": "heat", "steps": 1, "parameters": { "cels": 5 } }""", "/parameters/cels", "Did you mean 'cells'?")]
     [InlineData("""{ "program": "heat", "steps": 10, "innerSteps": 4 }""", "/steps", "Use 12.")]
-    [InlineData("""{ "program": "heat", "steps": 1, "ranks": 0 }""", "/ranks", "outside 1 to 1024")]
+    [InlineData("""{ "program": "heat", "steps": 1, "ranks": 0 }""", "/ranks", "between 1 and 1024")]
     [InlineData("""{ "program": "heat", "steps": 1, "ranks": 2, "hosts": 3 }""", "/hosts", "Use at most 2 hosts.")]
     [InlineData("""{ "program": "heat", "steps": 8, "innerSteps": 4, "outputs": { "every": 6 } }""", "/outputs/every", "a multiple of 4")]
     [InlineData("""{ "program": "heat", "steps": 100000, "outputs": { "every": 1 } }""", "/outputs/every", "the limit is 10,000. Use 11 or more.")]

@@ -70,7 +70,7 @@ public sealed class DatasetWriterTests : IDisposable
 
         var e = await Assert.ThrowsAsync<DamagedFileException>(() => writer.WriteAsync("matrices", "plate.mtx", new OneWayStream(matrix[..^6]), s_ct));
 
-        Assert.Equal("'matrices/plate.mtx' cannot be read: Line 5: the file ends here, before all that its sizes announce. Nothing was written.", e.Message);
+        Assert.Equal("'matrices/plate.mtx' cannot be read: Line 5: unexpected end of file; the size line declares more data. Nothing was written.", e.Message);
         Assert.Equal(matrix, await File.ReadAllBytesAsync(_bed.Store.LocalPath("datasets", "matrices/plate.mtx")!));
     }
 

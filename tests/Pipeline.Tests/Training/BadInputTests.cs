@@ -15,7 +15,7 @@ public sealed class BadInputTests : IDisposable
     [InlineData("""{ "model": "lenett", "loss": "cross-entropy" }""", "/model/preset", "Did you mean 'lenet'?")]
     [InlineData("""{ "model": "mlp", "loss": "crossentropy" }""", "/loss", "Did you mean 'cross-entropy'?")]
     [InlineData("""{ "model": { "layers": ["linear", "reluu"] }, "loss": "mse" }""", "/model/layers/1/type", "Did you mean 'relu'?")]
-    [InlineData("""{ "model": { "layers": [{ "type": "conv2d", "kernel": 99 }] }, "loss": "mse" }""", "/model/layers/0/kernel", "outside 1 to 31")]
+    [InlineData("""{ "model": { "layers": [{ "type": "conv2d", "kernel": 99 }] }, "loss": "mse" }""", "/model/layers/0/kernel", "between 1 and 31")]
     [InlineData("""{ "model": { "layers": [{ "type": "linear", "unit": 3 }] }, "loss": "mse" }""", "/model/layers/0/unit", "Did you mean 'units'?")]
     [InlineData("""{ "model": { "preset": "mlp", "layers": ["linear"] }, "loss": "mse" }""", "/model/layers", "not both")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "metrics": ["accuracy", "mae"] }""", "/metrics/1", "not a classification metric")]
@@ -23,7 +23,7 @@ public sealed class BadInputTests : IDisposable
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "workers": 12, "batchSize": 8 }""", "/workers", "Cannot split a batch of 8")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "workers": 8, "options": { "slices": 4 } }""", "/options/slices", "at least as many")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "augment": { "shift": 1 } }""", "/augment", "Only images")]
-    [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "optimizer": { "type": "adam", "learningRate": -1 } }""", "/optimizer/learningRate", "outside")]
+    [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "optimizer": { "type": "adam", "learningRate": -1 } }""", "/optimizer/learningRate", "Must be between")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "schedule": { "type": "step" } }""", "/schedule/every", "missing")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "schedule": "cosine", "optimizer": { "type": "adam", "schedule": "cosine" } }""", "/schedule", "two schedules")]
     [InlineData("""{ "model": "mlp", "loss": "cross-entropy", "schedule": "0 6 * *" }""", "/schedule", "five fields")]
@@ -60,7 +60,7 @@ public sealed class BadInputTests : IDisposable
     [InlineData("""{ "features": [], "label": "y" }""", "/data/features", "at least one")]
     [InlineData("""{ "features": ["x"], "label": { "column": "y", "classes": 2, "names": ["a", "b"] } }""", "/data/label/classes", "not both")]
     [InlineData("""{ "features": ["x"], "label": "y", "validation": { "dataset": "d", "fraction": 0.1 } }""", "/data/validation", "exactly one of")]
-    [InlineData("""{ "features": ["x"], "label": "y", "validation": 1.5 }""", "/data/validation/fraction", "outside 0.001 to 0.9")]
+    [InlineData("""{ "features": ["x"], "label": "y", "validation": 1.5 }""", "/data/validation/fraction", "between 0.001 and 0.9")]
     [InlineData("""{ "features": ["x"] }""", "/data/label", "missing")]
     public void Read_FaultyData_NamesTheFieldAndTheWayOut(string data, string pointer, string says)
     {

@@ -70,8 +70,8 @@ public sealed class CategoryTests : IDisposable
 
     [Theory]
     [InlineData("""["line"]""", """, "classWeights": [1, 2, 3] """, "/classWeights", "3 weights for 2 classes")]
-    [InlineData("""["line"]""", """, "classWeights": "balance" """, "/classWeights", "is not 'balanced'")]
-    [InlineData("""["line"]""", """, "classWeights": [1, -1] """, "/classWeights", "-1 is outside 0 to")]
+    [InlineData("""["line"]""", """, "classWeights": "balance" """, "/classWeights", "Must be 'balanced'")]
+    [InlineData("""["line"]""", """, "classWeights": [1, -1] """, "/classWeights", "Must be between 0 and 1000000; got -1")]
     [InlineData("""[{ "column": "place", "categories": 5, "oneHot": 5 }]""", "", "/data/features/0/oneHot", "Remove one")]
     public void Read_WhatDoesNotFit_IsNamed(string features, string more, string pointer, string says)
     {

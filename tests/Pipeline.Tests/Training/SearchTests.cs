@@ -28,7 +28,7 @@ public sealed class SearchTests : IDisposable
     }
 
     [Theory]
-    [InlineData("""{ "learningRate": [0.1, -1] }""", "/search/learningRate", "-1: -1 is outside")]
+    [InlineData("""{ "learningRate": [0.1, -1] }""", "/search/learningRate", "-1: Must be between")]
     [InlineData("""{ "learningRate": 0.1 }""", "/search/learningRate", "a list of values")]
     [InlineData("""{ "seed": [1, 2] }""", "/search/seed", "can be searched")]
     [InlineData("""{ "model": ["mlp", "mlpp"] }""", "/search/model", "Did you mean 'mlp'?")]

@@ -59,7 +59,7 @@ public sealed class TrainingProgramTests : IDisposable
 
     [Theory]
     [InlineData("""{ "program": "tower" }""", "/model/program", "Did you mean 'towers'?")]
-    [InlineData("""{ "program": "towers", "parameters": { "width": 0 } }""", "/model/parameters/width", "outside 1 to")]
+    [InlineData("""{ "program": "towers", "parameters": { "width": 0 } }""", "/model/parameters/width", "between 1 and")]
     [InlineData("""{ "program": "towers", "parameters": { "widht": 3 } }""", "/model/parameters/widht", "Did you mean 'width'?")]
     [InlineData("""{ "program": "towers", "preset": "mlp" }""", "/model/program", "Remove 'layers'")]
     [InlineData("""{ "preset": "mlp", "parameters": { "width": 3 } }""", "/model/parameters", "Set 'program'")]

@@ -46,7 +46,8 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
         }
 
         throw new StorageException(
-            $"Could not write to dataset '{spec.Dataset}': all {Attempts} attempts conflicted with concurrent writes.") { MayHeal = true };
+            $"Could not write to dataset '{spec.Dataset}': all {Attempts} attempts conflicted with concurrent writes.")
+        { MayHeal = true };
     }
 
     public async Task ResetAsync(StreamOrigin origin, long? from, IStreamFence fence, CancellationToken cancellationToken)

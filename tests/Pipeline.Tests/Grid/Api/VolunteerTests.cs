@@ -293,7 +293,7 @@ public sealed class VolunteerTests : IAsyncLifetime, IDisposable
         await _server.Scheduler.AddAsync(_server.Store, "u1", new byte[100_000]);
         await using var volunteer = RunningVolunteer.Start(Settings with { MaxInputBytes = 50_000 }, _sum);
         await _server.Scheduler.ReportedAsync(1, Patience);
-        Assert.Contains("longer than", Assert.Single(_server.Scheduler.Reports).Report.Error, StringComparison.Ordinal);
+        Assert.Contains("exceeds its size limit", Assert.Single(_server.Scheduler.Reports).Report.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed class GridProgramTests : IDisposable
 
         // Of Pipeline's own program: it says what it lacks, and gets none of this.
         var lacking = await VolunteerAsync(host, "ada", new EmbeddedHostOptions { Root = _folder["none"] }, "--until-idle");
-        Assert.Contains("This program does not have the project's application prime-counts 1.", lacking.Out, StringComparison.Ordinal);
+        Assert.Contains("This client does not have the project's application prime-counts 1.", lacking.Out, StringComparison.Ordinal);
         Assert.Contains("0 reported, 0 failed.", lacking.Error, StringComparison.Ordinal);
         await Task.WhenAll(VolunteerAsync(host, "bob", app, "--count", "10"), VolunteerAsync(host, "eve", app, "--count", "10"));
 

@@ -37,7 +37,7 @@ public sealed class ModuleJobTests : IDisposable
             """);
 
         Assert.Equal(ExitCode.JobFailed, run.ExitCode);
-        Assert.Contains("All 3 work units failed. One failed with: The module was stopped: unreachable. It wrote: no such gene", run.Error, StringComparison.Ordinal);
+        Assert.Contains("All 3 work units failed. One failed with: The module trapped: unreachable. Last output: no such gene", run.Error, StringComparison.Ordinal);
     }
 
     private async Task<CliRun> RunAsync(string spec)

@@ -22,10 +22,10 @@ public sealed class ModuleRunTests : IDisposable
     public void Run_TheSamplesProgramInC_FindsThePublishedNumbers(string input, string output) => Assert.Equal(output, Modules.Run(Modules.Open(Modules.Collatz, input)));
 
     [Theory]
-    [InlineData("unreachable", "The module was stopped: unreachable.")]
-    [InlineData("(drop (i32.div_s (i32.const 1) (i32.const 0)))", "The module was stopped: integer division by zero.")]
-    [InlineData("(drop (i32.load (i32.const 0x7fffffff)))", "The module was stopped: memory out of bounds.")]
-    [InlineData("(call $deep)", "The module was stopped: stack overflow.")]
+    [InlineData("unreachable", "The module trapped: unreachable.")]
+    [InlineData("(drop (i32.div_s (i32.const 1) (i32.const 0)))", "The module trapped: integer division by zero.")]
+    [InlineData("(drop (i32.load (i32.const 0x7fffffff)))", "The module trapped: memory out of bounds.")]
+    [InlineData("(call $deep)", "The module trapped: stack overflow.")]
     [InlineData("(loop $more (br_if $more (i32.ge_s (memory.grow (i32.const 1)) (i32.const 0)))) unreachable", "memoryBound")]
     [InlineData("(call $write_nowhere)", "bounds")]
     public void Run_ModuleThatFails_SaysWhy(string what, string reason)
@@ -46,21 +46,21 @@ public sealed class ModuleRunTests : IDisposable
             (import "wasi_snapshot_preview1" "proc_exit" (func $exit (param i32)))
 
             """ + Modules.Writes("no such gene\\n", file: 2, then: "(call $exit (i32.const 3))"));
-        Assert.Equal("The module ended with exit code 3. It wrote: no such gene", Failure(path));
+        Assert.Equal("The module exited with code 3. Last output: no such gene", Failure(path));
     }
 
     [Fact]
     public void Run_ThatNeverEnds_IsStoppedAtItsTimeLimit()
     {
         var path = Modules.File(_folder.Path, $"""(func (export "_start") {Forever})""");
-        Assert.Equal("The module ran for more than 1s, its timeLimit.", Failure(path, seconds: 1));
+        Assert.Equal("The module exceeded its timeLimit of 1s.", Failure(path, seconds: 1));
     }
 
     [Fact]
     public void Run_OutputWithoutEnd_IsStoppedAtMaxResultSize()
     {
         var path = Modules.File(_folder.Path, Modules.Writes("0123456789\\n", then: "(loop $again (drop (call $write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 8))) (br $again))"));
-        Assert.Contains("more than 1.0 MB, its maxResultSize", Failure(path), StringComparison.Ordinal);
+        Assert.Contains("exceeded its maxResultSize of 1.0 MB", Failure(path), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public sealed class ModuleRunTests : IDisposable
             }
             else if (number % 2 == 0)
             {
-                Assert.Contains("stopped", Failure(faulty[number / 2 % faulty.Length]), StringComparison.Ordinal);
+                Assert.Contains("trapped", Failure(faulty[number / 2 % faulty.Length]), StringComparison.Ordinal);
             }
             else
             {

@@ -46,8 +46,8 @@ public sealed class EventTimeTests : IDisposable
     }
 
     [Theory]
-    [InlineData("now()", "gives another value at each call")]
-    [InlineData("length(day)", "is BIGINT, and the time of an event is a TIMESTAMP")]
+    [InlineData("now()", "is non-deterministic")]
+    [InlineData("length(day)", "is BIGINT, but the event time must be a TIMESTAMP")]
     [InlineData("strptime(dya, '%d')", "dya")]
     public async Task EventTime_AnExpressionThatIsNone_SaysWhy(string expression, string reason)
     {

@@ -22,7 +22,7 @@ const ofText = [
 ];
 
 /** What the app says of a file, where it names ways of the command line and of HTTP: here there are fields. */
-export const said = message => message.replace(/Say which with [^(]*\([^)]*\)\./, "Choose it above.").replace(" Nothing was written.", "");
+export const said = message => message.replace(/Choose one with [^(]*\([^)]*\)\./, "Choose it above.").replace(" Nothing was written.", "");
 
 /** The preview of a file, which is read anew whenever something is said of it. `nodes` shows it, `parameters` gives what was said. */
 export const filePreview = (where, file, draw, signal) => {
