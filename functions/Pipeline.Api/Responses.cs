@@ -49,55 +49,35 @@ public static class Responses
     /// <summary>There is no such thing.</summary>
     public static IActionResult NotFound(string detail) => Problem(ProblemTypes.NotFound, StatusCodes.Status404NotFound, detail);
 
-    /// <summary>Runs a handler and turns the exceptions that mean something to a caller into problems. Others go on to the host,
-    /// which logs them and answers 500.</summary>
+    /// <summary>Runs a handler and turns expected exceptions into problems. HTTP functions do not need it: a middleware does the same for
+    /// all of them.</summary>
     public static async Task<IActionResult> GuardAsync(Func<Task<IActionResult>> handler)
     {
         try
         {
             return await handler();
         }
-        catch (SpecException e)
+        catch (Exception e) when (ProblemOf(e) is { } problem)
         {
-            var status = e.Type switch
-            {
-                ProblemTypes.TooLarge => StatusCodes.Status413PayloadTooLarge,
-                ProblemTypes.Policy => StatusCodes.Status403Forbidden,
-                _ => StatusCodes.Status400BadRequest,
-            };
-            var detail = e.Faults.Count == 1 ? e.Faults[0].Detail : string.Create(CultureInfo.InvariantCulture, $"The document has {e.Faults.Count} errors.");
-            return Problem(e.Type, status, detail, [.. e.Faults.Take(MostFaults)]);
-        }
-        catch (ConflictException e)
-        {
-            return Problem(ProblemTypes.Conflict, StatusCodes.Status409Conflict, e.Message);
-        }
-        catch (Exception e) when (e is NotFoundException or DatasetNotFoundException)
-        {
-            return NotFound(e.Message);
-        }
-        catch (DataPolicyException e)
-        {
-            return Problem(ProblemTypes.Policy, StatusCodes.Status403Forbidden, e.Message);
-        }
-        catch (StorageException e) when (e is InvalidObjectNameException or CorruptParquetException or DamagedFileException or SchemaMismatchException)
-        {
-            return Problem(ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest, e.Message);
-        }
-        catch (StorageFullException e)
-        {
-            return Problem(ProblemTypes.StorageFull, StatusCodes.Status507InsufficientStorage, e.Message);
-        }
-        catch (StorageException e) when (e.MayHeal || e.IsUnavailable)
-        {
-            return new Later(Text(ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable, e.Message, null));
-        }
-        catch (StorageException e)
-        {
-            // What is stored cannot be read, or does not go with what was sent: the message says what to do.
-            return Problem(ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest, e.Message);
+            return problem;
         }
     }
+
+    /// <summary>The problem that an exception stands for; null for an unexpected one, which the host logs and answers with 500.</summary>
+    internal static IActionResult? ProblemOf(Exception exception) => exception switch
+    {
+        SpecException e => ProblemOf(e),
+        ConflictException e => Problem(ProblemTypes.Conflict, StatusCodes.Status409Conflict, e.Message),
+        IConflict e => Problem(ProblemTypes.Conflict, StatusCodes.Status409Conflict, $"{exception.Message} {e.Advice}".TrimEnd()),
+        NotFoundException or DatasetNotFoundException => NotFound(exception.Message),
+        DataPolicyException e => Problem(ProblemTypes.Policy, StatusCodes.Status403Forbidden, e.Message),
+        StorageFullException e => Problem(ProblemTypes.StorageFull, StatusCodes.Status507InsufficientStorage, e.Message),
+        StorageException e when e.MayHeal || e.IsUnavailable =>
+            new Later(Text(ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable, e.Message, null)),
+        // What is stored cannot be read, or does not match what was sent: the message says what to do.
+        StorageException e => Problem(ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest, e.Message),
+        _ => null,
+    };
 
     /// <summary>The body of a request, up to <paramref name="limit"/> bytes.</summary>
     /// <exception cref="SpecException">It is longer.</exception>
@@ -144,6 +124,18 @@ public static class Responses
         return Enum.TryParse<T>(text, ignoreCase: true, out var word) && Enum.IsDefined(word) && !char.IsAsciiDigit(text[0])
             ? word
             : throw new SpecException("", $"'{name}' must be one of {string.Join(", ", Enum.GetNames<T>().Select(w => w.ToLowerInvariant()))}; got '{text}'.", ProblemTypes.InvalidRequest);
+    }
+
+    private static IActionResult ProblemOf(SpecException e)
+    {
+        var status = e.Type switch
+        {
+            ProblemTypes.TooLarge => StatusCodes.Status413PayloadTooLarge,
+            ProblemTypes.Policy => StatusCodes.Status403Forbidden,
+            _ => StatusCodes.Status400BadRequest,
+        };
+        var detail = e.Faults.Count == 1 ? e.Faults[0].Detail : $"The document has {e.Faults.Count} errors.";
+        return Problem(e.Type, status, detail, [.. e.Faults.Take(MostFaults)]);
     }
 
     private static string Text(string type, int status, string detail, IReadOnlyList<SpecFault>? errors) =>

@@ -32,6 +32,7 @@ public static class PipelineApp
         ArgumentNullException.ThrowIfNull(configuration);
         builder.UseAccess(configuration);
         builder.Services.AddSingleton<IFunctionMetadataTransformer, StreamEventBindings>();
+        builder.Services.AddSingleton<IFunctionMetadataTransformer, HubRetryMetadata>();
         AddServices(builder.Services, configuration);
     }
 

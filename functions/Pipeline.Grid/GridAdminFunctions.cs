@@ -14,10 +14,10 @@ public sealed class GridAdminFunctions(IGridScheduler scheduler)
     [RequiresRole(Role.Operator)]
     [Query("top", "Maximum number of hosts.", 1, 1_000, 100)]
     [Answers(200, typeof(HostList))]
-    public Task<IActionResult> ListAsync(
+    public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/grid/hosts")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(new HostList(await scheduler.HostsAsync(Responses.Top(request.Query, 100, 1_000), cancellationToken))));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(new HostList(await scheduler.HostsAsync(Responses.Top(request.Query, 100, 1_000), cancellationToken)));
 
     /// <summary>Bans a host: it gets no more work, and its tasks are reassigned.</summary>
     [Function("BanGridHost")]
@@ -37,8 +37,8 @@ public sealed class GridAdminFunctions(IGridScheduler scheduler)
         string id,
         CancellationToken cancellationToken) => SetAsync(id, banned: false, cancellationToken);
 
-    private Task<IActionResult> SetAsync(string id, bool banned, CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+    private async Task<IActionResult> SetAsync(string id, bool banned, CancellationToken cancellationToken) =>
         GridNames.IsId(id) && await scheduler.BanHostAsync(id, banned, cancellationToken)
             ? new NoContentResult()
-            : throw new NotFoundException("host", id, "/api/grid/hosts"));
+            : throw new NotFoundException("host", id, "/api/grid/hosts");
 }

@@ -86,7 +86,7 @@ public sealed class GridGate(GridLimits limits, VolunteerRegistry registry)
         Responses.Problem(ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest,
             $"This requires the token of {whose}, as 'Authorization: Bearer TOKEN'; a different kind of token was sent.");
 
-    private static Task<IActionResult> GuardAsync(Func<Task<IActionResult>> handler) => Responses.GuardAsync(async () =>
+    private static async Task<IActionResult> GuardAsync(Func<Task<IActionResult>> handler)
     {
         try
         {
@@ -110,7 +110,7 @@ public sealed class GridGate(GridLimits limits, VolunteerRegistry registry)
         {
             return new UploadRefusal(e);
         }
-    });
+    }
 
     private sealed class RetryLater(GridBusyException e) : IActionResult
     {

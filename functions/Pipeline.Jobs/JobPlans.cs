@@ -1,4 +1,5 @@
 using System.Text.Json;
+using BitFaster.Caching.Lru;
 using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
@@ -7,10 +8,7 @@ namespace Pipeline.Jobs;
 public sealed class JobPlans(IObjectStore store)
 {
     // A plan never changes once it is written, so that a copy cannot be stale; a few suffice, as tasks come job by job.
-    private const int Kept = 16;
-
-    private readonly Lock _gate = new();
-    private readonly LinkedList<(string Path, object Plan)> _recent = new();
+    private readonly ClassicLru<string, object> _cache = new(capacity: 16);
 
     /// <summary>Writes a plan. Should this run have one already, that one holds: tasks may have begun on it.</summary>
     /// <param name="run">The run.</param>
@@ -24,8 +22,9 @@ public sealed class JobPlans(IObjectStore store)
         ArgumentNullException.ThrowIfNull(run);
         try
         {
-            await store.WriteAsync(JobFiles.Container, PathOf(run, name), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(plan, Responses.Json)), WriteCondition.IfAbsent, cancellationToken);
-            return Keep(PathOf(run, name), plan);
+            await store.WriteAsync(JobFiles.Container, PathOf(run, name), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(plan, StoredJson.Options)), WriteCondition.IfAbsent, cancellationToken);
+            _cache.AddOrUpdate(PathOf(run, name), plan);
+            return plan;
         }
         catch (ConditionFailedException)
         {
@@ -40,26 +39,12 @@ public sealed class JobPlans(IObjectStore store)
         ArgumentNullException.ThrowIfNull(run);
         DataFlow.EnterJob(run.JobId);
         var path = PathOf(run, name);
-        lock (_gate)
-        {
-            if (_recent.FirstOrDefault(r => r.Path == path).Plan is T kept)
-                return kept;
-        }
-        return Keep(path, await store.ReadJsonAsync<T>(JobFiles.Container, path, Responses.Json, cancellationToken));
+        if (_cache.TryGet(path, out var cached) && cached is T plan)
+            return plan;
+        plan = await store.ReadJsonAsync<T>(JobFiles.Container, path, StoredJson.Options, cancellationToken);
+        _cache.AddOrUpdate(path, plan);
+        return plan;
     }
 
     private static string PathOf(JobRun run, string name) => $"{run.Folder}{name}.json";
-
-    private T Keep<T>(string path, T plan)
-        where T : class
-    {
-        lock (_gate)
-        {
-            if (!_recent.Any(r => r.Path == path))
-                _recent.AddFirst((path, plan));
-            if (_recent.Count > Kept)
-                _recent.RemoveLast();
-        }
-        return plan;
-    }
 }

@@ -15,7 +15,7 @@ public sealed class JobReceipts(IObjectStore store, TimeProvider time)
     public Task WriteAsync(string source, string? jobId, IReadOnlyList<SpecFault> faults, CancellationToken cancellationToken, string? schedule = null)
     {
         var receipt = new JobReceipt(source, (jobId ?? schedule) is not null, jobId, faults, time.GetUtcNow(), schedule);
-        return store.WriteAsync(JobFiles.Container, $"receipts/{source}", new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(receipt, Responses.Json)), WriteCondition.None, cancellationToken);
+        return store.WriteAsync(JobFiles.Container, $"receipts/{source}", new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(receipt, StoredJson.Options)), WriteCondition.None, cancellationToken);
     }
 }
 

@@ -83,7 +83,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         json = SpecJson.ToUtf8(json);
         var sent = Parse(json);
         var spec = sent.At(at ?? time.GetUtcNow());
-        return (spec, ReferenceEquals(spec, sent) ? json : JsonSerializer.SerializeToUtf8Bytes(spec.Document, Responses.Json));
+        return (spec, ReferenceEquals(spec, sent) ? json : JsonSerializer.SerializeToUtf8Bytes(spec.Document, StoredJson.Options));
     }
 
     /// <summary>The data that a spec reads and writes, without checking the rest.</summary>

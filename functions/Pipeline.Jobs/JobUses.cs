@@ -36,8 +36,8 @@ internal sealed class ScheduleUses(JobService jobs) : IDataUses
     {
         try
         {
-            return JsonSerializer.Deserialize<StoredSchedule>(json.Span, Responses.Json) is { Spec.ValueKind: JsonValueKind.Object } schedule
-                ? jobs.Use(JsonSerializer.SerializeToUtf8Bytes(schedule.Spec, Responses.Json), owner) : null;
+            return JsonSerializer.Deserialize<StoredSchedule>(json.Span, StoredJson.Options) is { Spec.ValueKind: JsonValueKind.Object } schedule
+                ? jobs.Use(JsonSerializer.SerializeToUtf8Bytes(schedule.Spec, StoredJson.Options), owner) : null;
         }
         catch (Exception e) when (e is SpecException or JsonException)
         {

@@ -23,10 +23,10 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     [Answers(201, typeof(ScheduleView), Headers = ["Location: The schedule's URL."])]
     [Answers(200, typeof(ScheduleView), Headers = ["Location: The schedule's URL."])]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
-    public Task<IActionResult> SubmitAsync(
+    public async Task<IActionResult> SubmitAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/jobs")] HttpRequest request,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var json = await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken);
         var chosen = NullIfEmpty(request.Query["id"]);
@@ -37,7 +37,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         }
         var (id, kind) = await jobs.SubmitAsync(client, json, chosen, cancellationToken);
         return Accepted(request, client, id, kind);
-    });
+    }
 
     /// <summary>Starts a new job with the same spec as an existing one: 202.</summary>
     [Function("RestartJob")]
@@ -45,26 +45,26 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     [NotAudited(AuditedByUse)]
     [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull, ProblemTypes.InvalidSpec)]
-    public Task<IActionResult> RestartAsync(
+    public async Task<IActionResult> RestartAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/jobs/{id}/restart")] HttpRequest request,
         string id,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var (started, kind) = await jobs.RestartAsync(client, id, cancellationToken);
         return Accepted(request, client, started, kind);
-    });
+    }
 
     /// <summary>Returns a job's spec as it was accepted, with placeholders such as <c>{today}</c> replaced by dates.</summary>
     [Function("GetJobSpec")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Read)]
     [Answers(200, "application/json")]
-    public Task<IActionResult> SpecAsync(
+    public async Task<IActionResult> SpecAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/jobs/{id}/spec")] HttpRequest request,
         string id,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            new FileContentResult(await jobs.GetSpecAsync(id, cancellationToken), "application/json"));
+        CancellationToken cancellationToken) =>
+            new FileContentResult(await jobs.GetSpecAsync(id, cancellationToken), "application/json");
 
     /// <summary>Returns a job's execution plan without running it.</summary>
     [Function("PlanJob")]
@@ -73,10 +73,10 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     [Takes(Spec = "job")]
     [Answers(200, typeof(JobPlan))]
     [MayFail(ProblemTypes.Policy)]
-    public Task<IActionResult> PlanAsync(
+    public async Task<IActionResult> PlanAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/jobs/plan")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(await jobs.PlanAsync(await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), cancellationToken)));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(await jobs.PlanAsync(await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), cancellationToken));
 
     /// <summary>Lists jobs, newest first.</summary>
     [Function("ListJobs")]
@@ -86,10 +86,10 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     [Query("top", "Maximum number of jobs.", 1, 1_000, 50)]
     [Query("continuationToken", "The continuationToken from the previous page.")]
     [Answers(200, typeof(JobPage))]
-    public Task<IActionResult> ListAsync(
+    public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/jobs")] HttpRequest request,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var query = request.Query;
         var top = Responses.Top(query, 50, 1_000);
@@ -104,7 +104,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         }
         var page = await jobs.ListAsync(client, NullIfEmpty(query["kind"]), status, top, NullIfEmpty(query["continuationToken"]), cancellationToken);
         return Responses.Ok(page);
-    });
+    }
 
     /// <summary>Returns a job. With <c>waitSeconds</c>, responds when the job's status or progress changes or the timeout
     /// expires.</summary>
@@ -112,15 +112,15 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     [RequiresRole(Role.Reader)]
     [Query("waitSeconds", "Long polling: the maximum time to wait for an unfinished job to change.", 0, JobWait.MaxSeconds, 0)]
     [Answers(200, typeof(JobView))]
-    public Task<IActionResult> GetAsync(
+    public async Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/jobs/{id}")] HttpRequest request,
         string id,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var wait = TimeSpan.FromSeconds(Responses.Number(request.Query, "waitSeconds", 0, JobWait.MaxSeconds) ?? 0);
         return Responses.Ok(await jobs.GetNextAsync(client, id, wait, cancellationToken));
-    });
+    }
 
     /// <summary>Returns the rows of a completed job, page by page or as a single file.</summary>
     [Function("GetJobResult")]
@@ -132,11 +132,11 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     [Query("excel", ResultFile.AboutExcel, 0, 1, 0)]
     [Answers(200, typeof(JobResult))]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy)]
-    public Task<IActionResult> ResultAsync(
+    public async Task<IActionResult> ResultAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/jobs/{id}/result")] HttpRequest request,
         string id,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var job = await jobs.GetAsync(client, id, cancellationToken);
         if (job.Output is null)
@@ -144,7 +144,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         return ResultFile.FormatOf(request) is { } format
             ? ResultFile.Answer(await results.ExportAsync(job.Output, format, ResultFile.IsForExcel(request), Responses.Number(request.Query, "top", 1), cancellationToken), format, job.Name)
             : Responses.Ok(await results.ReadAsync(job.Output, Responses.Top(request.Query, 1_000, 100_000), cancellationToken, NullIfEmpty(request.Query["continuationToken"])));
-    });
+    }
 
     /// <summary>Returns an artifact of a completed job, for example an image.</summary>
     [Function("GetJobArtifact")]
@@ -153,12 +153,12 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     [Answers(200, "image/png")]
     [Answers(200, "application/octet-stream")]
     [MayFail(ProblemTypes.Policy)]
-    public Task<IActionResult> ArtifactAsync(
+    public async Task<IActionResult> ArtifactAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/jobs/{id}/artifacts/{file}")] HttpRequest request,
         string id,
         string file,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var job = await jobs.GetAsync(client, id, cancellationToken);
         var named = (job.Output?.Artifacts ?? []).Where(artifact => !artifact.EndsWith('/')).ToList();
@@ -168,7 +168,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         // Nothing but pictures is shown: another file that looks like a page must not become one.
         var type = file.EndsWith(".png", StringComparison.Ordinal) ? "image/png" : "application/octet-stream";
         return new FileStreamResult(await store.OpenReadAsync(found[..slash], found[(slash + 1)..], cancellationToken), type);
-    });
+    }
 
     /// <summary>Cancels a job: 202. With <c>purge=1</c>, deletes a finished job and its result.</summary>
     [Function("CancelJob")]
@@ -177,11 +177,11 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     [Answers(202, typeof(JobCanceled))]
     [Answers(204)]
     [MayFail(ProblemTypes.Conflict)]
-    public Task<IActionResult> CancelAsync(
+    public async Task<IActionResult> CancelAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/jobs/{id}")] HttpRequest request,
         string id,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         if (Responses.Number(request.Query, "purge", 0, 1) == 1)
         {
@@ -191,7 +191,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
 
         await jobs.CancelAsync(client, id, cancellationToken);
         return Responses.Ok(new JobCanceled(id, JobStatus.Canceled), StatusCodes.Status202Accepted);
-    });
+    }
 
     /// <summary>The answer to a job that was accepted.</summary>
     internal static IActionResult Accepted(HttpRequest request, DurableTaskClient client, string id, string kind)

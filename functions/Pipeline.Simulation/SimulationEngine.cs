@@ -36,7 +36,7 @@ public sealed class SimulationEngine
         ArgumentNullException.ThrowIfNull(run);
         var (spec, inputs) = await OpenAsync(await _specs.ReadAsync(run.JobId, cancellationToken), cancellationToken);
         _spec = new KnownSpec(run, spec);
-        await _store.WriteAsync(SimulationFiles.Inputs(run.JobId, run.Run), JsonSerializer.SerializeToUtf8Bytes(inputs.Opened, Responses.Json), cancellationToken);
+        await _store.WriteAsync(SimulationFiles.Inputs(run.JobId, run.Run), JsonSerializer.SerializeToUtf8Bytes(inputs.Opened, StoredJson.Options), cancellationToken);
         await LastRun.NoteAsync(_store, run.JobId, run.Run, cancellationToken);
         var start = 0L;
         if (spec.From is { } from)
@@ -105,7 +105,7 @@ public sealed class SimulationEngine
         if (_spec is { } known && known.Run == at)
             return known.Spec;
         var noted = await _store.TryReadAsync(SimulationFiles.Inputs(jobId, run), cancellationToken);
-        var inputs = new ProgramInputs(_store, noted is null ? null : JsonSerializer.Deserialize<Dictionary<string, string>>(noted, Responses.Json));
+        var inputs = new ProgramInputs(_store, noted is null ? null : JsonSerializer.Deserialize<Dictionary<string, string>>(noted, StoredJson.Options));
         var spec = await SimulationSpec.ReadAsync(await _specs.ReadAsync(jobId, cancellationToken), _programs, inputs, cancellationToken);
         _spec = new KnownSpec(at, spec);
         return spec;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.Azure.Functions.Worker.Converters;
+using Pipeline.Jobs;
 
 namespace Pipeline.Streams;
 
@@ -11,8 +12,8 @@ namespace Pipeline.Streams;
 public sealed class HubFunctions
 {
     private const string Group = "%PipelineConsumerGroup%";
-    private const string First = "00:00:00.200";
-    private const string Longest = "00:00:30";
+    private const double First = 0.2;
+    private const double Longest = 30;
 
     private readonly StreamRuntime _runtime;
 
@@ -21,7 +22,7 @@ public sealed class HubFunctions
 
     /// <summary>Takes events of the first hub.</summary>
     [Function("StreamHub1")]
-    [ExponentialBackoffRetry(-1, First, Longest)]
+    [HubRetry(-1, First, Longest)]
     public Task Hub1Async(
         [EventHubTrigger("%PipelineHub1%", ConsumerGroup = Group, Connection = EventHubServices.ConnectionName), InputConverter(typeof(StreamEventConverter))] StreamEvent[] events,
         FunctionContext context,
@@ -29,7 +30,7 @@ public sealed class HubFunctions
 
     /// <summary>Takes events of the second hub.</summary>
     [Function("StreamHub2")]
-    [ExponentialBackoffRetry(-1, First, Longest)]
+    [HubRetry(-1, First, Longest)]
     public Task Hub2Async(
         [EventHubTrigger("%PipelineHub2%", ConsumerGroup = Group, Connection = EventHubServices.ConnectionName), InputConverter(typeof(StreamEventConverter))] StreamEvent[] events,
         FunctionContext context,
@@ -37,7 +38,7 @@ public sealed class HubFunctions
 
     /// <summary>Takes events of the third hub.</summary>
     [Function("StreamHub3")]
-    [ExponentialBackoffRetry(-1, First, Longest)]
+    [HubRetry(-1, First, Longest)]
     public Task Hub3Async(
         [EventHubTrigger("%PipelineHub3%", ConsumerGroup = Group, Connection = EventHubServices.ConnectionName), InputConverter(typeof(StreamEventConverter))] StreamEvent[] events,
         FunctionContext context,
@@ -45,7 +46,7 @@ public sealed class HubFunctions
 
     /// <summary>Takes events of the fourth hub.</summary>
     [Function("StreamHub4")]
-    [ExponentialBackoffRetry(-1, First, Longest)]
+    [HubRetry(-1, First, Longest)]
     public Task Hub4Async(
         [EventHubTrigger("%PipelineHub4%", ConsumerGroup = Group, Connection = EventHubServices.ConnectionName), InputConverter(typeof(StreamEventConverter))] StreamEvent[] events,
         FunctionContext context,
@@ -53,7 +54,7 @@ public sealed class HubFunctions
 
     /// <summary>Takes messages between the stages of streams.</summary>
     [Function("StreamShuffle")]
-    [ExponentialBackoffRetry(-1, First, Longest)]
+    [HubRetry(-1, First, Longest)]
     public Task ShuffleAsync(
         [EventHubTrigger("%PipelineShuffleHub%", ConsumerGroup = Group, Connection = EventHubServices.ConnectionName), InputConverter(typeof(StreamEventConverter))] StreamEvent[] events,
         FunctionContext context,

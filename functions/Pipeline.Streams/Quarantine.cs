@@ -84,7 +84,7 @@ public sealed class Quarantine(IObjectStore store, IEventHubSender sender, IConf
             if (kept.Count == 0)
                 await store.DeleteAsync(Container, file.Path, cancellationToken);
             else if (kept.Count < events.Count)
-                await store.WriteAsync(Container, file.Path, new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(kept.Select(e => JsonSerializer.Serialize(e, Responses.Json) + '\n')))), WriteCondition.None, cancellationToken);
+                await store.WriteAsync(Container, file.Path, new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(kept.Select(e => JsonSerializer.Serialize(e, StoredJson.Options) + '\n')))), WriteCondition.None, cancellationToken);
         }
 
         async Task<long> FirstAsync(int number)
@@ -123,7 +123,7 @@ public sealed class Quarantine(IObjectStore store, IEventHubSender sender, IConf
         using var reader = new StreamReader(content);
         while (await reader.ReadLineAsync(cancellationToken) is { } line)
         {
-            if (JsonSerializer.Deserialize<PoisonEvent>(line, Responses.Json) is { } poison)
+            if (JsonSerializer.Deserialize<PoisonEvent>(line, StoredJson.Options) is { } poison)
                 yield return poison;
         }
     }

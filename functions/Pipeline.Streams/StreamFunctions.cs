@@ -24,23 +24,23 @@ public sealed class StreamFunctions
     [Answers(201, typeof(StreamView))]
     [Answers(200, typeof(StreamView))]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
-    public Task<IActionResult> PutAsync(
+    public async Task<IActionResult> PutAsync(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "api/streams/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var isTrial = Responses.Number(request.Query, "dryRun", 0, 1) == 1;
         var (view, isNew) = await _streams.PutAsync(name, await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), isTrial, cancellationToken);
         return Responses.Ok(view, isNew && !isTrial ? StatusCodes.Status201Created : StatusCodes.Status200OK);
-    });
+    }
 
     /// <summary>Lists streams.</summary>
     [Function("ListStreams")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(StreamList))]
-    public Task<IActionResult> ListAsync(
+    public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/streams")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await _streams.ListAsync(cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await _streams.ListAsync(cancellationToken));
 
     /// <summary>Returns a stream.</summary>
     [Function("GetStream")]
@@ -55,11 +55,11 @@ public sealed class StreamFunctions
     [Function("DeleteStream")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
-    public Task<IActionResult> DeleteAsync(
+    public async Task<IActionResult> DeleteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/streams/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            await _streams.DeleteAsync(name, cancellationToken) ? new NoContentResult() : throw Unknown(name));
+        CancellationToken cancellationToken) =>
+            await _streams.DeleteAsync(name, cancellationToken) ? new NoContentResult() : throw Unknown(name);
 
     /// <summary>Pauses a stream.</summary>
     [Function("PauseStream")]
@@ -148,21 +148,8 @@ public sealed class StreamFunctions
         CancellationToken cancellationToken) => ShowAsync(name, async () =>
             await _streams.FindAsync(name, cancellationToken) is { } stream ? new ResentEvents(name, stream.Hub, await _quarantine.ResendAsync(name, StreamDefinition.HubsOf(stream.Spec!.Value), cancellationToken)) : null);
 
-    private static Task<IActionResult> ShowAsync<T>(string name, Func<Task<T?>> find) where T : class =>
-        GuardAsync(async () => Responses.Ok(await find() ?? throw Unknown(name)));
-
-    // A hub or a sink is not as it must be: the message says what to do.
-    private static Task<IActionResult> GuardAsync(Func<Task<IActionResult>> handler) => Responses.GuardAsync(async () =>
-    {
-        try
-        {
-            return await handler();
-        }
-        catch (Exception e) when (e is EventHubException or SinkFailedException or StreamFullException or StreamFencedException)
-        {
-            throw new ConflictException(e.Message);
-        }
-    });
+    private static async Task<IActionResult> ShowAsync<T>(string name, Func<Task<T?>> find) where T : class =>
+        Responses.Ok(await find() ?? throw Unknown(name));
 
     private static NotFoundException Unknown(string name) => new("stream", name, "/api/streams");
 }

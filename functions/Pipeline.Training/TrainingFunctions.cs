@@ -13,12 +13,12 @@ public sealed class TrainingFunctions(JobService jobs, TrainingHistory history)
     [Function("GetTrainingEpochs")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(TrainingCurves))]
-    public Task<IActionResult> EpochsAsync(
+    public async Task<IActionResult> EpochsAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/jobs/{id}/epochs")] HttpRequest request,
         string id,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(await history.ReadAsync(await jobs.GetAsync(client, id, "training", cancellationToken), cancellationToken)));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(await history.ReadAsync(await jobs.GetAsync(client, id, "training", cancellationToken), cancellationToken));
 
     /// <summary>Changes the number of workers, starting at the next checkpoint. Returns 202.</summary>
     [Function("ResizeTraining")]
@@ -26,11 +26,11 @@ public sealed class TrainingFunctions(JobService jobs, TrainingHistory history)
     [Takes(typeof(WorkersRequest))]
     [Answers(202, typeof(WorkersAnswer))]
     [MayFail(ProblemTypes.Conflict)]
-    public Task<IActionResult> ResizeAsync(
+    public async Task<IActionResult> ResizeAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/jobs/{id}/workers")] HttpRequest request,
         string id,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var faults = new List<SpecFault>();
         var reader = SpecReader.Open(SpecJson.Parse(await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken)), faults);
@@ -40,5 +40,5 @@ public sealed class TrainingFunctions(JobService jobs, TrainingHistory history)
             throw new SpecException(faults, ProblemTypes.InvalidRequest);
         await jobs.TellAsync(client, id, "training", TrainingOrchestrator.WorkersEvent, (int)workers!.Value, cancellationToken);
         return Responses.Ok(new WorkersAnswer(id, (int)workers.Value), StatusCodes.Status202Accepted);
-    });
+    }
 }

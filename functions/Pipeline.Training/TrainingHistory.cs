@@ -34,5 +34,5 @@ public sealed class TrainingHistory(IObjectStore store)
 
     private async Task<T?> ReadAsync<T>(string container, string path, CancellationToken cancellationToken)
         where T : class =>
-        await store.TryReadAllAsync(container, path, cancellationToken) is { } bytes ? JsonSerializer.Deserialize<T>(bytes, Responses.Json) : null;
+        await store.TryReadAllAsync(container, path, cancellationToken) is { } bytes ? JsonSerializer.Deserialize<T>(bytes, StoredJson.Options) : null;
 }

@@ -25,7 +25,7 @@ public sealed partial class BlobUploads(InboxFunctions inbox, UploadWatch watch,
     /// <summary>Hands the uploads on. Should one fail, all of the batch come again, which changes nothing for the others: what they start
     /// has its name from the blob's version.</summary>
     [Function(nameof(BlobUploads))]
-    [ExponentialBackoffRetry(5, "00:00:02", "00:01:00")]
+    [HubRetry(5, 2, 60)]
     public async Task RunAsync(
         [EventHubTrigger($"%{HubSetting}%", ConsumerGroup = "%PipelineConsumerGroup%", Connection = Connection)] string[] events,
         [DurableClient] DurableTaskClient client,

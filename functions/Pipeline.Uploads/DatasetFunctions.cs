@@ -14,19 +14,19 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Function("ListDatasets")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(IReadOnlyList<DatasetView>))]
-    public Task<IActionResult> ListAsync(
+    public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await datasets.ListAsync(cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await datasets.ListAsync(cancellationToken));
 
     /// <summary>Shows one dataset with its columns.</summary>
     [Function("GetDataset")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(DatasetView))]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Policy)]
-    public Task<IActionResult> GetAsync(
+    public async Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await datasets.DescribeAsync(name, cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await datasets.DescribeAsync(name, cancellationToken));
 
     /// <summary>Lists the files of a dataset.</summary>
     [Function("ListDatasetFiles")]
@@ -34,11 +34,11 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Query("top", "Maximum number of files.", 1, 100_000, 1_000)]
     [Answers(200, typeof(IReadOnlyList<DatasetFileView>))]
     [MayFail(ProblemTypes.Policy)]
-    public Task<IActionResult> FilesAsync(
+    public async Task<IActionResult> FilesAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets/{name}/files")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(await reader.FilesAsync(name, Responses.Top(request.Query, 1_000, 100_000), cancellationToken)));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(await reader.FilesAsync(name, Responses.Top(request.Query, 1_000, 100_000), cancellationToken));
 
     /// <summary>Lists the versions of a dataset, newest first; a job reads one with "tables": { "t": { "dataset": "…", "version": 12 } }.</summary>
     [Function("GetDatasetHistory")]
@@ -46,40 +46,40 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Query("top", "Maximum number of versions.", 1, 1_000, 50)]
     [Answers(200, typeof(IReadOnlyList<DatasetVersionView>))]
     [MayFail(ProblemTypes.Policy)]
-    public Task<IActionResult> HistoryAsync(
+    public async Task<IActionResult> HistoryAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets/{name}/history")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(await datasets.HistoryAsync(name, Responses.Top(request.Query, 50, 1_000), cancellationToken)));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(await datasets.HistoryAsync(name, Responses.Top(request.Query, 50, 1_000), cancellationToken));
 
     /// <summary>Deletes a dataset with all its versions and auxiliary files.</summary>
     [Function("DeleteDataset")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
     [MayFail(ProblemTypes.InvalidRequest)]
-    public Task<IActionResult> DeleteAsync(
+    public async Task<IActionResult> DeleteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/datasets/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         await remover.RemoveAsync(name, cancellationToken);
         return new NoContentResult();
-    });
+    }
 
     /// <summary>Deletes one data file or auxiliary file of a dataset.</summary>
     [Function("DeleteDatasetFile")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
     [MayFail(ProblemTypes.InvalidRequest)]
-    public Task<IActionResult> DeleteFileAsync(
+    public async Task<IActionResult> DeleteFileAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/datasets/{name}/files/{*path}")] HttpRequest request,
         string name,
         string path,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         await remover.RemoveFileAsync(name, WithSlashes(path), cancellationToken);
         return new NoContentResult();
-    });
+    }
 
     /// <summary>Returns the first rows of a dataset.</summary>
     [Function("GetDatasetRows")]
@@ -88,22 +88,23 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Query("top", "Maximum number of rows.", 1, 1_000, 50)]
     [Answers(200, typeof(JobResult))]
     [MayFail(ProblemTypes.Policy)]
-    public Task<IActionResult> RowsAsync(
+    public async Task<IActionResult> RowsAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets/{name}/rows")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(await reader.RowsAsync(name, Responses.Top(request.Query, 50, 1_000), cancellationToken)));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(await reader.RowsAsync(name, Responses.Top(request.Query, 50, 1_000), cancellationToken));
 
     /// <summary>Returns how much of a multipart upload has been received.</summary>
     [Function("GetDatasetParts")]
     [RequiresRole(Role.Submitter)]
     [Answers(200, typeof(PartsView))]
     [MayFail(ProblemTypes.InvalidRequest)]
-    public Task<IActionResult> PartsAsync(
+    public async Task<IActionResult> PartsAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets/{name}/parts/{sha256}")] HttpRequest request,
         string name,
         string sha256,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(new PartsView(await parts.LengthAsync(name, sha256, cancellationToken))));
+        CancellationToken cancellationToken) =>
+        Responses.Ok(new PartsView(await parts.LengthAsync(name, sha256, cancellationToken)));
 
     /// <summary>Uploads one part of a file too large for one request. Finish with PUT /api/datasets/{name}/files/{path}?sha256=… without a body.</summary>
     [Function("UploadDatasetPart")]
@@ -112,16 +113,16 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Takes("application/octet-stream")]
     [Answers(204)]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Policy, ProblemTypes.StorageFull)]
-    public Task<IActionResult> UploadPartAsync(
+    public async Task<IActionResult> UploadPartAsync(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "api/datasets/{name}/parts/{sha256}/{offset:long}")] HttpRequest request,
         string name,
         string sha256,
         long offset,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         await parts.WriteAsync(name, sha256, offset, request.Body, cancellationToken);
         return new NoContentResult();
-    });
+    }
 
     /// <summary>Previews how a file would be imported, without storing it: the columns and their types, the first rows and the detected format.</summary>
     [Function("PreviewTable")]
@@ -134,10 +135,11 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Takes("application/octet-stream")]
     [Answers(200, typeof(TablePreview))]
     [MayFail(ProblemTypes.InvalidRequest)]
-    public static Task<IActionResult> PreviewAsync(
+    public static async Task<IActionResult> PreviewAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/preview")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await TablePreviews.ReadAsync(
-            request.Query["path"].ToString(), request.Body, Responses.Number(request.Query, "partial", 0, 1) == 1, Responses.Top(request.Query, 20, 1_000), TakesTableAttribute.Read(request.Query), cancellationToken)));
+        CancellationToken cancellationToken) =>
+        Responses.Ok(await TablePreviews.ReadAsync(
+            request.Query["path"].ToString(), request.Body, Responses.Number(request.Query, "partial", 0, 1) == 1, Responses.Top(request.Query, 20, 1_000), TakesTableAttribute.Read(request.Query), cancellationToken));
 
     /// <summary>Uploads one file atomically: Parquet, delimited text (CSV, TSV), JSON, Excel or Arrow, or a file that applications read by name.</summary>
     [Function("UploadDatasetFile")]
@@ -148,12 +150,12 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Takes("application/octet-stream")]
     [Answers(201, typeof(UploadedFile))]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
-    public Task<IActionResult> UploadAsync(
+    public async Task<IActionResult> UploadAsync(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "api/datasets/{name}/files/{*path}")] HttpRequest request,
         string name,
         string path,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         path = WithSlashes(path);
         var waits = Responses.Number(request.Query, "wait", 0, 1) == 1;
@@ -181,7 +183,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
 
         IActionResult Uploaded(ObjectInfo file) =>
             Responses.Ok(new UploadedFile(file.Container, file.Path, file.Length, file.ETag, file.LastModified, hint), StatusCodes.Status201Created);
-    });
+    }
 
     /// <summary>Completes an upload: its files are added atomically. Large text files are imported by a job: 202 with its URL.</summary>
     [Function("CompleteDataset")]
@@ -190,11 +192,11 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Answers(200, typeof(DatasetView))]
     [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Policy, ProblemTypes.StorageFull)]
-    public Task<IActionResult> CompleteAsync(
+    public async Task<IActionResult> CompleteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/datasets/{name}/complete")] HttpRequest request,
         string name,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var replace = Responses.Number(request.Query, "replace", 0, 1) == 1;
         await receipts.ReleaseAsync(name, cancellationToken);
@@ -206,7 +208,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
 
         await writer.CompleteAsync(name, cancellationToken, replace);
         return Responses.Ok(await datasets.DescribeAsync(name, cancellationToken));
-    });
+    }
 
     // Generated clients write a path as one part of the address.
     private static string WithSlashes(string path) => path.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);

@@ -21,7 +21,7 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
-        var upload = JsonSerializer.Deserialize<UploadManifest>(content, Responses.Json)
+        var upload = JsonSerializer.Deserialize<UploadManifest>(content, StoredJson.Options)
             ?? throw new InvalidDataException($"The manifest jobs/uploads/{name} is empty. Upload the dataset's _SUCCESS marker again to have it rewritten.");
         await foreach (var subscription in store.ListAsync(JobFiles.Container, Folder, cancellationToken))
         {

@@ -22,7 +22,7 @@ public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
         var manifest = new UploadManifest(dataset, Fingerprint.Of([dataset, .. versions]), versions.Count, bytes);
         try
         {
-            var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(manifest, Responses.Json));
+            var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(manifest, StoredJson.Options));
             await store.WriteAsync(JobFiles.Container, $"uploads/{dataset}/{manifest.Fingerprint}.json", json, WriteCondition.IfAbsent, cancellationToken);
         }
         catch (ConditionFailedException)

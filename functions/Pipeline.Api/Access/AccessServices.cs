@@ -25,7 +25,7 @@ public static class AccessServices
         builder.Services.AddSingleton<IFunctionMetadataTransformer, OwnSignIn>();
         builder.Services.ScrubLogs();
         // Activities run by the thousand in a second; only requests go through it.
-        return builder.UseWhen<AccessMiddleware>(AccessRule.Concerns);
+        return builder.UseWhen<AccessMiddleware>(AccessRule.Concerns).UseWhen<ProblemMiddleware>(AccessRule.Concerns);
     }
 
     /// <summary>Adds what tells whose a key is. Where there is a store, people have keys of their own.</summary>

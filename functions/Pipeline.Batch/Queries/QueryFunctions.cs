@@ -24,10 +24,10 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     [Answers(200, typeof(JobResult))]
     [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
-    public Task<IActionResult> RunAsync(
+    public async Task<IActionResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/query")] HttpRequest request,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var body = await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken);
         var format = ResultFile.FormatOf(request);
@@ -54,7 +54,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
 
         if (format is { } file) return ResultFile.Answer(await table.WriteAsync(file, ResultFile.IsForExcel(request), top, cancellationToken), file, "query");
         using (table) return Responses.Ok(new JobResult(columns, await table.ReadAsync(0, (int)top!, cancellationToken), rows, []));
-    });
+    }
 
     private static async Task<byte[]> SpecAsync(string sql, JsonObject parameters, CancellationToken cancellationToken)
     {

@@ -56,7 +56,7 @@ internal static partial class QuerySpec
             ["query"] = sql,
         };
         if (parameters.Count > 0) spec["parameters"] = parameters.DeepClone();
-        return JsonSerializer.SerializeToUtf8Bytes(spec, Responses.Json);
+        return JsonSerializer.SerializeToUtf8Bytes(spec, StoredJson.Options);
     }
 
     /// <summary>The values of parameters as SQL.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using Microsoft.Azure.Functions.Worker;
+using Pipeline.Jobs;
 
 namespace Pipeline.Embedded.Hosting;
 
@@ -14,6 +15,7 @@ internal sealed record RetryPlan(int MaxRetries, TimeSpan First, TimeSpan Longes
     /// <exception cref="EmbeddedHostException">The attribute does not say what it should.</exception>
     public static RetryPlan? Of(MethodInfo method, TriggerKind kind, string where)
     {
+        if (method.GetCustomAttribute<HubRetryAttribute>() is { } hub) return new(hub.MaxRetryCount, hub.MinimumInterval, hub.MaximumInterval);
         var attribute = method.GetCustomAttribute<RetryAttribute>();
         if (attribute is null) return null;
         if (kind is not (TriggerKind.Timer or TriggerKind.EventHub))

@@ -64,7 +64,9 @@ internal sealed class LocalFunctions : HttpMessageHandler
             _ when p.ParameterType == typeof(DurableTaskClient) => null,
             _ => Convert.ChangeType(values[p.Name!], p.ParameterType, System.Globalization.CultureInfo.InvariantCulture),
         });
-        var answer = await (Task<IActionResult>)route.Function.Invoke(_services.GetRequiredService(route.Function.DeclaringType!), [.. arguments])!;
+        var instance = _services.GetRequiredService(route.Function.DeclaringType!);
+        var answer = await Responses.GuardAsync(() =>
+            (Task<IActionResult>)route.Function.Invoke(instance, BindingFlags.DoNotWrapExceptions, null, [.. arguments], null)!);
         return answer switch
         {
             ContentResult text => new HttpResponseMessage((HttpStatusCode)(text.StatusCode ?? 200)) { Content = new StringContent(text.Content ?? "", null, "application/json") },

@@ -47,7 +47,7 @@ public sealed class AuditLog : IDisposable
             while (true)
             {
                 var next = end.Number + 1;
-                var json = JsonSerializer.SerializeToUtf8Bytes(new AuditRecord(next, _time.GetUtcNow(), _region.Name, entry, end.Hash), Responses.Json);
+                var json = JsonSerializer.SerializeToUtf8Bytes(new AuditRecord(next, _time.GetUtcNow(), _region.Name, entry, end.Hash), StoredJson.Options);
                 try
                 {
                     await _store.WriteAsync(Container, PathOf(next), new MemoryStream(json), WriteCondition.IfAbsent, cancellationToken);
@@ -129,7 +129,7 @@ public sealed class AuditLog : IDisposable
             var end = _end;
             try
             {
-                await _store.WriteAsync(Container, End, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(end, Responses.Json)), WriteCondition.None, CancellationToken.None);
+                await _store.WriteAsync(Container, End, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(end, StoredJson.Options)), WriteCondition.None, CancellationToken.None);
             }
             catch (Exception e) when (e is StorageException or IOException)
             {
@@ -178,7 +178,7 @@ public sealed class AuditLog : IDisposable
     {
         try
         {
-            return (await _store.FindJsonAsync<AuditEnd>(Container, End, Responses.Json, cancellationToken))?.Value;
+            return (await _store.FindJsonAsync<AuditEnd>(Container, End, StoredJson.Options, cancellationToken))?.Value;
         }
         catch (DamagedObjectException)
         {
@@ -195,7 +195,7 @@ public sealed class AuditLog : IDisposable
             return (null, "");
         try
         {
-            return (JsonSerializer.Deserialize<AuditRecord>(json, Responses.Json), Hash(json));
+            return (JsonSerializer.Deserialize<AuditRecord>(json, StoredJson.Options), Hash(json));
         }
         catch (JsonException)
         {

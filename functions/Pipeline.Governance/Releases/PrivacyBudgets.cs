@@ -9,7 +9,7 @@ internal sealed class PrivacyBudgets(IObjectStore store, TimeProvider time)
 {
     /// <summary>The budget of a dataset; null where it has none.</summary>
     public async Task<PrivacyBudget?> FindAsync(string dataset, CancellationToken cancellationToken) =>
-        (await store.FindJsonAsync<PrivacyBudget>(Release.Container, PathOf(dataset), Responses.Json, cancellationToken))?.Value.At(time.GetUtcNow());
+        (await store.FindJsonAsync<PrivacyBudget>(Release.Container, PathOf(dataset), StoredJson.Options, cancellationToken))?.Value.At(time.GetUtcNow());
 
     /// <summary>Gives a dataset its terms. What was spent stays spent.</summary>
     /// <returns>The terms that it had, where those are others.</returns>
@@ -50,13 +50,13 @@ internal sealed class PrivacyBudgets(IObjectStore store, TimeProvider time)
     {
         while (true)
         {
-            var found = await store.FindJsonAsync<PrivacyBudget>(Release.Container, PathOf(dataset), Responses.Json, cancellationToken);
+            var found = await store.FindJsonAsync<PrivacyBudget>(Release.Container, PathOf(dataset), StoredJson.Options, cancellationToken);
             if (change(found?.Value.At(time.GetUtcNow())) is not { } changed)
                 return;
             try
             {
                 var condition = found is { } known ? WriteCondition.IfMatch(known.ETag) : WriteCondition.IfAbsent;
-                await store.WriteAsync(Release.Container, PathOf(dataset), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(changed, Responses.Json)), condition, cancellationToken);
+                await store.WriteAsync(Release.Container, PathOf(dataset), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(changed, StoredJson.Options)), condition, cancellationToken);
                 return;
             }
             catch (ConditionFailedException)

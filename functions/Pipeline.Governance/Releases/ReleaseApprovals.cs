@@ -119,7 +119,7 @@ public sealed class ReleaseApprovals
             Id = id,
             Tables = new Dictionary<string, string> { [query.Table] = query.Table },
             Query = MemberSql.Write(query, ReleaseNoise.LimitsOf(spec), ReleaseNoise.GathersOthers(query, spec)),
-        }, Responses.Json);
+        }, StoredJson.Options);
 
     private static async Task<string> DatasetOfAsync(string sql, CancellationToken cancellationToken)
     {

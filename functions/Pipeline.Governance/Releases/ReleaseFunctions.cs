@@ -13,18 +13,18 @@ public sealed class ReleaseFunctions(ReleaseApprovals releases, ReleaseTotals to
     [Function("ListReleases")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(ReleaseList))]
-    public Task<IActionResult> ListAsync(
+    public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/releases")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await releases.ListAsync(cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await releases.ListAsync(cancellationToken));
 
     /// <summary>Returns a release and its dataset's remaining privacy budget.</summary>
     [Function("GetRelease")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(ReleaseView))]
-    public Task<IActionResult> GetAsync(
+    public async Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/releases/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await releases.GetAsync(name, cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await releases.GetAsync(name, cancellationToken));
 
     /// <summary>Approves releasing a query's totals to other regions, replacing any earlier release with this name.</summary>
     [Function("PutRelease")]
@@ -33,27 +33,27 @@ public sealed class ReleaseFunctions(ReleaseApprovals releases, ReleaseTotals to
     [Query("changeBudget", "1: changes the privacy budget shared by the dataset's releases.", 0, 1, 0)]
     [Answers(200, typeof(ReleaseView))]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
-    public Task<IActionResult> PutAsync(
+    public async Task<IActionResult> PutAsync(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "api/releases/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var json = await Responses.ReadBodyAsync(request, ReleaseSpec.MaxBytes, cancellationToken);
         return Responses.Ok(await releases.ApproveAsync(name, json, Responses.Number(request.Query, "changeBudget", 0, 1) == 1, cancellationToken));
-    });
+    }
 
     /// <summary>Revokes a release, so that no region receives its totals any more.</summary>
     [Function("DeleteRelease")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
-    public Task<IActionResult> DeleteAsync(
+    public async Task<IActionResult> DeleteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/releases/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         await releases.DeleteAsync(name, cancellationToken);
         return new NoContentResult();
-    });
+    }
 
     /// <summary>Returns the released totals to another region's app: 200, or 202 while they are being computed. The caller sends its
     /// region's key as <c>Authorization: Bearer KEY</c>.</summary>
@@ -63,14 +63,14 @@ public sealed class ReleaseFunctions(ReleaseApprovals releases, ReleaseTotals to
     [Answers(200, typeof(ReleaseAnswer))]
     [Answers(202)]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy)]
-    public Task<IActionResult> TotalsAsync(
+    public async Task<IActionResult> TotalsAsync(
         [HttpTrigger(AuthorizationLevel.Anonymous, "post", Route = "api/releases/{name}/totals")] HttpRequest request,
         string name,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var region = totals.RegionOf(request.Headers.Authorization.ToString());
         new Caller(Role.Submitter, $"region:{region}").SetOn(request.HttpContext);
         return await totals.AnswerAsync(new HubJobs(jobs, client), name, region, cancellationToken) is { } answer ? Responses.Ok(answer) : new StatusCodeResult(StatusCodes.Status202Accepted);
-    });
+    }
 }

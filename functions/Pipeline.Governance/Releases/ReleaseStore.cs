@@ -9,7 +9,7 @@ internal sealed class ReleaseStore(IObjectStore store)
 {
     /// <summary>A release; null where there is none of that name.</summary>
     public async Task<Release?> FindAsync(string name, CancellationToken cancellationToken) => ReleaseSpec.NameFault(name) is not null ? null
-        : (await store.FindJsonAsync<Release>(Release.Container, Release.PathOf(name), Responses.Json, cancellationToken))?.Value;
+        : (await store.FindJsonAsync<Release>(Release.Container, Release.PathOf(name), StoredJson.Options, cancellationToken))?.Value;
 
     /// <summary>All releases, by name.</summary>
     public async IAsyncEnumerable<Release> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -35,7 +35,7 @@ internal sealed class ReleaseStore(IObjectStore store)
 
     /// <summary>The answer of a turn; null where there is none yet.</summary>
     public async Task<ReleaseAnswer?> FindAnswerAsync(Release release, ReleaseTurn turn, CancellationToken cancellationToken) =>
-        (await store.FindJsonAsync<ReleaseAnswer>(Release.Container, AnswerOf(release, turn), Responses.Json, cancellationToken))?.Value;
+        (await store.FindJsonAsync<ReleaseAnswer>(Release.Container, AnswerOf(release, turn), StoredJson.Options, cancellationToken))?.Value;
 
     /// <summary>Keeps the answer of a turn.</summary>
     /// <returns>The answer that counts: the first one that was kept.</returns>
@@ -55,5 +55,5 @@ internal sealed class ReleaseStore(IObjectStore store)
     private static string AnswerOf(Release release, ReleaseTurn turn) => FormattableString.Invariant($"{release.Name}/{release.Revision}/{turn.Number}.json");
 
     private Task<ObjectInfo> WriteAsync<T>(string path, T value, WriteCondition condition, CancellationToken cancellationToken) =>
-        store.WriteAsync(Release.Container, path, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(value, Responses.Json)), condition, cancellationToken);
+        store.WriteAsync(Release.Container, path, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(value, StoredJson.Options)), condition, cancellationToken);
 }

@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using BitFaster.Caching.Lru;
 using Pipeline.Storage;
 
 namespace Pipeline.Governance;
@@ -12,9 +12,7 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
     /// <summary>For how long a policy is taken to be as it was. A change counts after that everywhere.</summary>
     public static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(2);
 
-    private const int MostKept = 10_000;
-
-    private readonly ConcurrentDictionary<string, (PolicyFinding Found, long At)> _kept = new(StringComparer.Ordinal);
+    private readonly ConcurrentLru<string, (PolicyFinding Found, long At)> _kept = new(capacity: 10_000);
     private readonly Lock _keeping = new();
     private long _changes;
 
@@ -24,18 +22,16 @@ internal sealed class PolicyStore(IObjectStore store, AppRegion region, TimeProv
     /// <param name="cancellationToken">Gives up.</param>
     public async ValueTask<PolicyFinding> FindAsync(string subject, bool fresh, CancellationToken cancellationToken)
     {
-        if (!fresh && _kept.TryGetValue(subject, out var kept) && time.GetElapsedTime(kept.At) < KeptFor)
+        if (!fresh && _kept.TryGet(subject, out var kept) && time.GetElapsedTime(kept.At) < KeptFor)
             return kept.Found;
         // The moment before the look: what is written during it may have been missed.
         var (at, changes) = (time.GetTimestamp(), Volatile.Read(ref _changes));
         var found = await ReadAsync(subject, cancellationToken);
         lock (_keeping)
         {
-            if (_kept.Count >= MostKept)
-                _kept.Clear();
             // What this host has changed counts here at once, and a slow look does not undo a later one.
-            if (changes == _changes && (!_kept.TryGetValue(subject, out kept) || kept.At <= at))
-                _kept[subject] = (found, at);
+            if (changes == _changes && (!_kept.TryGet(subject, out kept) || kept.At <= at))
+                _kept.AddOrUpdate(subject, (found, at));
         }
         return found;
     }

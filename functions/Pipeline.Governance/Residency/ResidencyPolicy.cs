@@ -38,7 +38,7 @@ internal sealed record ResidencyPolicy(IReadOnlyList<string> Regions)
     }
 
     /// <summary>The file.</summary>
-    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(new { regions = Regions }, Responses.Json);
+    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(new { regions = Regions }, StoredJson.Options);
 
     public override string ToString() => string.Join(", ", Regions);
 }

@@ -55,7 +55,7 @@ public sealed class SubjectActivities
         {
             var plan = await _plans.ReadAsync<SubjectPlan>(run, token);
             var receipts = new List<SubjectReceipt>();
-            for (var i = 0; i < plan.Places.Count; i++) receipts.Add(await _store.ReadJsonAsync<SubjectReceipt>(JobFiles.Container, SubjectWork.Receipt(run, i), Responses.Json, token));
+            for (var i = 0; i < plan.Places.Count; i++) receipts.Add(await _store.ReadJsonAsync<SubjectReceipt>(JobFiles.Container, SubjectWork.Receipt(run, i), StoredJson.Options, token));
             var others = new List<SubjectRest>();
             foreach (var keeper in _keepers.Values)
             {
@@ -97,7 +97,7 @@ public sealed class SubjectActivities
         var subject = await FindSubjectAsync(request, step.JobId, ct) ?? throw new StorageException(
             "The subject's identifier was deleted. Submit a new request: pipeline subject export or forget COLUMN=VALUE.");
         var plan = await _plans.ReadAsync<SubjectPlan>(run, ct);
-        var (place, receipt) = (plan.Places[step.Place], (await _store.FindJsonAsync<SubjectReceipt>(JobFiles.Container, SubjectWork.Receipt(run, step.Place), Responses.Json, ct))?.Value);
+        var (place, receipt) = (plan.Places[step.Place], (await _store.FindJsonAsync<SubjectReceipt>(JobFiles.Container, SubjectWork.Receipt(run, step.Place), StoredJson.Options, ct))?.Value);
         if (receipt is { IsDone: true }) return new SubjectFound(receipt.Rows);
         var keeper = _keepers[place.Place];
         try
@@ -129,7 +129,7 @@ public sealed class SubjectActivities
         return new SubjectFound(receipt.Rows);
 
         Task<ObjectInfo> WriteAsync(SubjectReceipt value) =>
-            _store.WriteAsync(JobFiles.Container, SubjectWork.Receipt(run, step.Place), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(value, Responses.Json)), WriteCondition.None, ct);
+            _store.WriteAsync(JobFiles.Container, SubjectWork.Receipt(run, step.Place), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(value, StoredJson.Options)), WriteCondition.None, ct);
     }
 
     private async Task<long> CopyAsync(JobRun run, SubjectPlan plan, int place, ISubjectKeeper keeper, DataSubject subject, CancellationToken ct)

@@ -51,17 +51,17 @@ public sealed class SubjectFunctions
     [Audited(AuditedAttribute.Export)]
     [Answers(200, "application/zip")]
     [MayFail(ProblemTypes.Policy)]
-    public Task<IActionResult> DownloadAsync(
+    public async Task<IActionResult> DownloadAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/subjects/{id}/export")] HttpRequest request,
         string id,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var job = await _jobs.GetAsync(client, id, SubjectJobKind.Name, cancellationToken);
         if (await _store.FindAsync(JobFiles.Results, SubjectWork.Archive(job.Id), cancellationToken) is null)
             throw new NotFoundException($"Job '{id}' has no export: it is {job.Status}, or it is not an export job.");
         return new FileStreamResult(await _store.OpenReadAsync(JobFiles.Results, SubjectWork.Archive(job.Id), cancellationToken), "application/zip") { FileDownloadName = $"{job.Id}.zip" };
-    });
+    }
 
     /// <summary>Verifies that a report was signed by this app and has not been modified.</summary>
     [Function("VerifySubjectReport")]
@@ -69,18 +69,18 @@ public sealed class SubjectFunctions
     [NotAudited("It changes nothing.")]
     [Takes(typeof(SignedSubjectReport))]
     [Answers(200, typeof(SubjectReportCheck))]
-    public Task<IActionResult> VerifyAsync(
+    public async Task<IActionResult> VerifyAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/subjects/verify")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(await _reports.CheckAsync(await Responses.ReadBodyAsync(request, MaxReportBytes, cancellationToken), cancellationToken)));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(await _reports.CheckAsync(await Responses.ReadBodyAsync(request, MaxReportBytes, cancellationToken), cancellationToken));
 
-    private Task<IActionResult> StartAsync(HttpRequest request, DurableTaskClient client, string action, CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+    private async Task<IActionResult> StartAsync(HttpRequest request, DurableTaskClient client, string action, CancellationToken cancellationToken)
     {
         var (json, references) = await _requests.KeepAsync(action, await Responses.ReadBodyAsync(request, MaxBytes, cancellationToken), cancellationToken);
         var (id, _) = await _jobs.SubmitAsync(client, json, null, cancellationToken);
         request.HttpContext.Response.Headers.Location = $"/api/jobs/{id}";
         return Responses.Ok(new SubjectStarted(id, references), StatusCodes.Status202Accepted);
-    });
+    }
 }
 
 /// <summary>Identifies the data subject to search for.</summary>

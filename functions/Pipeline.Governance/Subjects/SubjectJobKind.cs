@@ -34,7 +34,7 @@ internal sealed class SubjectJobKind(SubjectVault vault) : IJobKind
 
     /// <summary>The spec of a job.</summary>
     public static byte[] Spec(SubjectRequest request) => JsonSerializer.SerializeToUtf8Bytes(
-        new { kind = Name, name = $"{request.Action} {string.Join(", ", request.Columns)}".Cut(), action = request.Action, request = request.Id, columns = request.Columns, references = request.References }, Responses.Json);
+        new { kind = Name, name = $"{request.Action} {string.Join(", ", request.Columns)}".Cut(), action = request.Action, request = request.Id, columns = request.Columns, references = request.References }, StoredJson.Options);
 
     /// <summary>Reads a spec.</summary>
     /// <exception cref="SpecException">It is not valid.</exception>

@@ -49,9 +49,9 @@ public sealed class SubjectReports
         var report = new SubjectReport(run.JobId, request.Action, _time.GetUtcNow(), _region.Name, request.Columns, request.References, found, remains, models);
         if (isExport) await PackAsync(run, plan, receipts, report, cancellationToken);
         await WriteTableAsync(run.JobId, report, cancellationToken);
-        var content = JsonSerializer.SerializeToElement(report, Responses.Json);
+        var content = JsonSerializer.SerializeToElement(report, StoredJson.Options);
         var (signature, key) = await _vault.SignAsync(new SignedSubjectReport(content, "", "").Content, cancellationToken);
-        await _store.WriteAsync(JobFiles.Results, SubjectWork.Report(run.JobId), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(new SignedSubjectReport(content, signature, key), Responses.Json)), WriteCondition.None, cancellationToken);
+        await _store.WriteAsync(JobFiles.Results, SubjectWork.Report(run.JobId), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(new SignedSubjectReport(content, signature, key), StoredJson.Options)), WriteCondition.None, cancellationToken);
         await _audit.AppendAsync(new AuditEntry("the app", DataFlow.OfJob(run.JobId), isExport ? "export" : "erase", true, null, [.. found.Select(f => $"{f.Place}/{f.Name}").Take(1_000)],
             $"person {string.Join(", ", request.References)}: {found.Sum(f => f.Rows)} rows; report signed {signature}"), cancellationToken);
     }
@@ -59,8 +59,8 @@ public sealed class SubjectReports
     /// <summary>The report of a job as its output.</summary>
     internal async Task<JobOutput> DescribeAsync(string jobId, CancellationToken cancellationToken)
     {
-        var signed = await _store.ReadJsonAsync<SignedSubjectReport>(JobFiles.Results, SubjectWork.Report(jobId), Responses.Json, cancellationToken);
-        var report = signed.Report.Deserialize<SubjectReport>(Responses.Json)!;
+        var signed = await _store.ReadJsonAsync<SignedSubjectReport>(JobFiles.Results, SubjectWork.Report(jobId), StoredJson.Options, cancellationToken);
+        var report = signed.Report.Deserialize<SubjectReport>(StoredJson.Options)!;
         var table = await _store.FindAsync(JobFiles.Results, SubjectWork.Table(jobId), cancellationToken) ?? throw new ObjectNotFoundException(JobFiles.Results, SubjectWork.Table(jobId));
         return new JobOutput([.. s_columns.Select(c => new ResultColumn(c.Name, c.Type))], JobFiles.Results, [table.Path], 1, report.Found.Count + report.Remains.Count, table.Length,
             new Dictionary<string, long> { ["found"] = report.Found.Sum(f => f.Rows), ["models"] = report.Models.Count }, [$"{JobFiles.Results}/{SubjectWork.Report(jobId)}"]);
@@ -72,7 +72,7 @@ public sealed class SubjectReports
         SignedSubjectReport? signed;
         try
         {
-            signed = JsonSerializer.Deserialize<SignedSubjectReport>(json.Span, Responses.Json);
+            signed = JsonSerializer.Deserialize<SignedSubjectReport>(json.Span, StoredJson.Options);
         }
         catch (JsonException)
         {
@@ -107,7 +107,7 @@ public sealed class SubjectReports
             }
 
             await using var index = await archive.CreateEntry("index.json").OpenAsync(cancellationToken);
-            await JsonSerializer.SerializeAsync(index, report, Responses.Json, cancellationToken);
+            await JsonSerializer.SerializeAsync(index, report, StoredJson.Options, cancellationToken);
         }
 
         await using var content = File.OpenRead(local);

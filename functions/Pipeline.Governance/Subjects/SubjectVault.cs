@@ -25,11 +25,11 @@ public sealed class SubjectVault
 
     /// <summary>Keeps whom a job is to look for.</summary>
     internal Task KeepAsync(string request, DataSubject subject, CancellationToken cancellationToken) =>
-        SecretObjects.WriteAsync(_store, Container, About, PathOf(request), JsonSerializer.SerializeToUtf8Bytes(subject, Responses.Json), WriteCondition.IfAbsent, cancellationToken);
+        SecretObjects.WriteAsync(_store, Container, About, PathOf(request), JsonSerializer.SerializeToUtf8Bytes(subject, StoredJson.Options), WriteCondition.IfAbsent, cancellationToken);
 
     /// <summary>Whom a job is to look for; null once it has ended.</summary>
     internal async Task<DataSubject?> FindAsync(string request, CancellationToken cancellationToken) =>
-        (await _store.FindJsonAsync<DataSubject>(Container, PathOf(request), Responses.Json, cancellationToken))?.Value;
+        (await _store.FindJsonAsync<DataSubject>(Container, PathOf(request), StoredJson.Options, cancellationToken))?.Value;
 
     /// <summary>Deletes that.</summary>
     internal Task ForgetAsync(string request, CancellationToken cancellationToken) => _store.DeleteAsync(Container, PathOf(request), cancellationToken);
@@ -71,18 +71,18 @@ public sealed class SubjectVault
     private async Task<Keys> KeysAsync(CancellationToken cancellationToken)
     {
         if (_keys is { } known) return known;
-        if (await _store.FindJsonAsync<Keys>(Container, KeyPath, Responses.Json, cancellationToken) is not var (keys, _))
+        if (await _store.FindJsonAsync<Keys>(Container, KeyPath, StoredJson.Options, cancellationToken) is not var (keys, _))
         {
             using var signing = ECDsa.Create(ECCurve.NamedCurves.nistP256);
             keys = new Keys(RandomNumberGenerator.GetBytes(32), signing.ExportPkcs8PrivateKey());
             try
             {
-                await SecretObjects.WriteAsync(_store, Container, About, KeyPath, JsonSerializer.SerializeToUtf8Bytes(keys, Responses.Json), WriteCondition.IfAbsent, cancellationToken);
+                await SecretObjects.WriteAsync(_store, Container, About, KeyPath, JsonSerializer.SerializeToUtf8Bytes(keys, StoredJson.Options), WriteCondition.IfAbsent, cancellationToken);
             }
             catch (ConditionFailedException)
             {
                 // Another instance was quicker.
-                keys = await _store.ReadJsonAsync<Keys>(Container, KeyPath, Responses.Json, cancellationToken);
+                keys = await _store.ReadJsonAsync<Keys>(Container, KeyPath, StoredJson.Options, cancellationToken);
             }
         }
 

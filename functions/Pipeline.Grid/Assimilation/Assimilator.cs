@@ -29,7 +29,7 @@ internal sealed class Assimilator(IObjectStore store, UnitPages parts, ResultFil
         if (failed.Count > 0)
         {
             var list = failed.Select(u => new FailedUnit(u.Setup.Name, u.Error.ToString(), u.Results.Count(r => r.HostId is not null), ErrorsOf(u)));
-            await store.WriteAsync(JobFiles.Results, $"{name}-failed.json", new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(list, Responses.Json)), WriteCondition.None, cancellationToken);
+            await store.WriteAsync(JobFiles.Results, $"{name}-failed.json", new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(list, StoredJson.Options)), WriteCondition.None, cancellationToken);
             report = report with { Failures = $"{name}-failed.json", Reason = failed.SelectMany(ErrorsOf).FirstOrDefault() };
         }
         await parts.WriteAsync(run, part, report, cancellationToken);

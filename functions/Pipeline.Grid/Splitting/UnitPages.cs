@@ -19,10 +19,10 @@ internal sealed class UnitPages(IObjectStore store)
     public Task<PartReport?> FindPartAsync(JobRun run, int part, CancellationToken cancellationToken) => TryReadAsync<PartReport>(PathOf(run, "parts", part), cancellationToken);
 
     private Task<ObjectInfo> WriteAsync<T>(string path, T document, CancellationToken cancellationToken) =>
-        store.WriteAsync(JobFiles.Container, path, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(document, Responses.Json)), WriteCondition.None, cancellationToken);
+        store.WriteAsync(JobFiles.Container, path, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(document, StoredJson.Options)), WriteCondition.None, cancellationToken);
 
     private async Task<T?> TryReadAsync<T>(string path, CancellationToken cancellationToken)
-        where T : class => await store.TryReadAllAsync(JobFiles.Container, path, cancellationToken) is { } bytes ? JsonSerializer.Deserialize<T>(bytes, Responses.Json) : null;
+        where T : class => await store.TryReadAllAsync(JobFiles.Container, path, cancellationToken) is { } bytes ? JsonSerializer.Deserialize<T>(bytes, StoredJson.Options) : null;
 
     private static string PathOf(JobRun run, string kind, int number) => string.Create(CultureInfo.InvariantCulture, $"{JobFiles.Work(run.JobId, run.Run)}{kind}/{number:D6}.json");
 }

@@ -17,42 +17,42 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
     [Function("ListSchedules")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(ScheduleList))]
-    public Task<IActionResult> ListAsync(
+    public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/schedules")] HttpRequest request,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await schedules.ListAsync(client, cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await schedules.ListAsync(client, cancellationToken));
 
     /// <summary>Returns a schedule and its spec.</summary>
     [Function("GetSchedule")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(ScheduleView))]
-    public Task<IActionResult> GetAsync(
+    public async Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/schedules/{name}")] HttpRequest request,
         string name,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await schedules.GetAsync(client, name, cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await schedules.GetAsync(client, name, cancellationToken));
 
     /// <summary>Pauses a schedule: it starts no jobs until it is resumed.</summary>
     [Function("PauseSchedule")]
     [RequiresRole(Role.Submitter)]
     [Answers(200, typeof(ScheduleView))]
-    public Task<IActionResult> PauseAsync(
+    public async Task<IActionResult> PauseAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/schedules/{name}/pause")] HttpRequest request,
         string name,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(await schedules.SetStatusAsync(client, name, ScheduleState.Paused, cancellationToken)));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(await schedules.SetStatusAsync(client, name, ScheduleState.Paused, cancellationToken));
 
     /// <summary>Resumes a paused schedule from its next scheduled time.</summary>
     [Function("ResumeSchedule")]
     [RequiresRole(Role.Submitter)]
     [Answers(200, typeof(ScheduleView))]
-    public Task<IActionResult> ResumeAsync(
+    public async Task<IActionResult> ResumeAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/schedules/{name}/resume")] HttpRequest request,
         string name,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(await schedules.SetStatusAsync(client, name, ScheduleState.Active, cancellationToken)));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(await schedules.SetStatusAsync(client, name, ScheduleState.Active, cancellationToken));
 
     /// <summary>Runs a schedule's job immediately: 202.</summary>
     [Function("RunSchedule")]
@@ -60,26 +60,26 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
     [NotAudited(JobsFunctions.AuditedByUse)]
     [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.Policy, ProblemTypes.StorageFull, ProblemTypes.InvalidSpec)]
-    public Task<IActionResult> RunAsync(
+    public async Task<IActionResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/schedules/{name}/run")] HttpRequest request,
         string name,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var (id, kind) = await schedules.RunAsync(client, name, cancellationToken);
         return JobsFunctions.Accepted(request, client, id, kind);
-    });
+    }
 
     /// <summary>Deletes a schedule. Its jobs are retained.</summary>
     [Function("DeleteSchedule")]
     [RequiresRole(Role.Submitter)]
     [Answers(204)]
-    public Task<IActionResult> DeleteAsync(
+    public async Task<IActionResult> DeleteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/schedules/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         await schedules.DeleteAsync(name, cancellationToken);
         return new NoContentResult();
-    });
+    }
 }

@@ -221,7 +221,7 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
     private async Task<StoredSchedule> FindAsync(string name, CancellationToken cancellationToken) =>
         await store.FindAsync(name, cancellationToken) is var (schedule, _) ? schedule : throw Unknown(name);
 
-    private static byte[] Json(StoredSchedule schedule) => JsonSerializer.SerializeToUtf8Bytes(schedule.Spec, Responses.Json);
+    private static byte[] Json(StoredSchedule schedule) => JsonSerializer.SerializeToUtf8Bytes(schedule.Spec, StoredJson.Options);
 
     private static NotFoundException Unknown(string name) => new("schedule", name, "/api/schedules");
 

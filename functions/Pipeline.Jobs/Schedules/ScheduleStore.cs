@@ -20,7 +20,7 @@ public sealed class ScheduleStore(IObjectStore store)
 
     /// <summary>A schedule and its version; null where there is none.</summary>
     internal async Task<(StoredSchedule Schedule, string ETag)?> FindAsync(string name, CancellationToken cancellationToken) =>
-        JobId.Fault(name) is null ? await store.FindJsonAsync<StoredSchedule>(Container, name + Extension, Responses.Json, cancellationToken) : null;
+        JobId.Fault(name) is null ? await store.FindJsonAsync<StoredSchedule>(Container, name + Extension, StoredJson.Options, cancellationToken) : null;
 
     /// <summary>Writes a schedule.</summary>
     /// <param name="schedule">The schedule.</param>
@@ -29,7 +29,7 @@ public sealed class ScheduleStore(IObjectStore store)
     /// <returns>The version written.</returns>
     /// <exception cref="ConditionFailedException">Somebody else was faster.</exception>
     internal async Task<string> WriteAsync(StoredSchedule schedule, string? etag, CancellationToken cancellationToken) => (await store.WriteAsync(
-        Container, schedule.Name + Extension, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(schedule, Responses.Json)),
+        Container, schedule.Name + Extension, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(schedule, StoredJson.Options)),
         etag is null ? WriteCondition.IfAbsent : WriteCondition.IfMatch(etag), cancellationToken)).ETag;
 
     /// <summary>Changes a schedule, whoever else does so at the same time.</summary>

@@ -31,11 +31,11 @@ internal sealed class CheckpointStore(IObjectStore store)
 
     /// <summary>Names the job's last whole checkpoint.</summary>
     public Task AnnounceAsync(string job, CheckpointNote note, CancellationToken cancellationToken) =>
-        store.WriteAsync(SimulationFiles.LastCheckpoint(job), JsonSerializer.SerializeToUtf8Bytes(note, Responses.Json), cancellationToken);
+        store.WriteAsync(SimulationFiles.LastCheckpoint(job), JsonSerializer.SerializeToUtf8Bytes(note, StoredJson.Options), cancellationToken);
 
     /// <summary>The job's last whole checkpoint; null where there is none.</summary>
     public async Task<CheckpointNote?> LastAsync(string job, CancellationToken cancellationToken) =>
-        await store.TryReadAsync(SimulationFiles.LastCheckpoint(job), cancellationToken) is { } json ? JsonSerializer.Deserialize<CheckpointNote>(json, Responses.Json) : null;
+        await store.TryReadAsync(SimulationFiles.LastCheckpoint(job), cancellationToken) is { } json ? JsonSerializer.Deserialize<CheckpointNote>(json, StoredJson.Options) : null;
 
     /// <summary>A job's last whole checkpoint.</summary>
     internal sealed record CheckpointNote(string Run, string Program, long Superstep, int InnerSteps);

@@ -27,7 +27,7 @@ internal sealed class FigureReader(IObjectStore store)
                 break;
             if (await store.TryReadAsync(blob.Path, cancellationToken) is not { } json)
                 continue; // The job was cancelled meanwhile.
-            var row = JsonSerializer.Deserialize<FigureRow>(json, Responses.Json)!;
+            var row = JsonSerializer.Deserialize<FigureRow>(json, StoredJson.Options)!;
             names = row.Names;
             points.Add(new SimulationPoint(superstep, row.Step, row.Time, row.Values));
         }

@@ -49,7 +49,7 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
     {
         var figuresPath = SimulationFiles.Figures(task.JobId, task.Run, superstep);
         if (await store.TryReadAsync(figuresPath, cancellationToken) is { } json)
-            return Shown(JsonSerializer.Deserialize<FigureRow>(json, Responses.Json)!);
+            return Shown(JsonSerializer.Deserialize<FigureRow>(json, StoredJson.Options)!);
         var parts = new List<Snapshot>();
         for (var host = 0; host < spec.Hosts; host++)
         {
@@ -65,7 +65,7 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
             await WriteFrameAsync(spec, task, snapshot, style, cancellationToken);
         var figures = Diagnostics.Combine([.. snapshot.Figures.Values]);
         var row = new FigureRow(superstep * spec.InnerSteps, snapshot.Time, [.. figures.Select(f => f.Key)], [.. figures.Select(f => f.Value)]);
-        await store.WriteAsync(figuresPath, JsonSerializer.SerializeToUtf8Bytes(row, Responses.Json), cancellationToken);
+        await store.WriteAsync(figuresPath, JsonSerializer.SerializeToUtf8Bytes(row, StoredJson.Options), cancellationToken);
         await store.RemoveAsync(SimulationFiles.Output(task.JobId, task.Run, superstep), null, cancellationToken);
         return Shown(row);
     }
@@ -87,10 +87,10 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
         var path = SimulationFiles.ColourRange(task.JobId, task.Run);
         if (await store.TryReadAsync(path, cancellationToken) is not { } json)
         {
-            json = JsonSerializer.SerializeToUtf8Bytes(ColourRange.Of(field.Data, style), Responses.Json);
+            json = JsonSerializer.SerializeToUtf8Bytes(ColourRange.Of(field.Data, style), StoredJson.Options);
             await store.WriteAsync(path, json, cancellationToken);
         }
-        var image = FramePainter.Paint(field.Data, field.Whole.Rows, field.Whole.Columns, style.Projection, JsonSerializer.Deserialize<ColourRange>(json, Responses.Json)!);
+        var image = FramePainter.Paint(field.Data, field.Whole.Rows, field.Whole.Columns, style.Projection, JsonSerializer.Deserialize<ColourRange>(json, StoredJson.Options)!);
         var every = spec.Outputs.Every;
         var number = snapshot.Superstep == task.Start ? 0 : (snapshot.Superstep + every - 1) / every - task.Start / every;
         await store.WriteAsync(JobFiles.Results, SimulationFiles.Frame(task.JobId, task.Run, number), new MemoryStream(image), WriteCondition.None, cancellationToken);
@@ -112,7 +112,7 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
         var (job, run) = (task.JobId, task.Run);
         var rows = new List<FigureRow>();
         await foreach (var blob in store.ListAsync(JobFiles.Container, SimulationFiles.Figures(job, run), cancellationToken))
-            rows.Add(JsonSerializer.Deserialize<FigureRow>((await store.TryReadAsync(blob.Path, cancellationToken))!, Responses.Json)!);
+            rows.Add(JsonSerializer.Deserialize<FigureRow>((await store.TryReadAsync(blob.Path, cancellationToken))!, StoredJson.Options)!);
         using var file = await FigureFile.WriteAsync(rows, cancellationToken);
         var written = await store.WriteAsync(JobFiles.Results, SimulationFiles.Diagnostics(job, run), file, WriteCondition.None, cancellationToken);
         var artifacts = new List<string>();

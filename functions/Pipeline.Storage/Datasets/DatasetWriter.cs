@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Pipeline.Storage;
 
 /// <summary>
@@ -6,8 +8,22 @@ namespace Pipeline.Storage;
 /// </summary>
 /// <remarks>Files that programs read by name (<c>.fasta</c>, <c>.mtx</c>, <c>.wav</c>) may lie beside: they are no data of the dataset, but what
 /// has a registered format is looked at likewise.</remarks>
-public sealed class DatasetWriter(IObjectStore store, DatasetListing listing, DatasetCatalog catalog, TableCommitter tables, IEnumerable<INamedFileFormat>? formats = null, DatasetPseudonyms? pseudonyms = null)
+public sealed class DatasetWriter(
+    IObjectStore store, DatasetListing listing, DatasetCatalog catalog, TableCommitter tables,
+    [Optional] IEnumerable<INamedFileFormat>? formats, DatasetPseudonyms pseudonyms)
 {
+    // Programs compiled against version 1.0 pass null.
+    private readonly DatasetPseudonyms _pseudonyms = pseudonyms ?? DatasetPseudonyms.FromEnvironment(store);
+
+    /// <summary>The constructor of version 1.0. It pseudonymises with the key settings of the environment.</summary>
+    [Obsolete("Pass the app's DatasetPseudonyms.")]
+    public DatasetWriter(
+        IObjectStore store, DatasetListing listing, DatasetCatalog catalog, TableCommitter tables,
+        IEnumerable<INamedFileFormat>? formats = null)
+        : this(store, listing, catalog, tables, formats, DatasetPseudonyms.FromEnvironment(store))
+    {
+    }
+
     /// <summary>Writes a file of a dataset, whole or not at all.</summary>
     /// <param name="dataset">The dataset, which need not exist yet.</param>
     /// <param name="path">The file's path in the dataset, with its partition folders: <c>month=2001-01/part-0.parquet</c>.</param>
@@ -47,7 +63,7 @@ public sealed class DatasetWriter(IObjectStore store, DatasetListing listing, Da
         {
             if (DatasetPseudonyms.HiddenIn(await FooterReader.ReadAsync(parquet ?? received.Name, target, ct), hidden) is { Count: > 0 } before)
                 onHint?.Invoke($"'{path}' already has pseudonyms in {string.Join(", ", before)}. They are left unchanged.");
-            parquet = await pseudonyms!.ReplaceAsync(parquet ?? received.Name, target, hidden, folder, ct);
+            parquet = await _pseudonyms.ReplaceAsync(parquet ?? received.Name, target, hidden, folder, ct);
         }
 
         await using var file = parquet is null ? received : File.OpenRead(parquet);
@@ -121,33 +137,10 @@ public sealed class DatasetWriter(IObjectStore store, DatasetListing listing, Da
         var table = await listing.Log.FindAsync(dataset, ct);
         var waiting = await DatasetUploads.FindAsync(store, dataset, table, ct);
         if (waiting.Count == 0) return 0;
-        if (pseudonyms is not null && await pseudonyms.FindAsync(dataset, ct) is { Columns: { Count: > 0 } hidden }) waiting = await HideAsync(waiting, hidden, ct);
-        var (partitionColumns, values) = PartitionColumns.Read(dataset, waiting);
-        var files = await catalog.LoadAsync([.. waiting.Select((o, i) => new SnapshotFile(o, values[i]))], ct);
-        var columns = DatasetSchema.Join(dataset, files, partitionColumns).ToTable("t", partitionColumns).Columns;
-        var added = files.Select(f => TableCommitter.Describe(dataset, f.Object, f.Footer, partitionColumns.Zip(f.Partition))).ToList();
-        var names = files.Select(f => DatasetUploads.ShownName(f.Object.Path)).ToHashSet(StringComparer.Ordinal);
-        await tables.CommitAsync(dataset, now =>
-        {
-            var live = now?.Files.Values.ToList() ?? [];
-            var stays = replace ? [] : live.Where(f => !names.Contains(DatasetUploads.ShownName(DeltaPath.ToObject(dataset, f.Path)))).ToList();
-            if (stays.Count > 0 && !now!.Metadata.PartitionColumns.SequenceEqual(partitionColumns, StringComparer.OrdinalIgnoreCase))
-            {
-                throw new IncompatibleColumnsException($"The files do not match dataset '{dataset}', which is {(now.Metadata.PartitionColumns.Count == 0 ? "not partitioned" : $"partitioned by {string.Join(", ", now.Metadata.PartitionColumns)}")}: "
-                    + $"'{DatasetUploads.ShownName(waiting[0].Path)}' has {(partitionColumns.Count == 0 ? "no partition folders" : $"folders for {string.Join(", ", partitionColumns)}")}. Upload them with the same folders, or replace the dataset.");
-            }
-
-            return new TableChange("WRITE")
-            {
-                Added = added,
-                // A file that was overwritten where it lies is the same one for the log.
-                Removed = [.. live.Except(stays).Where(f => !added.Exists(a => a.Path == f.Path))],
-                Columns = columns,
-                PartitionBy = partitionColumns,
-                IsWhole = stays.Count == 0,
-            };
-        }, ct, replacesAll: replace);
-        return added.Count;
+        if (await _pseudonyms.FindAsync(dataset, ct) is { Columns: { Count: > 0 } hidden }) waiting = await HideAsync(waiting, hidden, ct);
+        var names = waiting.Select(file => DatasetUploads.ShownName(file.Path));
+        await new UploadCommitter(catalog, tables).CommitAsync(dataset, waiting, names, replace, ct);
+        return waiting.Count;
     }
 
     // Real values that were copied into the folder go before the others join the dataset.
@@ -156,14 +149,14 @@ public sealed class DatasetWriter(IObjectStore store, DatasetListing listing, Da
         var hidden = new Dictionary<string, ObjectInfo>(StringComparer.Ordinal);
         foreach (var file in waiting)
         {
-            if (DatasetUploads.ShownName(file.Path) != file.Path && (await catalog.LoadAsync([new SnapshotFile(file, [])], ct))[0].Footer is var footer && await pseudonyms!.IsDoneAsync(footer, columns, ct))
+            if (DatasetUploads.ShownName(file.Path) != file.Path && (await catalog.LoadAsync([new SnapshotFile(file, [])], ct))[0].Footer is var footer && await _pseudonyms.IsDoneAsync(footer, columns, ct))
             {
                 hidden[file.Path] = file;
                 continue;
             }
 
             // The same name each time, should a host die before the original goes.
-            var replaced = await pseudonyms!.ReplaceAsync(file, DatasetUploads.PseudonymisedName(file.Path, file.ETag), columns, isStrict: true, ct);
+            var replaced = await _pseudonyms.ReplaceAsync(file, DatasetUploads.PseudonymisedName(file.Path, file.ETag), columns, isStrict: true, ct);
             hidden[replaced.Path] = replaced;
             await store.DeleteAsync(file.Container, file.Path, ct);
         }
@@ -174,7 +167,7 @@ public sealed class DatasetWriter(IObjectStore store, DatasetListing listing, Da
     // The columns whose values must not be stored as they come.
     private async Task<IReadOnlyList<string>> HiddenAsync(string dataset, string target, CancellationToken ct)
     {
-        if (pseudonyms is null || await pseudonyms.FindAsync(dataset, ct) is not { Columns: { Count: > 0 } columns }) return [];
+        if (await _pseudonyms.FindAsync(dataset, ct) is not { Columns: { Count: > 0 } columns }) return [];
         if (DeltaPath.IsOfLog(target) || DatasetFolders.IsFileByName(target))
             throw new InvalidObjectNameException($"'{target}' may hold real values of {string.Join(", ", columns)}, which dataset '{dataset}' pseudonymises. {(DeltaPath.IsOfLog(target) ? "Upload the table's Parquet files without its log" : "Upload the file to another dataset")}.");
         return target.Split('/')[1..^1].Where(HivePartition.IsPartition).Select(f => f[..f.IndexOf('=', StringComparison.Ordinal)]).FirstOrDefault(p => columns.Contains(p, StringComparer.OrdinalIgnoreCase)) is { } partition

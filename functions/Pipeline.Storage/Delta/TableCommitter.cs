@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -8,7 +9,9 @@ namespace Pipeline.Storage;
 /// The one way in which the rows of a dataset change: data files are written first, under names that count only once the log has them; then one
 /// commit lets them join, and others leave. Readers see all of a change or nothing. The first change makes a table of a plain folder.
 /// </summary>
-public sealed class TableCommitter(IObjectStore store, DatasetListing listing, DatasetCatalog catalog, TimeProvider time, ILogger<TableCommitter>? logger = null, DatasetPseudonyms? pseudonyms = null)
+public sealed class TableCommitter(
+    IObjectStore store, DatasetListing listing, DatasetCatalog catalog, TimeProvider time,
+    [Optional] ILogger<TableCommitter>? logger, DatasetPseudonyms pseudonyms)
 {
     // Each attempt that fails is one that another writer has won.
     private const int Attempts = 200;
@@ -18,6 +21,18 @@ public sealed class TableCommitter(IObjectStore store, DatasetListing listing, D
 
     private readonly TableDeletion _deletion = new(store, listing, time);
     private readonly ILogger _logger = logger ?? (ILogger)NullLogger.Instance;
+
+    // Programs compiled against version 1.0 pass null.
+    private readonly DatasetPseudonyms _pseudonyms = pseudonyms ?? DatasetPseudonyms.FromEnvironment(store);
+
+    /// <summary>The constructor of version 1.0. It pseudonymises with the key settings of the environment.</summary>
+    [Obsolete("Pass the app's DatasetPseudonyms.")]
+    public TableCommitter(
+        IObjectStore store, DatasetListing listing, DatasetCatalog catalog, TimeProvider time,
+        ILogger<TableCommitter>? logger = null)
+        : this(store, listing, catalog, time, logger, DatasetPseudonyms.FromEnvironment(store))
+    {
+    }
 
     /// <summary>How long a writer may take from its look at the log to its commit; tests of deletions do not wait.</summary>
     internal TimeSpan SettlesFor { get; init; } = TimeSpan.FromSeconds(1);
@@ -140,7 +155,7 @@ public sealed class TableCommitter(IObjectStore store, DatasetListing listing, D
 
     private async Task<DeltaSnapshot?> TryAsync(string dataset, DeltaSnapshot? before, TableChange change, IReadOnlyList<ObjectInfo> replaced, CancellationToken ct)
     {
-        if (pseudonyms is not null) change = await pseudonyms.ReplaceAsync(dataset, change, ct);
+        change = await _pseudonyms.ReplaceAsync(dataset, change, ct);
         // To make up the change may have taken longer than a deletion waits for.
         if (before?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true && !await listing.Log.HasAsync(before, ct)) return null;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();

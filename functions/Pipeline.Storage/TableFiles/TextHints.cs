@@ -60,7 +60,8 @@ internal static partial class TextHints
         if (number.Success && Beside(number).Length > 0 && values.TrueForAll(v => Number().Match(v) is { Success: true } other && Beside(other) == Beside(number)))
             return $"Column '{column.Name}' is read as text because its numbers include '{Beside(number)}'. Remove that to read them as numbers.";
         var odd = values.Count(TextValues.IsValue) is var fits && fits == values.Count ? column.Odd : fits * 2 > values.Count ? values.Find(v => !TextValues.IsValue(v)) : null;
-        return odd is null ? null : $"Column '{column.Name}' is read as text because '{odd}' is not a number or date like the "
+        // Codes such as 01067 are read as strings on purpose.
+        return odd is null || (odd[0] == '0' && odd.All(char.IsAsciiDigit)) ? null : $"Column '{column.Name}' is read as text because '{odd}' is not a number or date like the "
             + "other values. Correct it, or skip it with try_cast in the query.";
     }
 

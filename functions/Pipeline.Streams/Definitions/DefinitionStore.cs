@@ -49,7 +49,7 @@ internal sealed class DefinitionStore(IObjectStore store)
     /// <summary>A definition and its version; null where there is none.</summary>
     /// <exception cref="DamagedObjectException">It is there, and no definition.</exception>
     public async Task<(StreamDefinition Definition, string ETag)?> FindAsync(string name, CancellationToken cancellationToken) =>
-        await store.FindJsonAsync<StreamDefinition>(Container, PathOf(name), Responses.Json, cancellationToken) is not var (definition, etag) ? null
+        await store.FindJsonAsync<StreamDefinition>(Container, PathOf(name), StoredJson.Options, cancellationToken) is not var (definition, etag) ? null
         : definition.Spec.ValueKind == JsonValueKind.Object ? (definition, etag)
         : throw new DamagedObjectException(Container, PathOf(name), new JsonException("It has no spec."));
 
@@ -59,7 +59,7 @@ internal sealed class DefinitionStore(IObjectStore store)
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="ConditionFailedException">Somebody else was faster.</exception>
     public Task<ObjectInfo> WriteAsync(StreamDefinition definition, string? etag, CancellationToken cancellationToken) => store.WriteAsync(
-        Container, PathOf(definition.Name), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(definition, Responses.Json)),
+        Container, PathOf(definition.Name), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(definition, StoredJson.Options)),
         etag is null ? WriteCondition.IfAbsent : WriteCondition.IfMatch(etag), cancellationToken);
 
     /// <summary>Removes a definition. Its generation is remembered: names and ids are made of generations, and receivers know them.</summary>

@@ -14,7 +14,7 @@ internal sealed class StreamUses : IDataUses
     {
         try
         {
-            if (JsonSerializer.Deserialize<StreamDefinition>(json.Span, Responses.Json) is not { Spec.ValueKind: JsonValueKind.Object } stream)
+            if (JsonSerializer.Deserialize<StreamDefinition>(json.Span, StoredJson.Options) is not { Spec.ValueKind: JsonValueKind.Object } stream)
                 return null;
             var tables = stream.Spec.TryGetProperty("tables", out var all) ? all.EnumerateObject().Select(table => DataUse.Dataset(table.Value.GetString()!)) : [];
             return new DataUse(

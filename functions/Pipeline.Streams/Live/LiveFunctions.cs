@@ -25,9 +25,9 @@ public sealed class LiveFunctions(LiveQueries queries)
     [Query("top", "Maximum number of events to read.", 1, 100_000, 1_000)]
     [Answers(200, typeof(JobResult))]
     [MayFail(ProblemTypes.Conflict)]
-    public Task<IActionResult> RunAsync(
+    public async Task<IActionResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/streams/query")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var faults = new List<SpecFault>();
         var reader = SpecReader.Open(SpecJson.Parse(await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken)), faults);
@@ -48,5 +48,5 @@ public sealed class LiveFunctions(LiveQueries queries)
         {
             throw new ConflictException(e.Message);
         }
-    });
+    }
 }

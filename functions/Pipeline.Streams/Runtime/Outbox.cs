@@ -206,4 +206,4 @@ internal sealed class Outbox(ActiveStream stream, StreamPlace place, WorkerServi
 internal sealed record SinkReceiver(OutboxKind Kind, int Index, IStreamSink Sink, string Name);
 
 /// <summary>A sink did not take an output. It is offered again, and nothing else is done until it takes it.</summary>
-internal sealed class SinkFailedException(string message, Exception? inner) : Exception(message, inner);
+internal sealed class SinkFailedException(string message, Exception? inner) : Exception(message, inner), IConflict;

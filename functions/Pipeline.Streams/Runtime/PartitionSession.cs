@@ -261,7 +261,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         await using (var lines = new StreamWriter(file))
         {
             foreach (var poison in events.OrderBy(p => p.SequenceNumber))
-                await lines.WriteLineAsync(JsonSerializer.Serialize(poison, Responses.Json).AsMemory(), cancellationToken);
+                await lines.WriteLineAsync(JsonSerializer.Serialize(poison, StoredJson.Options).AsMemory(), cancellationToken);
         }
         await AddAsync(OutboxKind.Poison, file, events.Count, e => e with { FirstSequence = first }, cancellationToken);
     }

@@ -1,7 +1,7 @@
 namespace Pipeline.Streams;
 
 /// <summary>A partition's state is full and its policy is to wait; the hub keeps the events.</summary>
-internal sealed class StreamFullException(string message) : Exception(message)
+internal sealed class StreamFullException(string message) : Exception(message), IConflict
 {
     /// <summary>Says that a state is full, what that means for the stream, and what to do.</summary>
     public static string Describe(StreamPlace place, StreamStateSpec spec, long keys, long bytes)

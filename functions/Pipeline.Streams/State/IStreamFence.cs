@@ -9,7 +9,7 @@ public interface IStreamFence
 }
 
 /// <summary>Another host owns the partition now; this one drops what it has in memory and changes nothing more.</summary>
-public sealed class StreamFencedException : Exception
+public sealed class StreamFencedException : Exception, IConflict
 {
     /// <summary>Creates the exception.</summary>
     public StreamFencedException(string message, Exception? inner = null) : base(message, inner)

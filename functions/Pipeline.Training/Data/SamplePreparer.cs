@@ -31,7 +31,7 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         var report = sorted.Write(content, number) with { BytesRead = bytes };
         content.Position = 0;
         await store.WriteAsync(JobFiles.Container, run.Data(number), content, WriteCondition.None, cancellationToken);
-        await store.WriteAsync(JobFiles.Container, run.DataReport(number), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(report, Responses.Json)), WriteCondition.None, cancellationToken);
+        await store.WriteAsync(JobFiles.Container, run.DataReport(number), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(report, StoredJson.Options)), WriteCondition.None, cancellationToken);
         return report;
     }
 

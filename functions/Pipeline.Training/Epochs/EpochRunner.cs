@@ -61,7 +61,7 @@ public sealed class EpochRunner(TrainingWorkspace workspace, TrainingBlobs state
         var report = new EpochReport(
             end.Epoch, trainLoss, loss, metrics, job.RateAt(end.Round - 1), end.Samples, end.Seconds, end.Bytes, best, better ? value : before!.BestValue,
             job.Spec.Stopping is { } stopping && end.Epoch - best >= stopping.Patience);
-        await store.WriteAsync(JobFiles.Container, end.Run.EpochReport(end.Epoch), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(report, Responses.Json)), WriteCondition.None, cancellationToken);
+        await store.WriteAsync(JobFiles.Container, end.Run.EpochReport(end.Epoch), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(report, StoredJson.Options)), WriteCondition.None, cancellationToken);
         // The best epoch is kept, and this one, which may be the last.
         if (before is not null)
         {
@@ -73,7 +73,7 @@ public sealed class EpochRunner(TrainingWorkspace workspace, TrainingBlobs state
 
     /// <summary>The report of an epoch.</summary>
     internal Task<EpochReport> ReadReportAsync(JobRun run, int epoch, CancellationToken cancellationToken) =>
-        store.ReadJsonAsync<EpochReport>(JobFiles.Container, run.EpochReport(epoch), Responses.Json, cancellationToken);
+        store.ReadJsonAsync<EpochReport>(JobFiles.Container, run.EpochReport(epoch), StoredJson.Options, cancellationToken);
 
     /// <summary>The report of the last epoch that a run has ended; null before the first.</summary>
     internal async Task<EpochReport?> LastReportAsync(JobRun run, CancellationToken cancellationToken)

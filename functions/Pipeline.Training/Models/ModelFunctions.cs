@@ -15,30 +15,30 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(IReadOnlyList<ModelView>))]
     [MayFail(ProblemTypes.Conflict)]
-    public Task<IActionResult> ListAsync(
+    public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/models")] HttpRequest request,
-        CancellationToken cancellationToken) => GuardAsync(async () => Responses.Ok(await models.ListAsync(cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await models.ListAsync(cancellationToken));
 
     /// <summary>Returns a model and its versions.</summary>
     [Function("GetModel")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(ModelView))]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict)]
-    public Task<IActionResult> GetAsync(
+    public async Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/models/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => GuardAsync(async () => Responses.Ok(await models.GetAsync(name, cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await models.GetAsync(name, cancellationToken));
 
     /// <summary>Returns the definition of a model version.</summary>
     [Function("GetModelVersion")]
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(ModelDocument))]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict, ProblemTypes.Policy)]
-    public Task<IActionResult> GetVersionAsync(
+    public async Task<IActionResult> GetVersionAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/models/{name}/{version:int}")] HttpRequest request,
         string name,
         int version,
-        CancellationToken cancellationToken) => GuardAsync(async () => Responses.Ok(await models.OpenAsync(name, version, cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await models.OpenAsync(name, version, cancellationToken));
 
     /// <summary>Downloads a file of a model version, such as <c>model.onnx</c>.</summary>
     [Function("GetModelFile")]
@@ -46,52 +46,53 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
     [Audited(AuditedAttribute.Export)]
     [Answers(200, "application/octet-stream")]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict, ProblemTypes.Policy)]
-    public Task<IActionResult> GetFileAsync(
+    public async Task<IActionResult> GetFileAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/models/{name}/{version:int}/files/{file}")] HttpRequest request,
         string name,
         int version,
         string file,
-        CancellationToken cancellationToken) => GuardAsync(async () => new FileStreamResult(await models.OpenFileAsync(name, version, file, cancellationToken), "application/octet-stream"));
+        CancellationToken cancellationToken) =>
+        new FileStreamResult(await models.OpenFileAsync(name, version, file, cancellationToken), "application/octet-stream");
 
     /// <summary>Promotes a version, making it the default when no version is specified.</summary>
     [Function("PromoteModel")]
     [RequiresRole(Role.Operator)]
     [Answers(200, typeof(ModelView))]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict)]
-    public Task<IActionResult> PromoteAsync(
+    public async Task<IActionResult> PromoteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/models/{name}/{version:int}/promote")] HttpRequest request,
         string name,
         int version,
-        CancellationToken cancellationToken) => GuardAsync(async () => Responses.Ok(await models.PromoteAsync(name, version, cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await models.PromoteAsync(name, version, cancellationToken));
 
     /// <summary>Deletes a model and all its versions.</summary>
     [Function("DeleteModel")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict)]
-    public Task<IActionResult> DeleteAsync(
+    public async Task<IActionResult> DeleteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/models/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         await models.DeleteAsync(name, null, cancellationToken);
         return new NoContentResult();
-    });
+    }
 
     /// <summary>Deletes a model version.</summary>
     [Function("DeleteModelVersion")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict)]
-    public Task<IActionResult> DeleteVersionAsync(
+    public async Task<IActionResult> DeleteVersionAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/models/{name}/{version:int}")] HttpRequest request,
         string name,
         int version,
-        CancellationToken cancellationToken) => GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         await models.DeleteAsync(name, version, cancellationToken);
         return new NoContentResult();
-    });
+    }
 
     /// <summary>Returns a model's predictions for one or more rows.</summary>
     [Function("Predict")]
@@ -101,25 +102,13 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
     [Query("version", "The model version. Default: the promoted version, or else the latest.", 0, int.MaxValue)]
     [Answers(200, typeof(PredictionAnswer))]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy)]
-    public Task<IActionResult> PredictAsync(
+    public async Task<IActionResult> PredictAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/models/{name}/predict")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var version = (int?)Responses.Number(request.Query, "version", 0, int.MaxValue);
         var body = SpecJson.Parse(await Responses.ReadBodyAsync(request, MostBytes, cancellationToken), MostBytes);
         return Responses.Ok(await predictions.PredictAsync(name, version, body, cancellationToken));
-    });
-
-    private static Task<IActionResult> GuardAsync(Func<Task<IActionResult>> handler) => Responses.GuardAsync(async () =>
-    {
-        try
-        {
-            return await handler();
-        }
-        catch (Exception e) when (e is TrainingException or TorchUnavailableException)
-        {
-            return Responses.Problem(ProblemTypes.Conflict, StatusCodes.Status409Conflict, e is TrainingException { Advice: var advice } ? $"{e.Message} {advice}" : e.Message);
-        }
-    });
+    }
 }

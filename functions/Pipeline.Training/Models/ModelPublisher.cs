@@ -122,7 +122,7 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
     {
         try
         {
-            return await store.ReadJsonAsync<ModelLineage>(ModelFiles.Container, ModelFiles.Folder(name, version) + ModelFiles.Lineage, Responses.Json, cancellationToken);
+            return await store.ReadJsonAsync<ModelLineage>(ModelFiles.Container, ModelFiles.Folder(name, version) + ModelFiles.Lineage, StoredJson.Options, cancellationToken);
         }
         catch (Exception e) when (e is ObjectNotFoundException or DamagedObjectException)
         {

@@ -1,3 +1,4 @@
+using BitFaster.Caching.Lru;
 using Pipeline.Storage;
 
 namespace Pipeline.Training;
@@ -5,10 +6,9 @@ namespace Pipeline.Training;
 /// <summary>Loads models to be used, and keeps the last few in memory.</summary>
 public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSourceBuilder sources, TrainingPrograms programs) : IDisposable
 {
-    private const int Kept = 8;
-
-    private readonly Lock _gate = new();
-    private readonly LinkedList<LoadedModel> _loaded = new();
+    // The key has the ETag of the weights, as a deleted model's version number may be reused. An evicted model is not disposed, because
+    // a request may still use it.
+    private readonly ClassicLru<(string Name, int Version, string ETag), LoadedModel> _loaded = new(capacity: 8);
     private readonly SemaphoreSlim _loading = new(1, 1);
 
     /// <summary>Loads a model; the promoted version, or the newest, where none is asked for.</summary>
@@ -32,12 +32,8 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
         }
     }
 
-    // The version of the blob too: a deleted model's number may be given again.
-    private LoadedModel? Find(ModelDocument document, string etag)
-    {
-        lock (_gate)
-            return _loaded.FirstOrDefault(m => m.Document.Name == document.Name && m.Document.Version == document.Version && m.ETag == etag);
-    }
+    private LoadedModel? Find(ModelDocument document, string etag) =>
+        _loaded.TryGet((document.Name, document.Version, etag), out var model) ? model : null;
 
     private async Task<LoadedModel> LoadAsync(ModelDocument document, string etag, CancellationToken cancellationToken)
     {
@@ -46,13 +42,7 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
         var predictor = new Predictor(network, weights, buffers);
         var source = await sources.BuildAsync(document.Data with { Where = null }, document.Columns, [], document.Name, null, withLabel: false, cancellationToken);
         var model = new LoadedModel(document, etag, predictor, source);
-        lock (_gate)
-        {
-            _loaded.AddFirst(model);
-            // Not disposed: a request may be at work with it. Its memory goes with the last one.
-            if (_loaded.Count > Kept)
-                _loaded.RemoveLast();
-        }
+        _loaded.AddOrUpdate((document.Name, document.Version, etag), model);
         return model;
     }
 
@@ -67,12 +57,9 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
     /// <inheritdoc/>
     public void Dispose()
     {
-        lock (_gate)
-        {
-            foreach (var model in _loaded)
-                model.Predictor.Dispose();
-            _loaded.Clear();
-        }
+        foreach (var (_, model) in _loaded)
+            model.Predictor.Dispose();
+        _loaded.Clear();
         _loading.Dispose();
     }
 }

@@ -9,7 +9,7 @@ namespace Pipeline.Training;
 public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> users)
 {
     /// <summary>How a model's documents are written: to be read by people too.</summary>
-    internal static JsonSerializerOptions Json { get; } = new(Responses.Json) { WriteIndented = true };
+    internal static JsonSerializerOptions Json { get; } = new(StoredJson.Options) { WriteIndented = true };
 
     /// <summary>All models, by name.</summary>
     public async Task<IReadOnlyList<ModelView>> ListAsync(CancellationToken cancellationToken)
@@ -170,7 +170,7 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
     {
         try
         {
-            return await store.ReadJsonAsync<T>(ModelFiles.Container, path, Responses.Json, cancellationToken);
+            return await store.ReadJsonAsync<T>(ModelFiles.Container, path, StoredJson.Options, cancellationToken);
         }
         catch (ObjectNotFoundException)
         {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using BitFaster.Caching.Lru;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
@@ -7,10 +8,7 @@ namespace Pipeline.Training;
 /// <summary>Keeps the indexes of running jobs, and what is built from them and the plans, in memory where it can.</summary>
 public sealed class TrainingWorkspace(JobPlans plans, TrainingPrograms programs, IObjectStore store)
 {
-    private const int Kept = 16;
-
-    private readonly Lock _gate = new();
-    private readonly LinkedList<TrainingJob> _jobs = new();
+    private readonly ClassicLru<JobRun, TrainingJob> _jobs = new(capacity: 16);
 
     /// <summary>Puts what the tasks made of their rows together.</summary>
     /// <exception cref="TrainingException">There are too few samples.</exception>
@@ -38,25 +36,17 @@ public sealed class TrainingWorkspace(JobPlans plans, TrainingPrograms programs,
     /// <summary>Plan, index and what is built from them.</summary>
     internal async Task<TrainingJob> OpenAsync(JobRun run, CancellationToken cancellationToken)
     {
-        lock (_gate)
-        {
-            if (_jobs.FirstOrDefault(j => j.Run == run) is { } kept)
-                return kept;
-        }
+        if (_jobs.TryGet(run, out var cached))
+            return cached;
         var plan = await plans.ReadAsync<TrainingPlan>(run, cancellationToken);
         var index = await ReadAsync<DataIndex>(run.Index, cancellationToken);
         plan = plan with { Spec = index.Complete(plan.Spec) };
         var job = new TrainingJob(run, plan, index, plan.BuildNetwork(programs));
-        lock (_gate)
-        {
-            _jobs.AddFirst(job);
-            if (_jobs.Count > Kept)
-                _jobs.RemoveLast();
-        }
+        _jobs.AddOrUpdate(run, job);
         return job;
     }
 
-    private Task<T> ReadAsync<T>(string path, CancellationToken cancellationToken) => store.ReadJsonAsync<T>(JobFiles.Container, path, Responses.Json, cancellationToken);
+    private Task<T> ReadAsync<T>(string path, CancellationToken cancellationToken) => store.ReadJsonAsync<T>(JobFiles.Container, path, StoredJson.Options, cancellationToken);
 
-    private static MemoryStream Json<T>(T value) => new(JsonSerializer.SerializeToUtf8Bytes(value, Responses.Json));
+    private static MemoryStream Json<T>(T value) => new(JsonSerializer.SerializeToUtf8Bytes(value, StoredJson.Options));
 }

@@ -42,16 +42,16 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
     [RequiresRole(Role.Operator)]
     [Answers(202, typeof(CompactionStarted))]
     [MayFail(ProblemTypes.InvalidRequest)]
-    public Task<IActionResult> CompactAsync(
+    public async Task<IActionResult> CompactAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/datasets/{name}/compact")] HttpRequest request,
         string name,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         await datasets.FindAsync(name, cancellationToken);
         var id = await StartAsync(client, name, cancellationToken);
         return Responses.Ok(new CompactionStarted(name, id, client.CreateHttpManagementPayload(id).StatusQueryGetUri), StatusCodes.Status202Accepted);
-    });
+    }
 
     private async Task SweepAsync(string dataset, CancellationToken cancellationToken)
     {

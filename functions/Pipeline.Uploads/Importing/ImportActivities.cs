@@ -152,28 +152,8 @@ public sealed class ImportActivities(
             }
         }
 
-        var names = plan.Files.Select(f => DatasetFolders.DataName(f.Path)).ToHashSet(StringComparer.Ordinal);
-        var (partitionColumns, values) = PartitionColumns.Read(plan.Dataset, made);
-        var files = await catalog.LoadAsync([.. made.Select((m, i) => new SnapshotFile(m, values[i]))], ct);
-        var columns = DatasetSchema.Join(plan.Dataset, files, partitionColumns).ToTable("t", partitionColumns).Columns;
-        var added = files.Select(f => TableCommitter.Describe(plan.Dataset, f.Object, f.Footer, partitionColumns.Zip(f.Partition))).ToList();
-        await tables.CommitAsync(plan.Dataset, now =>
-        {
-            if (now is not null && added.Count > 0 && now.Files.ContainsKey((added[0].Path, null))) return null; // An earlier attempt has committed.
-            var live = now?.Files.Values.ToList() ?? [];
-            // A file that comes again takes the place of what was made of it before.
-            var stays = plan.Replaces ? [] : live.Where(f => !names.Contains(DatasetUploads.ShownName(DeltaPath.ToObject(plan.Dataset, f.Path)))).ToList();
-            if (stays.Count > 0 && !now!.Metadata.PartitionColumns.SequenceEqual(partitionColumns, StringComparer.OrdinalIgnoreCase))
-                throw new IncompatibleColumnsException($"The files do not match dataset '{plan.Dataset}': their partition folders differ from its own.");
-            return new TableChange("WRITE")
-            {
-                Added = added,
-                Removed = [.. live.Except(stays)],
-                Columns = columns,
-                PartitionBy = partitionColumns,
-                IsWhole = stays.Count == 0,
-            };
-        }, ct, replacesAll: plan.Replaces);
+        var names = plan.Files.Select(file => DatasetFolders.DataName(file.Path));
+        var (columns, rows) = await new UploadCommitter(catalog, tables).CommitAsync(plan.Dataset, made, names, plan.Replaces, ct);
         foreach (var source in plan.Files)
         {
             await RemoveOriginalAsync(plan.Dataset, source, ct);
@@ -181,6 +161,6 @@ public sealed class ImportActivities(
         }
 
         await manifests.WriteAsync(plan.Dataset, ct);
-        return new ImportOutcome([.. columns.Select(c => new ResultColumn(c.Name, c.Type))], [.. made.Select(m => m.Path)], files.Sum(f => f.Footer.Rows), made.Sum(m => m.Length));
+        return new ImportOutcome([.. columns.Select(c => new ResultColumn(c.Name, c.Type))], [.. made.Select(m => m.Path)], rows, made.Sum(m => m.Length));
     }
 }

@@ -26,7 +26,7 @@ internal sealed class ImportJobKind(ImportReceipts receipts) : IJobKind
 
     /// <summary>The spec of an import.</summary>
     public static byte[] Spec(string id, string dataset, bool replace) =>
-        System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(new { kind = Name, name = dataset, id, dataset, replace }, Responses.Json);
+        System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(new { kind = Name, name = dataset, id, dataset, replace }, StoredJson.Options);
 
     /// <summary>Reads a spec.</summary>
     /// <exception cref="SpecException">It is not valid.</exception>

@@ -92,7 +92,7 @@ public sealed class ImportReceipts(IObjectStore store)
     /// <summary>Notes that a job was started for a file, unless the job has ended by now.</summary>
     public async Task NoteStartAsync(ObjectInfo file, CancellationToken cancellationToken)
     {
-        if (await store.FindJsonAsync<WaitingFile>(DatasetFolders.Container, PathOf(Waiting, file.Path), Responses.Json, cancellationToken) is not var (note, etag) || note.Started == file.ETag) return;
+        if (await store.FindJsonAsync<WaitingFile>(DatasetFolders.Container, PathOf(Waiting, file.Path), StoredJson.Options, cancellationToken) is not var (note, etag) || note.Started == file.ETag) return;
         try
         {
             await WriteAsync(Waiting, file.Path, note with { Started = file.ETag }, WriteCondition.IfMatch(etag), cancellationToken);
@@ -140,10 +140,10 @@ public sealed class ImportReceipts(IObjectStore store)
     }
 
     private async Task<T?> FindNoteAsync<T>(string folder, string file, CancellationToken cancellationToken) where T : class =>
-        (await store.FindJsonAsync<T>(DatasetFolders.Container, PathOf(folder, file), Responses.Json, cancellationToken))?.Value;
+        (await store.FindJsonAsync<T>(DatasetFolders.Container, PathOf(folder, file), StoredJson.Options, cancellationToken))?.Value;
 
     private Task<ObjectInfo> WriteAsync<T>(string folder, string file, T note, WriteCondition condition, CancellationToken cancellationToken) =>
-        store.WriteAsync(DatasetFolders.Container, PathOf(folder, file), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(note, Responses.Json)), condition, cancellationToken);
+        store.WriteAsync(DatasetFolders.Container, PathOf(folder, file), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(note, StoredJson.Options)), condition, cancellationToken);
 
     private static string PathOf(string folder, string file)
     {

@@ -18,12 +18,12 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(PseudonymsView))]
     [MayFail(ProblemTypes.InvalidRequest)]
-    public Task<IActionResult> GetAsync(
+    public async Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets/{name}/pseudonyms")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken) =>
             await pseudonyms.FindAsync(name, cancellationToken) is { Columns: { Count: > 0 } columns } ? Responses.Ok(new PseudonymsView(columns))
-                : throw new NotFoundException($"The dataset '{name}' is not pseudonymised: its rows contain real values."));
+                : throw new NotFoundException($"The dataset '{name}' is not pseudonymised: its rows contain real values.");
 
     /// <summary>Sets the pseudonymised columns of a dataset: <c>{"columns": ["email"]}</c>. Existing rows are rewritten; if <c>remaining</c> is not 0, repeat the
     /// request to continue. An empty list turns pseudonymisation off for new rows.</summary>
@@ -32,10 +32,10 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
     [Takes(typeof(PseudonymsView))]
     [Answers(200, typeof(PseudonymsView))]
     [MayFail(ProblemTypes.StorageFull, ProblemTypes.Policy)]
-    public Task<IActionResult> PutAsync(
+    public async Task<IActionResult> PutAsync(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "api/datasets/{name}/pseudonyms")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var columns = await ReadAsync(request, reader =>
         {
@@ -49,7 +49,7 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
         // Imported files stay beside a table, with all their values.
         if (columns.Count > 0) await receipts.RemoveOriginalsAsync(name, cancellationToken);
         return Responses.Ok(new PseudonymsView((await pseudonyms.FindAsync(name, cancellationToken)).Columns, remaining));
-    });
+    }
 
     /// <summary>Looks up a value's pseudonym: <c>{"value": "anna@example.org"}</c>. The audit log records the caller but not the value.</summary>
     [Function("FindPseudonym")]
@@ -57,13 +57,13 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
     [Audited("pseudonym")]
     [Takes(typeof(PseudonymValue))]
     [Answers(200, typeof(PseudonymView))]
-    public Task<IActionResult> FindAsync(
+    public async Task<IActionResult> FindAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/pseudonyms")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var value = await ReadValueAsync(request, cancellationToken);
         return Responses.Ok(new PseudonymView((await keys.GetAsync(cancellationToken)).Of(value)));
-    });
+    }
 
     /// <summary>Deletes a value's key, so its pseudonym can no longer be linked to it. New rows with the value get a new pseudonym.</summary>
     [Function("ForgetPseudonym")]
@@ -71,9 +71,9 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
     [Takes(typeof(PseudonymValue))]
     [Answers(204)]
     [MayFail(ProblemTypes.StorageFull)]
-    public Task<IActionResult> ForgetAsync(
+    public async Task<IActionResult> ForgetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/pseudonyms/forget")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var value = await ReadValueAsync(request, cancellationToken);
         if (PseudonymText.Is(value))
@@ -81,16 +81,16 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
                 "This is a pseudonym. Keys belong to real values: specify the real value.", ProblemTypes.InvalidRequest);
         await keys.ChangeAsync(ring => ring.Forget(value), cancellationToken);
         return new NoContentResult();
-    });
+    }
 
     /// <summary>Shows the current key generation and the pseudonymised datasets.</summary>
     [Function("GetPseudonyms")]
     [RequiresRole(Role.Operator)]
     [Answers(200, typeof(PseudonymGeneration))]
-    public Task<IActionResult> ShowAsync(
+    public async Task<IActionResult> ShowAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/pseudonyms")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(new PseudonymGeneration((await keys.GetAsync(cancellationToken)).Last, await pseudonyms.ListAsync(cancellationToken))));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(new PseudonymGeneration((await keys.GetAsync(cancellationToken)).Last, await pseudonyms.ListAsync(cancellationToken)));
 
     /// <summary>Rotates the master key to the next generation, <c>{"generation": 2}</c>, which changes all pseudonyms. New rows get the new ones; PUT
     /// /api/datasets/{name}/pseudonyms converts each dataset listed in the response. Repeating a generation has no effect.</summary>
@@ -99,9 +99,9 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
     [Takes(typeof(PseudonymGeneration))]
     [Answers(200, typeof(PseudonymGeneration))]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.StorageFull)]
-    public Task<IActionResult> RotateAsync(
+    public async Task<IActionResult> RotateAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/pseudonyms/rotate")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var wanted = (int)(await ReadAsync(request, reader => reader.Integer("generation", 2, 9_999, required: true, about: "The new key generation: the current one plus 1."), cancellationToken))!;
         if ((await keys.GetAsync(cancellationToken)).Last != wanted)
@@ -114,7 +114,7 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
         }
 
         return Responses.Ok(new PseudonymGeneration(wanted, await pseudonyms.ListAsync(cancellationToken)));
-    });
+    }
 
     private static async Task<string> ReadValueAsync(HttpRequest request, CancellationToken cancellationToken) =>
         PseudonymText.OfText((await ReadAsync(request,

@@ -17,12 +17,12 @@ public sealed class RetentionFunctions(DatasetRetention retention)
     [RequiresRole(Role.Reader)]
     [Answers(200, typeof(RetentionView))]
     [MayFail(ProblemTypes.InvalidRequest)]
-    public Task<IActionResult> GetAsync(
+    public async Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets/{name}/retention")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken) =>
             Responses.Ok(View(await retention.FindAsync(name, cancellationToken)
-                ?? throw new NotFoundException($"The dataset '{name}' has no retention period: its rows never expire."))));
+                ?? throw new NotFoundException($"The dataset '{name}' has no retention period: its rows never expire.")));
 
     /// <summary>Sets a dataset's retention period, based on a time column: <c>{"column": "time", "keep": "365d"}</c>.</summary>
     [Function("PutDatasetRetention")]
@@ -30,29 +30,29 @@ public sealed class RetentionFunctions(DatasetRetention retention)
     [Takes(typeof(RetentionView))]
     [Answers(200, typeof(RetentionView))]
     [MayFail(ProblemTypes.StorageFull)]
-    public Task<IActionResult> PutAsync(
+    public async Task<IActionResult> PutAsync(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "api/datasets/{name}/retention")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var wanted = Read(await Responses.ReadBodyAsync(request, MaxBytes, cancellationToken));
         await retention.SetAsync(name, wanted, cancellationToken);
         return Responses.Ok(View(wanted));
-    });
+    }
 
     /// <summary>Removes a dataset's retention period, so its rows never expire.</summary>
     [Function("DeleteDatasetRetention")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
     [MayFail(ProblemTypes.InvalidRequest)]
-    public Task<IActionResult> DeleteAsync(
+    public async Task<IActionResult> DeleteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/datasets/{name}/retention")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         await retention.SetAsync(name, null, cancellationToken);
         return new NoContentResult();
-    });
+    }
 
     private static RowRetention Read(ReadOnlyMemory<byte> json)
     {

@@ -11,7 +11,7 @@ namespace Pipeline.EndToEnd.Documentation;
 /// <summary>Every command of every Markdown file is executed as it is written, in order, by somebody who has just cloned the repository.</summary>
 public sealed class CommandsTests(ITestOutputHelper output)
 {
-    // The same commands on less data, so that all of them together take a minute: tests of the samples run the whole of it.
+    // The same commands on less data, so that all of them together take a minute.
     private static readonly (string File, string Text, string Instead)[] s_lessData =
     [
         ("samples/digits/digits.json", "\"epochs\": 8", "\"epochs\": 1"),

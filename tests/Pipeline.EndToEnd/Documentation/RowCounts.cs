@@ -10,9 +10,9 @@ public sealed class RowCounts(DatasetCatalog datasets)
 {
     [Function("CountRows")]
     [RequiresRole(Role.Reader)]
-    public Task<IActionResult> RunAsync(
+    public async Task<IActionResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/rows/{name}")] HttpRequest request,
         string name,
         CancellationToken cancellationToken) =>
-        Responses.GuardAsync(async () => Responses.Ok(await datasets.DescribeAsync(name, cancellationToken)));
+        Responses.Ok(await datasets.DescribeAsync(name, cancellationToken));
 }

@@ -20,7 +20,8 @@ internal static class TableWriter
         using var duck = new DuckDb();
         using var footers = new FooterReader(objects);
         var listing = new DatasetListing(objects);
-        var tables = new TableCommitter(objects, listing, new DatasetCatalog(objects, listing, footers), TimeProvider.System);
+        var tables = new TableCommitter(
+            objects, listing, new DatasetCatalog(objects, listing, footers), TimeProvider.System, null, DatasetPseudonyms.FromEnvironment(objects));
         var local = Path.GetTempFileName();
         var from = int.Parse(first, CultureInfo.InvariantCulture);
         for (var id = from; id < from + int.Parse(count, CultureInfo.InvariantCulture); id++)

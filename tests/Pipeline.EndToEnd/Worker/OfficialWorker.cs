@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.Extensions.Logging;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Tests.Hosting;
@@ -8,19 +7,12 @@ namespace Pipeline.EndToEnd.Worker;
 /// <summary>The app as Azure runs it, in the official worker, and beside it the same app embedded.</summary>
 public sealed class OfficialWorker : IAsyncLifetime
 {
-    /// <summary>From which version of the Event Hubs extension on the worker's generator lists functions with retry.</summary>
-    private static readonly Version s_listsHubs = new(5, 5);
-
     private RunningApp? _app;
     private RunningApp? _embedded;
 
     /// <summary>The app's folder: built with these tests, for the same configuration.</summary>
     public static string Folder { get; } = Path.Combine(
         Repository.Root, "functions", "Pipeline.Azure", Path.GetRelativePath(Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd"), AppContext.BaseDirectory));
-
-    /// <summary>Whether the worker has the functions of event hubs; not with the old extension that some registries serve.</summary>
-    public static bool HasHubs { get; } =
-        AssemblyName.GetAssemblyName(Path.Combine(Folder, "Microsoft.Azure.Functions.Worker.Extensions.EventHubs.dll")).Version >= s_listsHubs;
 
     /// <summary>The app in the worker.</summary>
     public RunningApp App => _app!;

@@ -14,8 +14,20 @@ public sealed partial class WorkerHttpTests(OfficialWorker worker) : IClassFixtu
     {
         var listed = (await worker.App.WorkerAsync()).Functions.Keys;
 
-        var expected = worker.Embedded.Functions.Where(function => OfficialWorker.HasHubs || function.Trigger != TriggerKind.EventHub);
+        var expected = worker.Embedded.Functions;
         Assert.Equal(expected.Select(function => function.Name).Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task Worker_EventHubFunctions_ReportBatchesAndRetries()
+    {
+        var listed = (await worker.App.WorkerAsync()).Functions;
+        var hubs = worker.Embedded.Functions.Where(function => function.Trigger == TriggerKind.EventHub).Select(hub => listed[hub.Name]).ToList();
+
+        Assert.Equal(6, hubs.Count);
+        Assert.All(hubs, hub => Assert.Equal(
+            ("Many", hub.Name == "BlobUploads" ? "5 2s 60s" : "-1 0.200s 30s"),
+            ((string?)hub.Bindings[0]["cardinality"], $"{hub.Retry?["maxRetryCount"]} {hub.Retry?["minimumInterval"]} {hub.Retry?["maximumInterval"]}")));
     }
 
     [Fact]

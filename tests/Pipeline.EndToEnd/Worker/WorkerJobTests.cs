@@ -79,11 +79,9 @@ public sealed class WorkerJobTests(OfficialWorker worker) : IClassFixture<Offici
         Assert.NotEqual(first.ProcessId, (await app.WorkerAsync()).ProcessId);
     }
 
-    /// <summary>Switches itself on where a version of the extension is there with which the worker lists the functions of event hubs.</summary>
-    [SkippableFact]
+    [Fact]
     public async Task Events_ReachAStreamInTheWorker()
     {
-        Skip.IfNot(OfficialWorker.HasHubs, "The worker lists no functions of event hubs with this version of Microsoft.Azure.Functions.Worker.Extensions.EventHubs.");
         var trades = new TradeStream(seed: 5, count: 500);
         await TradeStream.PutAsync(App.Http, "counted", TradeStream.Spec("select symbol, window_start, count(*) as n from trades group by symbol, tumble(time, interval '1 minute')", ""));
         await using var sender = new EventHubSender(() => EventHubConnectionSettings.Read(App.Services.GetRequiredService<IConfiguration>(), EventHubServices.ConnectionName));

@@ -19,7 +19,8 @@ internal sealed class DatasetBed : IDisposable
         Footers = new FooterReader(Store);
         Listing = new DatasetListing(Store, time);
         Catalog = new DatasetCatalog(Store, Listing, Footers);
-        Tables = new TableCommitter(Store, Listing, Catalog, time ?? TimeProvider.System) { SettlesFor = TimeSpan.Zero };
+        Tables = new TableCommitter(Store, Listing, Catalog, time ?? TimeProvider.System, null, DatasetPseudonyms.FromEnvironment(Store))
+        { SettlesFor = TimeSpan.Zero };
         Compactor = new DatasetCompactor(Store, Tables, Listing, Catalog, Footers, new ParquetFetcher(Store, Footers), time ?? TimeProvider.System);
     }
 

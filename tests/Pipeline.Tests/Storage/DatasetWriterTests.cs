@@ -294,7 +294,8 @@ public sealed class DatasetWriterTests : IDisposable
         }
     }
 
-    private DatasetWriter Writer(params INamedFileFormat[] formats) => new(_bed.Store, _bed.Listing, _bed.Catalog, _bed.Tables, formats);
+    private DatasetWriter Writer(params INamedFileFormat[] formats) =>
+        new(_bed.Store, _bed.Listing, _bed.Catalog, _bed.Tables, formats, DatasetPseudonyms.FromEnvironment(_bed.Store));
 
     private byte[] Parquet(string sql)
     {

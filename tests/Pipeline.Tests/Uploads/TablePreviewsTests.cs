@@ -28,6 +28,7 @@ public sealed class TablePreviewsTests
     [InlineData("name,n\na,5\nb,(7)\nc,8\n", "Column 'n' is read as text because '(7)' is not a number or date")]
     [InlineData("name,day\na,46357\nb,46358\n", "Column 'day' is numeric. If 46357 is the Excel serial date 2026-12-01")]
     [InlineData("name,amount\na,46357\nb,46358\n", null)]
+    [InlineData("id,zip\n1,01067\n2,80331\n3,20095\n", null)]
     [InlineData("name,room\na,A12\nb,B7\n", null)]
     [InlineData("name,city\na,Bonn\nb,Köln\nc,Ulm\n", null)]
     [InlineData("name,n\na,x\nb,1\nc,y\n", null)]

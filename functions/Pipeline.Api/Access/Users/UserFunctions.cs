@@ -13,9 +13,9 @@ public sealed class UserFunctions(UserKeys users)
     [Function("ListUsers")]
     [RequiresRole(Role.Operator)]
     [Answers(200, typeof(UserList))]
-    public Task<IActionResult> ListAsync(
+    public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/users")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () => Responses.Ok(await users.ListAsync(cancellationToken)));
+        CancellationToken cancellationToken) => Responses.Ok(await users.ListAsync(cancellationToken));
 
     /// <summary>Adds a user and returns their key, which is shown only once.</summary>
     [Function("AddUser")]
@@ -24,11 +24,11 @@ public sealed class UserFunctions(UserKeys users)
     [Query("expires", Expires)]
     [Answers(201, typeof(UserKey))]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.StorageFull)]
-    public Task<IActionResult> AddAsync(
+    public async Task<IActionResult> AddAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/users/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(await users.AddAsync(name, await RoleAsync(request, cancellationToken), users.End(request.Query["expires"]), cancellationToken), StatusCodes.Status201Created));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(await users.AddAsync(name, await RoleAsync(request, cancellationToken), users.End(request.Query["expires"]), cancellationToken), StatusCodes.Status201Created);
 
     /// <summary>Changes a user's role. The key remains valid.</summary>
     [Function("PutUser")]
@@ -36,11 +36,11 @@ public sealed class UserFunctions(UserKeys users)
     [Takes(typeof(UserRole))]
     [Answers(200, typeof(UserView))]
     [MayFail(ProblemTypes.StorageFull)]
-    public Task<IActionResult> PutAsync(
+    public async Task<IActionResult> PutAsync(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "api/users/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(await users.ChangeRoleAsync(name, await RoleAsync(request, cancellationToken), cancellationToken)));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(await users.ChangeRoleAsync(name, await RoleAsync(request, cancellationToken), cancellationToken));
 
     /// <summary>Issues a new key for a user and returns it. The key is shown only once.</summary>
     [Function("RenewUser")]
@@ -49,25 +49,25 @@ public sealed class UserFunctions(UserKeys users)
     [Query("grace", "How long the previous key remains valid, such as 12h, or 0s to revoke it immediately. Default: 1d.")]
     [Answers(200, typeof(UserKey))]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.StorageFull)]
-    public Task<IActionResult> RenewAsync(
+    public async Task<IActionResult> RenewAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/users/{name}/renew")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
-            Responses.Ok(await users.RenewAsync(name, users.End(request.Query["expires"]), Grace(request.Query["grace"]), cancellationToken)));
+        CancellationToken cancellationToken) =>
+            Responses.Ok(await users.RenewAsync(name, users.End(request.Query["expires"]), Grace(request.Query["grace"]), cancellationToken));
 
     /// <summary>Removes a user and revokes their key.</summary>
     [Function("DeleteUser")]
     [RequiresRole(Role.Operator)]
     [Answers(204)]
     [MayFail(ProblemTypes.StorageFull)]
-    public Task<IActionResult> DeleteAsync(
+    public async Task<IActionResult> DeleteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/users/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         await users.RemoveAsync(name, cancellationToken);
         return new NoContentResult();
-    });
+    }
 
     private static async Task<string> RoleAsync(HttpRequest request, CancellationToken cancellationToken)
     {

@@ -48,7 +48,7 @@ internal sealed class UserStore(IObjectStore store, TimeProvider time)
             try
             {
                 await store.WriteAsync(
-                    Container, Document, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(changed, Responses.Json)),
+                    Container, Document, new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(changed, StoredJson.Options)),
                     found is { ETag: var etag } ? WriteCondition.IfMatch(etag) : WriteCondition.IfAbsent, cancellationToken);
                 _kept = new Kept(changed, time.GetTimestamp());
                 return;
@@ -61,7 +61,7 @@ internal sealed class UserStore(IObjectStore store, TimeProvider time)
     }
 
     private Task<(StoredUsers Value, string ETag)?> LookAsync(CancellationToken cancellationToken) =>
-        store.FindJsonAsync<StoredUsers>(Container, Document, Responses.Json, cancellationToken);
+        store.FindJsonAsync<StoredUsers>(Container, Document, StoredJson.Options, cancellationToken);
 
     private async ValueTask<StoredUsers?> ListAsync(TimeSpan keptFor, CancellationToken cancellationToken)
     {

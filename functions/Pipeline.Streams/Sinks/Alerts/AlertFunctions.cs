@@ -15,14 +15,14 @@ public sealed class AlertFunctions(AlertStore alerts, Quarantine quarantine)
     [Audited(AuditedAttribute.Read)]
     [Query("top", "Maximum number of alerts.", 1, MostAlerts, 100)]
     [Answers(200, typeof(StreamAlerts))]
-    public Task<IActionResult> ListAsync(
+    public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/streams/{name}/alerts")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.GuardAsync(async () =>
+        CancellationToken cancellationToken)
     {
         var top = Responses.Top(request.Query, 100, MostAlerts);
         return Responses.Ok(new StreamAlerts(name, await alerts.LatestAsync(name, top, cancellationToken)));
-    });
+    }
 
     /// <summary>Removes alerts that are older than 30 days, and events from quarantine whose time is over, once a day.</summary>
     [Function("SweepStreamAlerts")]

@@ -48,7 +48,7 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
                 writer.WriteString("stream", origin.Stream);
                 writer.WriteString("alert", name);
                 writer.WritePropertyName("alerts");
-                JsonSerializer.Serialize(writer, some, Responses.Json);
+                JsonSerializer.Serialize(writer, some, StoredJson.Options);
                 writer.WriteEndObject();
             });
             await client.SendAsync(target, new WebhookCall(key, body), cancellationToken);

@@ -90,7 +90,7 @@ public sealed partial class AlertStore(IObjectStore store, TimeProvider time)
     {
         try
         {
-            return await store.ReadJsonAsync<List<StreamAlert>>(Container, path, Responses.Json, ct);
+            return await store.ReadJsonAsync<List<StreamAlert>>(Container, path, StoredJson.Options, ct);
         }
         catch (ObjectNotFoundException)
         {
@@ -98,7 +98,7 @@ public sealed partial class AlertStore(IObjectStore store, TimeProvider time)
         }
     }
 
-    private static MemoryStream Content(IReadOnlyList<StreamAlert> alerts) => new(JsonSerializer.SerializeToUtf8Bytes(alerts, Responses.Json));
+    private static MemoryStream Content(IReadOnlyList<StreamAlert> alerts) => new(JsonSerializer.SerializeToUtf8Bytes(alerts, StoredJson.Options));
 
     private static (long At, int Generation, string Place, int Sink)? Parse(string path) => Name().Match(path) is { Success: true } match
         ? (long.MaxValue - Number<long>(match.Groups[1]), Number<int>(match.Groups[2]), match.Groups[3].Value, Number<int>(match.Groups[4]))

@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
+using Polly;
+using Polly.Retry;
 
 namespace Pipeline.Streams;
 
@@ -25,7 +27,7 @@ internal sealed class WebhookClient : IDisposable
     private readonly HttpMessageInvoker _http;
     private readonly TimeProvider _time;
     private readonly WebhookAddresses _addresses;
-    private readonly Func<double> _random;
+    private readonly ResiliencePipeline<(string? Fault, TimeSpan? RetryAfter)> _retry;
 
     /// <param name="time">Measures the pauses.</param>
     /// <param name="addresses">Where calls may go.</param>
@@ -34,7 +36,15 @@ internal sealed class WebhookClient : IDisposable
     {
         _time = time;
         _addresses = addresses;
-        _random = random ?? Random.Shared.NextDouble;
+        random ??= Random.Shared.NextDouble;
+        _retry = new ResiliencePipelineBuilder<(string? Fault, TimeSpan? RetryAfter)> { TimeProvider = time }
+            .AddRetry(new RetryStrategyOptions<(string? Fault, TimeSpan? RetryAfter)>
+            {
+                MaxRetryAttempts = Attempts - 1,
+                ShouldHandle = attempt => new(attempt.Outcome.Result.Fault is not null),
+                DelayGenerator = attempt => new(Backoff(attempt.AttemptNumber, random(), attempt.Outcome.Result.RetryAfter)),
+            })
+            .Build();
         _http = new HttpMessageInvoker(new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
@@ -52,19 +62,20 @@ internal sealed class WebhookClient : IDisposable
     /// <exception cref="WebhookException">It was not taken; the message says why.</exception>
     public async Task SendAsync(WebhookTarget target, WebhookCall call, CancellationToken cancellationToken)
     {
-        for (var attempt = 1; ; attempt++)
-        {
-            var (fault, retryAfter) = await TryAsync(target, call, cancellationToken);
-            if (fault is null) return;
-            if (attempt == Attempts) throw new WebhookException($"The call to webhook {Shown(target.Url)} ({call.Key}) failed after {Attempts} attempts: {fault}.");
-            var pause = TimeSpan.FromTicks(Math.Min(s_firstPause.Ticks << (attempt - 1), s_longestPause.Ticks));
-            pause *= 0.5 + 0.5 * _random();
-            await Task.Delay(retryAfter > pause ? retryAfter.Value : pause, _time, cancellationToken);
-        }
+        var (fault, _) = await _retry.ExecuteAsync(async token => await TryAsync(target, call, token), cancellationToken);
+        if (fault is not null)
+            throw new WebhookException($"The call to webhook {Shown(target.Url)} ({call.Key}) failed after {Attempts} attempts: {fault}.");
     }
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
+
+    // Exponential with jitter, and no shorter than the receiver asks for.
+    private static TimeSpan Backoff(int retries, double jitter, TimeSpan? retryAfter)
+    {
+        var delay = TimeSpan.FromTicks(Math.Min(s_firstPause.Ticks << retries, s_longestPause.Ticks)) * (0.5 + 0.5 * jitter);
+        return retryAfter > delay ? retryAfter.Value : delay;
+    }
 
     private async Task<(string? Fault, TimeSpan? RetryAfter)> TryAsync(WebhookTarget target, WebhookCall call, CancellationToken cancellationToken)
     {
