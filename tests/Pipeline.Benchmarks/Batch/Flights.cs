@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using DuckDB.NET.Data;
 using Pipeline.Benchmarks.Measuring;
 
@@ -11,7 +12,10 @@ internal sealed class Flights
 
     private Flights(string folder, string spec)
     {
-        (Folder, Spec) = (folder, spec);
+        // With default options: the sample sets a small task size only to show a fan-out.
+        var job = JsonNode.Parse(spec)!.AsObject();
+        job.Remove("options");
+        (Folder, Spec) = (folder, job.ToJsonString());
         using var json = JsonDocument.Parse(spec);
         var query = json.RootElement.GetProperty("query");
         _query = query.ValueKind == JsonValueKind.Array ? string.Join('\n', query.EnumerateArray().Select(line => line.GetString())) : query.GetString()!;

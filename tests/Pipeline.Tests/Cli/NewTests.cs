@@ -13,7 +13,7 @@ public sealed partial class NewTests : IDisposable
 {
     private static readonly Dictionary<string, string> s_samples = new(StringComparer.Ordinal)
     {
-        ["batch"] = "samples/batch/flights-by-month.json",
+        ["batch"] = "samples/batch/airports-by-state.json",
         ["stream"] = "samples/trading/vwap.json",
         ["training"] = "samples/digits/digits.json",
         ["simulation"] = "samples/climate/mountain.json",
@@ -110,8 +110,24 @@ public sealed partial class NewTests : IDisposable
         Assert.Equal(first, await File.ReadAllTextAsync(_folder["mine.json"]));
 
         var third = await NewAsync("grid", "mine.json", "--force");
-        Assert.Equal((0, "Wrote mine.json. Run it: pipeline run mine.json --volunteers 2\n"), (third.ExitCode, third.Error));
+        Assert.Equal((0, "Wrote mine.json and its sample data (data/genomics). Run it: pipeline run mine.json --volunteers 2\n"), (third.ExitCode, third.Error));
         Assert.StartsWith("// A grid job", await File.ReadAllTextAsync(_folder["mine.json"]), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("batch", "airports/airports.parquet")]
+    [InlineData("training", "digits/train.parquet", "digits-test/test.parquet")]
+    [InlineData("grid", "genomics/lambda_phage_NC_001416.fasta")]
+    public async Task New_WithoutTheSampleData_WritesItOnce(string kind, params string[] files)
+    {
+        Directory.CreateDirectory(_folder["below"]);
+
+        await NewAsync(kind, "mine.json");
+        await NewAsync(kind, "below/other.json");
+
+        Assert.All(files, file => Assert.Equal(
+            File.ReadAllBytes(Path.Combine(Repository.Root, "samples", "data", file)), File.ReadAllBytes(_folder["data", file])));
+        Assert.False(Directory.Exists(_folder["below", "data"]));
     }
 
     [Theory]

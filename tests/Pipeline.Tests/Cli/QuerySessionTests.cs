@@ -49,6 +49,17 @@ public sealed class QuerySessionTests : IDisposable
     }
 
     [Fact]
+    public async Task Prompt_TerminalWithoutASize_ReadsPlainLines()
+    {
+        var terminal = Adjust(new TypedKeys("") { BufferWidth = 0 }, "select nope;\nselect 42\nas n;\n");
+
+        var run = WithPlainLineEnds(await CliRun.OfAsync(terminal, "query", "--output", "csv", "--quiet"));
+
+        Assert.Equal((0, "n\n42\n"), (run.ExitCode, run.Out));
+        Assert.StartsWith("pipeline> ", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Prompt_LinesErrorsAndCommands_GoOnUntilItEnds()
     {
         var run = await TypeAsync("select 42\ras n;\rselect nope;\r.tabels\r.tables\rselect 7 as m; select 8 as o;\r\u0004");

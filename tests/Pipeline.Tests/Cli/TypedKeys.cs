@@ -15,7 +15,7 @@ internal sealed class TypedKeys(string keys) : IConsole
 
     public int CursorTop => 0;
 
-    public int BufferWidth => 100;
+    public int BufferWidth { get; init; } = 100;
 
     public int WindowHeight => 40;
 

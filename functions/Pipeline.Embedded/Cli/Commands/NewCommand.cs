@@ -23,7 +23,7 @@ internal sealed class NewCommand : Verb
         Options.Add(_force);
     }
 
-    public override IReadOnlyList<(string Line, string Meaning)> Examples => [("new batch samples/my-query.json", "write a batch job with the sample query, next to the sample data")];
+    public override IReadOnlyList<(string Line, string Meaning)> Examples => [("new batch my-query.json", "write a batch job and its sample data")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -37,24 +37,24 @@ internal sealed class NewCommand : Verb
             context.Out.Writer.Write(SpecTemplate.Of(kind, "FILE"));
             return;
         }
-        await WriteAsync(context, path, SpecTemplate.Of(kind, path), parsed.GetValue(_force));
-        context.Note($"Wrote {path}. Run it: pipeline run {path}{kind.Run}");
+        var data = await WriteAsync(context, path, kind, parsed.GetValue(_force));
+        context.Note($"Wrote {path}{(data.Count > 0 ? $" and its sample data ({string.Join(", ", data)})" : "")}. "
+            + $"Run it: pipeline run {path}{kind.Run}");
     }
 
-    private static async Task WriteAsync(CliContext context, string path, string text, bool force)
+    private static async Task<IReadOnlyList<string>> WriteAsync(CliContext context, string path, TemplateKind kind, bool force)
     {
         var full = Path.GetFullPath(path, context.Environment.WorkingFolder);
         if (Directory.Exists(full))
             throw new CliException(
                 CliFault.InvalidInput($"{path} is a folder.", $"Specify a file in it, such as {Path.Combine(path, "spec.json")}."));
+        if (!force && File.Exists(full))
+            throw new CliException(CliFault.Conflict($"{path} already exists.", "Use another file name, or overwrite it with --force."));
         try
         {
             await using var file = new StreamWriter(full, new FileStreamOptions { Mode = force ? FileMode.Create : FileMode.CreateNew, Access = FileAccess.Write });
-            await file.WriteAsync(text.AsMemory(), context.Interrupted);
-        }
-        catch (IOException e) when (!force && File.Exists(full))
-        {
-            throw new CliException(CliFault.Conflict($"{path} already exists.", "Use another file name, or overwrite it with --force."), e);
+            await file.WriteAsync(SpecTemplate.Of(kind, path).AsMemory(), context.Interrupted);
+            return await StarterData.WriteMissingAsync(kind, Path.GetDirectoryName(full)!, context.Interrupted);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -47,14 +47,15 @@ internal sealed class UploadCommand : Verb
         if (local.IsFileByName)
         {
             context.Out.WriteLine(await new DatasetUploader(app.Client).UploadFileAsync(local, name, context));
-            if (local.Files[0].IsText) context.Note(
-                $"{Shown.Text(local.Files[0].Path)} is stored unchanged, for programs. If it is a table, upload it with its separator, "
+            if (local.Files.FirstOrDefault(file => file.IsText) is { } plain) context.Note(
+                $"{Shown.Text(plain.Path)} is stored unchanged, for programs. If it is a table, upload it with its separator, "
                 + "such as --separator tab.");
-            return;
         }
-
-        var dataset = await new DatasetUploader(app.Client, text).UploadAsync(local, name, context, replace: parsed.GetValue(_replace));
-        DatasetText.Answer(context, dataset);
+        else
+        {
+            var dataset = await new DatasetUploader(app.Client, text).UploadAsync(local, name, context, replace: parsed.GetValue(_replace));
+            DatasetText.Answer(context, dataset);
+        }
         if (local.Others.Count > 0)
             context.Note($"Skipped files without a {TableFile.Formats} extension: {LocalDataset.Named(local.Others)}.");
     }

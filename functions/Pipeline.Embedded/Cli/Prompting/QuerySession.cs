@@ -11,6 +11,9 @@ namespace Pipeline.Embedded.Cli.Prompting;
 /// <param name="run">Runs one query and shows its rows.</param>
 internal sealed class QuerySession(CliContext context, PipelineClient client, Func<CliContext, string, Task> run)
 {
+    private const string PromptText = "pipeline> ";
+    private const int MinEditorWidth = 20;
+
     private readonly NearbyTables _tables = new(client, context.Environment.WorkingFolder);
 
     /// <summary>Runs the queries of standard input, up to the first that fails. The last one needs no semicolon.</summary>
@@ -42,12 +45,35 @@ internal sealed class QuerySession(CliContext context, PipelineClient client, Fu
     public async Task PromptAsync(IConsole console)
     {
         context.Note($"End queries with a semicolon. Type {SqlPrompt.Help} for help.");
-        await using var prompt = new Prompt(HistoryFile(), new SqlPrompt(new SqlCompletion(_tables)), console, new PromptConfiguration(prompt: "pipeline> "));
+        // The line editor needs room, and some pseudo-terminals report a size of zero.
+        if (console.BufferWidth < MinEditorWidth || console.WindowHeight < 1)
+        {
+            using var input = new StreamReader(context.Environment.OpenInput());
+            await PromptAsync(() => ReadPlainAsync(input));
+            return;
+        }
+        await using var prompt = new Prompt(HistoryFile(), new SqlPrompt(new SqlCompletion(_tables)), console, new PromptConfiguration(prompt: PromptText));
+        await PromptAsync(async () => await prompt.ReadLineAsync() is { IsSuccess: true } typed ? typed.Text : "");
+    }
+
+    private async Task<string> ReadPlainAsync(StreamReader input)
+    {
+        context.Error.Writer.Write(PromptText);
+        var text = new StringBuilder();
+        while (await input.ReadLineAsync() is { } line)
+        {
+            if (SqlPrompt.IsComplete(text.Append(line).Append('\n').ToString())) return text.ToString();
+        }
+        return SqlPrompt.Quit;
+    }
+
+    private async Task PromptAsync(Func<Task<string>> read)
+    {
         while (true)
         {
             // Keys are waited for without a way to give up; a signal that ends the process does not.
-            var typed = await Task.Run(prompt.ReadLineAsync).WaitAsync(context.Interrupted);
-            switch (typed.IsSuccess ? typed.Text.Trim() : "")
+            var typed = await Task.Run(read).WaitAsync(context.Interrupted);
+            switch (typed.Trim())
             {
                 case "":
                     break;
@@ -63,7 +89,7 @@ internal sealed class QuerySession(CliContext context, PipelineClient client, Fu
                     context.Error.WriteLine($"There is no command {command}.{NearestName.Hint(command, SqlPrompt.Commands)}");
                     break;
                 default:
-                    foreach (var statement in SqlStatements.Take(typed.Text, out _))
+                    foreach (var statement in SqlStatements.Take(typed, out _))
                     {
                         if (!await TryAsync(one => run(one, statement))) break;
                     }

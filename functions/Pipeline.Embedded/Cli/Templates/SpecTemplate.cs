@@ -10,8 +10,8 @@ internal static class SpecTemplate
     {
         var schema = kind.Schema();
         var lines = new List<string> { $"// {schema["description"]}", $"// Run it: pipeline run {path}{kind.Run}" };
-        if (kind.Data is not null)
-            lines.Add($"// Its data is samples/data/{kind.Data}: 'run' finds it if this file is in or below the samples folder. Otherwise, use your own dataset.");
+        if (kind.Data.Count > 0)
+            lines.Add($"// It reads data/{kind.Data[0]}, next to this file or above it. 'pipeline new {kind.Kind} FILE' writes that sample data.");
         if (kind.Kind == "stream")
             lines.Add($"// To use your own events: pipeline stream apply {path}, and then pipeline send HUB EVENTS.");
         lines.Add("// Comments and trailing commas are allowed. Options that are commented out show their default, if they have one.");

@@ -5,18 +5,18 @@ namespace Pipeline.Embedded.Cli.Templates;
 /// <summary>A kind of spec that <c>new</c> begins: a sample that runs as it is, and the schema of all that may stand in it. Both
 /// are the repository's own, carried by this assembly.</summary>
 /// <param name="Kind">The kind.</param>
-/// <param name="Data">What of <c>samples/data</c> it works on; null for nothing.</param>
+/// <param name="Data">The folders of <c>samples/data</c> that it reads.</param>
 /// <param name="Run">What is written behind <c>run FILE</c> to see it work; empty for nothing.</param>
-internal sealed record TemplateKind(string Kind, string? Data, string Run)
+internal sealed record TemplateKind(string Kind, IReadOnlyList<string> Data, string Run)
 {
     /// <summary>All of them.</summary>
     public static IReadOnlyList<TemplateKind> All { get; } =
     [
-        new("batch", "flights", ""),
-        new("stream", null, " --generate trades --count 200000"),
-        new("training", "digits", ""),
-        new("simulation", null, ""),
-        new("grid", "genomics", " --volunteers 2"),
+        new("batch", ["airports"], ""),
+        new("stream", [], " --generate trades --count 200000"),
+        new("training", ["digits", "digits-test"], ""),
+        new("simulation", [], ""),
+        new("grid", ["genomics"], " --volunteers 2"),
     ];
 
     /// <summary>The sample.</summary>

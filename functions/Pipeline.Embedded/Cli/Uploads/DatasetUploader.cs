@@ -20,11 +20,11 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
     public Task<DatasetView> UploadAsync(LocalDataset local, string dataset, CliContext context, bool replace = false) =>
         UploadAsync(local, dataset, context, replace, progress => CloseAsync(dataset, replace, progress, context.Interrupted));
 
-    /// <summary>Uploads a file that programs read by name, and shows how far it is.</summary>
-    /// <returns>The name by which specs know it.</returns>
+    /// <summary>Uploads files that programs read by name, and shows how far it is.</summary>
+    /// <returns>The names by which specs refer to them, one per line.</returns>
     /// <exception cref="CliException">The file is too large, cannot be read, or was refused.</exception>
     public Task<string> UploadFileAsync(LocalDataset local, string dataset, CliContext context) =>
-        UploadAsync(local, dataset, context, false, _ => Task.FromResult($"{dataset}/{local.Files[0].Path}"));
+        UploadAsync(local, dataset, context, false, _ => Task.FromResult(string.Join('\n', local.Files.Select(file => $"{dataset}/{file.Path}"))));
 
     private async Task<T> UploadAsync<T>(LocalDataset local, string dataset, CliContext context, bool replace, Func<IProgress<ProgressStep>, Task<T>> close)
     {

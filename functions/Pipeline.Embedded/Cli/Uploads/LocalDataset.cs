@@ -16,8 +16,8 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
     // Nobody nests partitions deeper; it bounds what a folder that was named by mistake costs.
     private const int MaxDepth = 16;
 
-    /// <summary>True for one file that programs read by name: it is no data, and there is nothing to close when it is there.</summary>
-    public bool IsFileByName => Files is [var file] && DatasetFolders.IsFileByName(file.Path);
+    /// <summary>True for files that programs read by name: they are no table, so there is no upload to complete.</summary>
+    public bool IsFileByName => Files.Count > 0 && Files.All(file => DatasetFolders.IsFileByName(file.Path));
 
     /// <summary>Bytes of all files.</summary>
     public long Bytes => Files.Sum(f => f.Length);
@@ -54,6 +54,11 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
         if (!Directory.Exists(full))
             throw MissingFile.Of($"There is no file or folder {path}.", full);
         var dataset = ReadFolder(path, full);
+        if (dataset.Files.Count == 0 && dataset.Others.Where(DatasetFolders.IsFileByName).ToList() is { Count: > 0 } named)
+        {
+            var files = named.Select(name => new FileInfo(Path.Combine(full, name))).Zip(named, (file, name) => new DataFile(file.FullName, name, file.Length));
+            return new LocalDataset(path, [.. files]) { Others = [.. dataset.Others.Except(named)] };
+        }
         return dataset.Files.Count > 0
             ? dataset
             : throw new CliException(CliFault.InvalidInput(
@@ -68,10 +73,9 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
     {
         var local = Read(path, workingFolder);
         if (!local.IsFileByName) return local;
-        var file = local.Files[0];
-        return file.IsText
-            ? local with { Files = [file with { Path = Regex.Replace(file.Path, @"\.txt(?=$|\.gz$)", ".tsv", RegexOptions.IgnoreCase) }] }
-            : throw NoTable(path);
+        var tables = local.Files.Where(file => file.IsText)
+            .Select(file => file with { Path = Regex.Replace(file.Path, @"\.txt(?=$|\.gz$)", ".tsv", RegexOptions.IgnoreCase) }).ToList();
+        return tables.Count > 0 ? local with { Files = tables } : throw NoTable(path);
     }
 
     /// <summary>Looks for a dataset in the <c>data</c> folder beside a spec, or in one of the folders above it.</summary>
@@ -81,6 +85,9 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
     /// <returns>The dataset, or null if there is none with at least one Parquet file.</returns>
     public static LocalDataset? Find(string name, string folder, string workingFolder) =>
         Nearby(name, ObjectName.CheckSegment, folder).Where(Directory.Exists).Select(full => ReadFolder(Shown(full, workingFolder), full)).FirstOrDefault(local => local.Files.Count > 0);
+
+    /// <summary>Whether a folder of this name exists in the <c>data</c> folder beside a spec, or in one above it.</summary>
+    public static bool IsNearby(string name, string folder) => Nearby(name, ObjectName.CheckSegment, folder).Any(Directory.Exists);
 
     /// <summary>Looks for a file that programs read by name in the <c>data</c> folder beside a spec, or in one of the folders above it.</summary>
     /// <param name="path">The file's path in the app, <c>folder/file</c>: it must not lead out of the folder.</param>
