@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/Azure/azure-dev/main/schemas/v1.0/azure.yaml.json
 name: pipeline
 metadata:
-  template: pipeline@1.0.0
+  template: pipeline@1.1.0
 infra:
   provider: bicep
   path: infra

@@ -16,7 +16,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] s_long =
     [
-        nameof(BatchCrashTests), nameof(CommandsTests), nameof(GridCrashTests), DashboardTests.Name, nameof(StreamCrashTests), nameof(TrainingCrashTests), nameof(FlightsLiveTests), nameof(FullDiskTests), nameof(ToolTests),
+        nameof(BatchCrashTests), nameof(CommandsTests), nameof(GridCrashTests), DashboardTests.Name, nameof(StreamCrashTests), nameof(TrainingCrashTests), nameof(FlightsLiveTests), nameof(FullDiskTests), nameof(PackageTests),
     ];
 
     /// <inheritdoc/>

@@ -1,48 +1,54 @@
-using System.Diagnostics;
-using Pipeline.EndToEnd.Cli;
+using System.Text.Json.Nodes;
 using Pipeline.EndToEnd.Fixtures;
+using static Pipeline.EndToEnd.Install.Packages;
 
 namespace Pipeline.EndToEnd.Install;
 
-/// <summary>The command as somebody gets it who has no clone: packed, installed and used in a folder with nothing but a file.</summary>
-public sealed class ToolTests : IDisposable
+/// <summary>The tool and the template as somebody without a clone gets them: packed, installed and used in an empty folder.</summary>
+public sealed class PackageTests(Packages packages) : IClassFixture<Packages>
 {
-    private const int LargestPackage = 100_000_000;
-
-    // For the SDK, beside all other tests.
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(10);
-
-    private readonly string _folder = Directory.CreateTempSubdirectory("pipeline-tool-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private const int MaxPackageBytes = 100_000_000;
 
     [Fact]
-    public async Task Tool_PackedAndInstalled_RunsAQueryInAnEmptyFolder()
+    public async Task Tool_Installed_RunsAQueryAndAStarterSpec()
     {
-        var (packages, tools, empty) = (Path.Combine(_folder, "packages"), Path.Combine(_folder, "tools"), Directory.CreateDirectory(Path.Combine(_folder, "empty")).FullName);
-        // What these tests were built with is packed as it is: to compile it ahead of time takes minutes.
-        var configuration = Path.GetRelativePath(Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", "bin"), AppContext.BaseDirectory).Split(Path.DirectorySeparatorChar)[0];
-        await DotnetAsync("pack", "functions/Pipeline.Tool", "--configuration", configuration, "--output", packages, "-p:BuildProjectReferences=false", "-p:PublishReadyToRun=false");
-        Assert.All(Directory.GetFiles(packages, "*.nupkg"), package => Assert.InRange(new FileInfo(package).Length, 1, LargestPackage));
-        await DotnetAsync("tool", "install", "Pipeline.Tool", "--tool-path", tools, "--source", packages);
+        var (tools, empty) = (packages.Folder("tools"), packages.Folder("empty"));
+        Assert.All(Directory.GetFiles(packages.Source, "*.nupkg"), package => Assert.InRange(new FileInfo(package).Length, 1, MaxPackageBytes));
+        await RunAsync("dotnet", Repository.Root, "tool", "install", "Pipeline.Tool", "--tool-path", tools, "--source", packages.Source);
+        var command = Path.Combine(tools, OperatingSystem.IsWindows() ? "pipeline.exe" : "pipeline");
 
         await File.WriteAllTextAsync(Path.Combine(empty, "sales.csv"), "region,amount\nnorth,5\nsouth,7\nnorth,1\n");
-        var command = Path.Combine(tools, OperatingSystem.IsWindows() ? "pipeline.exe" : "pipeline");
-        var answer = await RunAsync(command, empty, "query", "select region, sum(amount) as total from 'sales.csv' group by region order by region", "--output", "csv");
-        Assert.Equal("region,total\nnorth,6\nsouth,7\n", answer.Out);
-        // The completion asks the program that was installed.
+        var query = "select region, sum(amount) as total from 'sales.csv' group by region order by region";
+        Assert.Equal("region,total\nnorth,6\nsouth,7\n", (await RunAsync(command, empty, "query", query, "--output", "csv")).Out);
+
+        await RunAsync(command, empty, "new", "batch", "my.json");
+        var rows = await RunAsync(command, empty, "run", "my.json", "--output", "csv");
+        Assert.StartsWith("state,airports,cities\nAK,263,", rows.Out, StringComparison.Ordinal);
+
+        // Completion calls the installed program.
         Assert.Contains(tools, (await RunAsync(command, empty, "completion", "bash")).Out, StringComparison.Ordinal);
     }
 
-    private static Task<PipelineCommand.Outcome> DotnetAsync(params string[] args) => RunAsync("dotnet", Repository.Root, args);
-
-    private static async Task<PipelineCommand.Outcome> RunAsync(string program, string folder, params string[] args)
+    [Fact]
+    public async Task Template_Instantiated_BuildsPassesItsTestsAndRunsItsJob()
     {
-        var start = new ProcessStartInfo(program, args) { WorkingDirectory = folder };
-        // The compiler that runs already is found through the usual folder.
-        if (program == "dotnet")
-            start.Environment.Remove("TMPDIR");
-        await using var command = PipelineCommand.Start(start);
-        return (await command.EndAsync(s_patience)).Expect(0);
+        var (app, hive) = (packages.Folder("my-app"), packages.Folder("hive"));
+        var template = Directory.GetFiles(packages.Source, "Pipeline.Templates.*.nupkg").Single();
+        await RunAsync("dotnet", app, "new", "install", template, "--debug:custom-hive", hive);
+        await RunAsync("dotnet", app, "new", "pipeline-app", "--name", "Heat", "--output", app, "--debug:custom-hive", hive);
+
+        // Pipeline's packages go to a folder of their own, so that the machine's cache never holds a stale build of this version.
+        var assets = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "functions/Pipeline.Core/obj/project.assets.json")))!;
+        await RunAsync(
+            "dotnet", app, "build", $"-p:RestoreAdditionalProjectSources={packages.Source}", $"-p:RestorePackagesPath={packages.Folder("cache")}",
+            $"-p:RestoreAdditionalProjectFallbackFolders={assets["project"]!["restore"]!["packagesPath"]}",
+            // Skips the Functions host's extensions, which only a deployment needs.
+            "-p:_FunctionsBuildEnabled=false");
+
+        Assert.Matches(@"Failed:\s+0, Passed:\s+2,", (await RunAsync("dotnet", app, "test", "--no-build")).Out);
+        var job = await RunAsync("dotnet", app, "run", "--no-build", "--project", "src/Heat.Local", "--", "run", "jobs/rod.json", "--output", "csv");
+        Assert.Contains("total", job.Out, StringComparison.Ordinal);
+        // The OpenAPI document needs the modules' XML documentation.
+        Assert.True(File.Exists(Path.Combine(app, "src/Heat.Local/bin/Debug/net10.0/Pipeline.Jobs.xml")));
     }
 }

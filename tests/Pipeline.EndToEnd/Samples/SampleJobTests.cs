@@ -4,18 +4,19 @@ using Pipeline.Jobs;
 
 namespace Pipeline.EndToEnd.Samples;
 
-/// <summary>The trainings and the simulation among the samples, cut short: what they show can be seen after a moment.</summary>
+/// <summary>The trainings and the simulation among the samples. All but the digits are shortened.</summary>
 public sealed class SampleJobTests(OneApp one) : IClassFixture<OneApp>
 {
     [Fact]
-    public async Task Digits_AfterAnEpoch_AreReadMoreOftenThanNot()
+    public async Task Digits_AsInTheSample_ReachTheDocumentedAccuracy()
     {
         await UploadAsync("digits", "train.parquet");
         await UploadAsync("digits-test", "test.parquet");
 
-        var rows = await RunAsync("digits/digits.json", spec => spec["epochs"] = 1);
+        var rows = await RunAsync("digits/digits.json", _ => { });
 
-        Assert.InRange(Last(rows, "accuracy"), 0.9, 1);
+        // The manual says 99 %.
+        Assert.InRange(Last(rows, "accuracy"), 0.985, 1);
     }
 
     [Fact]

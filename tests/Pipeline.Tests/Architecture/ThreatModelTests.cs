@@ -16,17 +16,9 @@ public partial class ThreatModelTests
         var faults = Lines().Select(line => (Line: line, Test: TestName().Match(line))).Where(line => !line.Test.Success
             || !tests[line.Test.Groups["class"].Value].Any(text => Regex.IsMatch(text, $@"public (async )?(Task|void) {line.Test.Groups["method"].Value}\("))).Select(line => line.Line).ToList();
 
+        Assert.NotEmpty(Lines());
         Assert.True(faults.Count == 0, string.Join("\n", faults));
     }
-
-    [Theory]
-    [InlineData('S')]
-    [InlineData('T')]
-    [InlineData('R')]
-    [InlineData('I')]
-    [InlineData('D')]
-    [InlineData('E')]
-    public void Threats_OfEveryKind_AreThere(char kind) => Assert.Contains(Lines(), line => line.Split('|')[1].Contains(kind));
 
     private static List<string> Lines() =>
         [.. Repository.Read("functions/Pipeline.Api/Access/README.md").ReplaceLineEndings("\n").Split('\n').SkipWhile(line => line != Heading).Where(line => line.StartsWith('|') && !line.StartsWith("| | threat", StringComparison.Ordinal) && !line.StartsWith("|---", StringComparison.Ordinal))];

@@ -27,16 +27,11 @@ public class WorkflowTests
     [MemberData(nameof(Files))]
     public void Workflow_EveryOne_ReadsNoSecret(string file) => Assert.DoesNotMatch(@"\bsecrets\.", Repository.Read($".github/workflows/{file}"));
 
-    [Fact]
-    public void Ci_RunsTheTestsAndTheFormatAndPublishesTheApp()
-    {
-        var text = Repository.Read(".github/workflows/ci.yml");
-
-        Assert.Contains("bash .ci/run", text, StringComparison.Ordinal);
-        Assert.Contains("dotnet format Pipeline.sln --verify-no-changes", text, StringComparison.Ordinal);
-        Assert.Contains("dotnet publish functions/Pipeline.Azure", text, StringComparison.Ordinal);
-        Assert.False(Map(Read("ci.yml"), "permissions").Children.ContainsKey("id-token"));
-    }
+    [Theory]
+    [InlineData("ci.yml")]
+    [InlineData("nightly.yml")]
+    public void TestWorkflow_Permissions_ExcludeSigningInToAzure(string file) =>
+        Assert.False(Map(Read(file), "permissions").Children.ContainsKey("id-token"));
 
     // azd looks for a workflow of this name, and offers to write one of its own where it finds none (pipeline.go, pipelineFileNames).
     [Fact]

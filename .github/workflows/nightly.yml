@@ -1,0 +1,35 @@
+# The full tier with every kill point and a new seed, on three systems. Repeat a failure with the seed that its output names.
+name: nightly
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 240
+    env:
+      PIPELINE_TESTS: full
+      PIPELINE_KILLS: all
+      PIPELINE_SEED: ${{ github.run_number }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - name: Test
+        if: runner.os == 'Linux'
+        run: bash .ci/run
+      - name: Test, skipping what needs Linux
+        if: runner.os != 'Linux'
+        shell: bash
+        run: CI=false dotnet test Pipeline.sln
