@@ -1,14 +1,14 @@
 targetScope = 'subscription'
 
-metadata description = 'Pipeline on Azure: the app, its storage, its hubs, its task hub, and what watches over them.'
+metadata description = 'Pipeline on Azure: function app, storage, event hubs, task hub and monitoring.'
 
 @minLength(1)
 @maxLength(64)
-@description('Name of the environment, from which those of all resources follow.')
+@description('Name of the environment, from which all resource names derive.')
 param environmentName string
 
 @minLength(1)
-@description('Where everything is. Data stays in this region.')
+@description('Region for all resources. Data stays in this region.')
 @metadata({
   azd: {
     type: 'location'
@@ -16,88 +16,88 @@ param environmentName string
 })
 param location string
 
-@description('Everything by private addresses: endpoints, DNS and a subnet of its own, and public access off. Deploy from within the network then.')
+@description('Deploy into a virtual network with private endpoints and DNS, and disable public access. The app must then be deployed from inside the network.')
 param vnetEnabled bool
 
-@description('Addresses of the network, where there is one.')
+@description('Address space of the virtual network, if enabled.')
 param vnetAddressPrefix string
 
-@description('What names of storage accounts end with in this cloud, core.windows.net in the public one: for names in the private network.')
+@description('Storage endpoint suffix for private DNS zones: core.windows.net in the public cloud.')
 param storageSuffix string
 
-@description('Where orchestrations are kept: in the host\'s storage account, or in a service made for them.')
+@description('Durable Functions backend: the host storage account or a Durable Task Scheduler.')
 param durableBackend 'azureStorage' | 'durableTaskScheduler'
 
-@description('How the Durable Task Scheduler is paid.')
+@description('Pricing tier of the Durable Task Scheduler.')
 param durableTaskSku 'Consumption' | 'Dedicated'
 
-@description('Three zones for storage and instances, and three capacity units for a dedicated scheduler.')
+@description('Spread storage and instances over three availability zones, and give a dedicated scheduler three capacity units.')
 param zoneRedundant bool
 
-@description('Memory of an instance in MB.')
+@description('Instance memory in MB.')
 param instanceMemoryMB 2048 | 4096
 
-@description('Instances at most, of each group of functions that scales by itself.')
+@description('Max instances per scaling group of functions.')
 @minValue(1)
 @maxValue(1000)
 param maximumInstanceCount int
 
-@description('Instances that are kept running, as GROUP=COUNT with commas between: http=1,durable=1,function:StreamHub1=2.')
+@description('Always-ready instances, as comma-separated GROUP=COUNT pairs: http=1,durable=1,function:StreamHub1=2.')
 param alwaysReady string = ''
 
-@description('Hubs that streams may read, at most four, with commas between; or none, and nothing streams.')
+@description('Comma-separated input hubs for streams, at most four. The value none disables streams.')
 param inputHubs string
 
-@description('Hubs that streams only send to, with commas between.')
+@description('Comma-separated hubs that streams use only as sinks.')
 param outputHubs string = ''
 
-@description('Partitions of each hub; they cannot be changed later.')
+@description('Partitions per hub. Cannot be changed later.')
 @minValue(1)
 @maxValue(32)
 param hubPartitions int
 
-@description('Hours that hubs keep events.')
+@description('Event retention in hours.')
 @minValue(1)
 @maxValue(168)
 param hubRetentionHours int
 
-@description('Throughput units of the namespace to begin with.')
+@description('Initial throughput units of the Event Hubs namespace.')
 @minValue(1)
 @maxValue(40)
 param hubThroughputUnits int
 
-@description('Throughput units that the namespace grows to by itself.')
+@description('Max throughput units for auto-inflate.')
 @minValue(1)
 @maxValue(40)
 param hubMaximumThroughputUnits int
 
-@description('Days that deleted and overwritten data can be had back.')
+@description('Days for which deleted and overwritten data can be restored.')
 @minValue(1)
 @maxValue(365)
 param dataRetentionDays int
 
-@description('Days that logs are kept.')
+@description('Log retention in days.')
 @minValue(30)
 @maxValue(730)
 param logRetentionDays int
 
-@description('Who is told of alerts; nobody, if empty.')
+@description('Email address for alerts. If empty, alerts appear only in the portal.')
 param alertEmail string = ''
 
-@description('Events that a stream may be behind, for ten minutes, before somebody is told.')
+@description('Stream lag, in events, above which an alert fires after ten minutes.')
 @minValue(1)
 param streamLagEvents int
 
-@description('The role of function keys that have none of their own: reader, submitter, operator or none. Empty for operator.')
+@description('Role of unlisted function keys: reader, submitter, operator or none. Empty means operator.')
 param defaultRole string = ''
 
-@description('SHA-256 hashes of the operators\' keys, with commas between.')
+@description('Comma-separated SHA-256 hashes of the operator keys.')
 param operatorKeys string = ''
 
-@description('Who finds out who calls: the app itself, so that users and accounts need no function key, or the Functions host by its keys.')
+@description('Who authenticates callers: the app, so that users and accounts need no function key, or the Functions host with function keys.')
 param signIn 'app' | 'host'
 
-@description('Client id of the app\'s registration in Microsoft Entra; empty or none for sign-in by keys alone.')
+@description('Client id of the Microsoft Entra app registration. Empty or none means sign-in with keys only.')
 param entraClientId string = ''
 
 var abbreviations = loadJsonContent('abbreviations.json')

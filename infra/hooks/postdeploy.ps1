@@ -6,7 +6,7 @@ Set-StrictMode -Version Latest
 function Get-Setting([string] $name) {
     $value = [Environment]::GetEnvironmentVariable($name)
     if ([string]::IsNullOrEmpty($value)) {
-        throw "$name is not set. Run 'azd provision' first; azd then gives it to this script."
+        throw "$name is not set. Run 'azd provision' first; azd then passes it to this script."
     }
     return $value
 }
@@ -19,23 +19,23 @@ $account = Get-Setting 'AZURE_DATA_STORAGE_ACCOUNT'
 $container = Get-Setting 'AZURE_UNDELIVERED_CONTAINER'
 
 if (-not (Get-Command az -ErrorAction SilentlyContinue)) {
-    throw "The Azure CLI (az) is missing. Install it, run 'az login', and then 'azd hooks run postdeploy'."
+    throw "The Azure CLI (az) is not installed. Install it, run 'az login', and then 'azd hooks run postdeploy'."
 }
 
 if ((($env:PIPELINE_DEFAULT_ROLE -and $env:PIPELINE_DEFAULT_ROLE -ne 'operator') -or $env:PIPELINE_SIGN_IN -eq 'app') -and -not $env:PIPELINE_OPERATOR_KEYS) {
     $key = az functionapp keys list --only-show-errors --query functionKeys.default --output tsv --subscription $subscription --resource-group $group --name $app
     if (-not $key) {
-        throw "The app's key 'default' could not be read. Look at the error above, and run 'azd hooks run postdeploy'."
+        throw "Could not read the function key 'default'. Fix the error above, then run 'azd hooks run postdeploy'."
     }
 
     $hash = [Convert]::ToHexString([Security.Cryptography.SHA256]::HashData([Text.Encoding]::UTF8.GetBytes($key))).ToLowerInvariant()
     az functionapp config appsettings set --only-show-errors --output none --settings "PipelineRoleKeys__operator=$hash" --subscription $subscription --resource-group $group --name $app
     if ($LASTEXITCODE -ne 0) {
-        throw "The key 'default' could not be made an operator's. Look at the error above, and run 'azd hooks run postdeploy'."
+        throw "Could not give the function key 'default' the operator role. Fix the error above, then run 'azd hooks run postdeploy'."
     }
 
     azd env set PIPELINE_OPERATOR_KEYS $hash
-    Write-Output "The function key 'default' is an operator's."
+    Write-Output "The function key 'default' has the operator role."
 }
 
 if ($env:PIPELINE_ENTRA_CLIENT_ID -and $env:PIPELINE_ENTRA_CLIENT_ID -ne 'none') {
@@ -47,13 +47,13 @@ if ($env:PIPELINE_ENTRA_CLIENT_ID -and $env:PIPELINE_ENTRA_CLIENT_ID -ne 'none')
             az ad app update --only-show-errors --id $env:PIPELINE_ENTRA_CLIENT_ID --web-redirect-uris @known $back
         }
         if ($LASTEXITCODE -ne 0) {
-            Write-Output "Add the redirect URI $back to the registration $env:PIPELINE_ENTRA_CLIENT_ID, so that people can sign in to the dashboard."
+            Write-Output "Add the redirect URI $back to the app registration $env:PIPELINE_ENTRA_CLIENT_ID, so that people can sign in to the dashboard."
         }
     }
 }
 
 if ($env:PIPELINE_UPLOADS_BY -eq 'hub') {
-    Write-Output 'Uploads are told through the event hub of the private network; there is nothing to do.'
+    Write-Output 'Private network: upload notifications arrive through an event hub, so no webhook subscription is needed.'
     exit 0
 }
 
@@ -65,7 +65,7 @@ for ($attempt = 1; $attempt -le 10; $attempt++) {
         --subscription $subscription --resource-group $group --name blob-subscriptions --template-file $template `
         --parameters "functionAppName=$app" "systemTopicName=$topic" "dataStorageName=$account" "undeliveredContainerName=$container"
     if ($LASTEXITCODE -eq 0) {
-        Write-Output "Uploads are told to $app."
+        Write-Output "Upload notifications are delivered to $app."
         exit 0
     }
 
@@ -75,4 +75,4 @@ for ($attempt = 1; $attempt -le 10; $attempt++) {
     }
 }
 
-throw "Event Grid could not be told of the app. Look at the error above, and run 'azd hooks run postdeploy'."
+throw "Could not create the Event Grid subscriptions. Fix the error above, then run 'azd hooks run postdeploy'."

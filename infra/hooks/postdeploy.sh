@@ -7,20 +7,20 @@ fail() { echo "postdeploy: $1" >&2; exit 1; }
 
 for name in AZURE_SUBSCRIPTION_ID AZURE_RESOURCE_GROUP AZURE_FUNCTION_APP_NAME AZURE_EVENT_GRID_TOPIC AZURE_DATA_STORAGE_ACCOUNT AZURE_UNDELIVERED_CONTAINER; do
   eval "value=\${$name:-}"
-  [ -n "$value" ] || fail "$name is not set. Run 'azd provision' first; azd then gives it to this script."
+  [ -n "$value" ] || fail "$name is not set. Run 'azd provision' first; azd then passes it to this script."
 done
 
-command -v az >/dev/null 2>&1 || fail "the Azure CLI (az) is missing. Install it, run 'az login', and then 'azd hooks run postdeploy'."
+command -v az >/dev/null 2>&1 || fail "the Azure CLI (az) is not installed. Install it, run 'az login', and then 'azd hooks run postdeploy'."
 
 if { [ "${PIPELINE_DEFAULT_ROLE:-operator}" != operator ] || [ "${PIPELINE_SIGN_IN:-host}" = app ]; } && [ -z "${PIPELINE_OPERATOR_KEYS:-}" ]; then
   key=$(az functionapp keys list --only-show-errors --query functionKeys.default --output tsv \
     --subscription "$AZURE_SUBSCRIPTION_ID" --resource-group "$AZURE_RESOURCE_GROUP" --name "$AZURE_FUNCTION_APP_NAME") && [ -n "$key" ] \
-    || fail "the app's key 'default' could not be read. Look at the error above, and run 'azd hooks run postdeploy'."
+    || fail "could not read the function key 'default'. Fix the error above, then run 'azd hooks run postdeploy'."
   hash=$(printf %s "$key" | if command -v sha256sum >/dev/null 2>&1; then sha256sum; else shasum -a 256; fi | cut -c1-64)
   az functionapp config appsettings set --only-show-errors --output none --settings "PipelineRoleKeys__operator=$hash" \
     --subscription "$AZURE_SUBSCRIPTION_ID" --resource-group "$AZURE_RESOURCE_GROUP" --name "$AZURE_FUNCTION_APP_NAME"
   azd env set PIPELINE_OPERATOR_KEYS "$hash"
-  echo "The function key 'default' is an operator's."
+  echo "The function key 'default' has the operator role."
 fi
 
 if [ "${PIPELINE_ENTRA_CLIENT_ID:-none}" != none ]; then
@@ -31,12 +31,12 @@ if [ "${PIPELINE_ENTRA_CLIENT_ID:-none}" != none ]; then
   case " $known " in
     *" $back "*) ;;
     *) { [ "$known" != unknown ] && az ad app update --only-show-errors --id "$PIPELINE_ENTRA_CLIENT_ID" --web-redirect-uris $known "$back"; } \
-      || echo "Add the redirect URI $back to the registration $PIPELINE_ENTRA_CLIENT_ID, so that people can sign in to the dashboard." ;;
+      || echo "Add the redirect URI $back to the app registration $PIPELINE_ENTRA_CLIENT_ID, so that people can sign in to the dashboard." ;;
   esac
 fi
 
 if [ "${PIPELINE_UPLOADS_BY:-webhook}" = hub ]; then
-  echo "Uploads are told through the event hub of the private network; there is nothing to do."
+  echo "Private network: upload notifications arrive through an event hub, so no webhook subscription is needed."
   exit 0
 fi
 
@@ -48,9 +48,9 @@ until az deployment group create --only-show-errors --output none \
   --parameters "functionAppName=$AZURE_FUNCTION_APP_NAME" "systemTopicName=$AZURE_EVENT_GRID_TOPIC" \
     "dataStorageName=$AZURE_DATA_STORAGE_ACCOUNT" "undeliveredContainerName=$AZURE_UNDELIVERED_CONTAINER"
 do
-  [ "$attempt" -lt 10 ] || fail "Event Grid could not be told of the app. Look at the error above, and run 'azd hooks run postdeploy'."
+  [ "$attempt" -lt 10 ] || fail "could not create the Event Grid subscriptions. Fix the error above, then run 'azd hooks run postdeploy'."
   echo "The app is not ready yet (attempt $attempt of 10)."
   attempt=$((attempt + 1))
   sleep "${PIPELINE_HOOK_PAUSE_SECONDS:-20}"
 done
-echo "Uploads are told to $AZURE_FUNCTION_APP_NAME."
+echo "Upload notifications are delivered to $AZURE_FUNCTION_APP_NAME."

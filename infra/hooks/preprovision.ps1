@@ -14,12 +14,12 @@ if (-not $env:AZURE_FUNCTION_APP_NAME) {
         try {
             $client = & (Join-Path $PSScriptRoot 'register.ps1') "pipeline-$env:AZURE_ENV_NAME"
             azd env set PIPELINE_ENTRA_CLIENT_ID $client
-            Write-Output "People sign in with Microsoft Entra; you are an operator. Give others an app role of pipeline-$env:AZURE_ENV_NAME."
+            Write-Output "Microsoft Entra sign-in is enabled, and you have the operator role. To give others access, assign them an app role in pipeline-$env:AZURE_ENV_NAME."
         } catch {
-            Write-Output "The app could not be registered in Microsoft Entra: people sign in with keys. infra/README.md says how to use a registration. $_"
+            Write-Output "Could not register the app in Microsoft Entra; sign-in will use keys. To add a registration, see infra/README.md#sign-in. $_"
         }
     }
-    Write-Output "The function key 'default' will be an operator's."
+    Write-Output "The function key 'default' will have the operator role."
 } else {
-    Write-Output "Every function key without a role of its own is an operator's. To make all but the key 'default' readers': azd env set PIPELINE_DEFAULT_ROLE reader"
+    Write-Output "Every unlisted function key has the operator role. To limit all keys except 'default' to the reader role, run: azd env set PIPELINE_DEFAULT_ROLE reader"
 }

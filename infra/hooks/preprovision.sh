@@ -12,12 +12,12 @@ if [ -z "${AZURE_FUNCTION_APP_NAME:-}" ]; then
   if [ -z "${PIPELINE_ENTRA_CLIENT_ID:-}" ]; then
     if client=$(sh "$(dirname "$0")/register.sh" "pipeline-$AZURE_ENV_NAME"); then
       azd env set PIPELINE_ENTRA_CLIENT_ID "$client"
-      echo "People sign in with Microsoft Entra; you are an operator. Give others an app role of pipeline-$AZURE_ENV_NAME."
+      echo "Microsoft Entra sign-in is enabled, and you have the operator role. To give others access, assign them an app role in pipeline-$AZURE_ENV_NAME."
     else
-      echo "The app could not be registered in Microsoft Entra: people sign in with keys. infra/README.md says how to use a registration."
+      echo "Could not register the app in Microsoft Entra; sign-in will use keys. To add a registration, see infra/README.md#sign-in."
     fi
   fi
-  echo "The function key 'default' will be an operator's."
+  echo "The function key 'default' will have the operator role."
 else
-  echo "Every function key without a role of its own is an operator's. To make all but the key 'default' readers': azd env set PIPELINE_DEFAULT_ROLE reader"
+  echo "Every unlisted function key has the operator role. To limit all keys except 'default' to the reader role, run: azd env set PIPELINE_DEFAULT_ROLE reader"
 fi

@@ -3,7 +3,7 @@
 # operator. Prints the registration's client id. Run by preprovision.sh for new environments; running it again changes nothing.
 set -eu
 
-name=${1:?Give the name of the registration.}
+name=${1:?Specify the name of the app registration.}
 infra=$(cd "$(dirname "$0")/.." && pwd)
 graph=https://graph.microsoft.com/v1.0
 operator=0b9a4c7e-3d52-4f7b-8a61-2f0f6b0e1c03
@@ -19,5 +19,5 @@ principal=$(az ad sp list --filter "appId eq '$client'" --query '[0].id' --outpu
 [ -n "$principal" ] || principal=$(az ad sp create --only-show-errors --id "$client" --query id --output tsv)
 me=$(az ad signed-in-user show --query id --output tsv)
 send POST "servicePrincipals/$principal/appRoleAssignedTo" "{\"principalId\": \"$me\", \"resourceId\": \"$principal\", \"appRoleId\": \"$operator\"}" 2>/dev/null \
-  || echo "No role was assigned: you have it already, or may not assign roles." >&2
+  || echo "The operator role was not assigned: you already have it, or lack permission to assign roles." >&2
 echo "$client"

@@ -1,4 +1,4 @@
-metadata description = 'What wakes somebody up. Each rule has a section in infra/RUNBOOKS.md.'
+metadata description = 'Alert rules. Each has a section in infra/RUNBOOKS.md.'
 
 import { Tags } from 'types.bicep'
 
@@ -6,14 +6,14 @@ param actionGroupName string
 param location string
 param tags Tags
 
-@description('Who is told; nobody, if empty: then alerts only show in the portal.')
+@description('Email address for alerts. If empty, alerts appear only in the portal.')
 param email string
 
 param workspaceId string
 param systemTopicId string
 param eventHubNamespaceId string
 
-@description('How many events a stream may be behind.')
+@description('Stream lag, in events, above which an alert fires.')
 @minValue(1)
 param streamLagEvents int
 
@@ -31,7 +31,7 @@ var rules = [
   }
   {
     name: 'dead-lettered-events'
-    displayName: 'Events that cannot be read went to quarantine'
+    displayName: 'A stream has dead-lettered events'
     severity: 2
     metric: 'pipeline.stream.dead_lettered'
     measure: 'max(Sum) - min(Sum)'
@@ -41,7 +41,7 @@ var rules = [
   }
   {
     name: 'stream-lag'
-    displayName: 'A stream is behind its hub'
+    displayName: 'Stream lag is high'
     severity: 2
     metric: 'pipeline.stream.lag'
     measure: 'min(Sum)'
@@ -51,7 +51,7 @@ var rules = [
   }
   {
     name: 'stuck-orchestrations'
-    displayName: 'Orchestrations have not moved for long'
+    displayName: 'Orchestrations are stuck'
     severity: 1
     metric: 'pipeline.orchestrations.stuck'
     measure: 'max(Sum)'
@@ -61,7 +61,7 @@ var rules = [
   }
   {
     name: 'stream-alarms'
-    displayName: 'A stream cannot go on as it should'
+    displayName: 'A stream has an active alarm'
     severity: 2
     metric: 'pipeline.stream.alarms'
     measure: 'min(Sum)'
@@ -98,7 +98,7 @@ resource metricRules 'Microsoft.Insights/scheduledQueryRules@2023-12-01' = [
     kind: 'LogAlert'
     properties: {
       displayName: rule.displayName
-      description: 'What to do: infra/RUNBOOKS.md, section ${rule.name}.'
+      description: 'Runbook: infra/RUNBOOKS.md, section ${rule.name}.'
       severity: rule.severity
       enabled: true
       autoMitigate: true
@@ -142,8 +142,8 @@ resource silent 'Microsoft.Insights/scheduledQueryRules@2023-12-01' = {
   tags: tags
   kind: 'LogAlert'
   properties: {
-    displayName: 'The app has not been heard of'
-    description: 'What to do: infra/RUNBOOKS.md, section silent-app.'
+    displayName: 'The app has stopped reporting metrics'
+    description: 'Runbook: infra/RUNBOOKS.md, section silent-app.'
     severity: 1
     enabled: true
     autoMitigate: true
@@ -176,7 +176,7 @@ resource undelivered 'Microsoft.Insights/metricAlerts@2018-03-01' = {
   location: 'global'
   tags: tags
   properties: {
-    description: 'Event Grid could not tell the app of uploads. What to do: infra/RUNBOOKS.md, section undelivered-uploads.'
+    description: 'Event Grid could not deliver upload notifications. Runbook: infra/RUNBOOKS.md, section undelivered-uploads.'
     severity: 2
     enabled: true
     autoMitigate: true
@@ -210,7 +210,7 @@ resource throttled 'Microsoft.Insights/metricAlerts@2018-03-01' = {
   location: 'global'
   tags: tags
   properties: {
-    description: 'The namespace turns senders or readers away. What to do: infra/RUNBOOKS.md, section throttled-hubs.'
+    description: 'The Event Hubs namespace is throttling requests. Runbook: infra/RUNBOOKS.md, section throttled-hubs.'
     severity: 2
     enabled: true
     autoMitigate: true

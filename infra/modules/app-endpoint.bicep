@@ -1,4 +1,4 @@
-metadata description = 'The app\'s own address within the network.'
+metadata description = 'Private endpoint of the function app.'
 
 import { Tags } from 'types.bicep'
 

@@ -1,15 +1,15 @@
-metadata description = 'Has Event Grid call the app for uploads. Run after the app is deployed: Event Grid asks the webhook whether it wants the events, and its key exists only when the app has started once.'
+metadata description = 'Event Grid subscriptions that notify the app of uploads. Deploy after the app: Event Grid validates the webhook, whose key exists only after the first start.'
 
-@description('The app.')
+@description('Name of the function app.')
 param functionAppName string
 
-@description('The system topic of the data\'s account.')
+@description('Name of the system topic of the data storage account.')
 param systemTopicName string
 
-@description('The data\'s account.')
+@description('Name of the data storage account.')
 param dataStorageName string
 
-@description('The container for what could not be delivered.')
+@description('Dead-letter container for undelivered Event Grid events.')
 param undeliveredContainerName string
 
 var triggers = loadJsonContent('../blob-triggers.json')

@@ -1,4 +1,4 @@
-metadata description = 'The account of the data. What is deleted or overwritten by mistake can be had back for a while.'
+metadata description = 'Data storage account, with blob versioning and soft delete.'
 
 import { roles } from 'roles.bicep'
 import { Tags } from 'types.bicep'
@@ -7,27 +7,27 @@ param name string
 param location string
 param tags Tags
 
-@description('Whose app uses the data.')
+@description('Principal id of the managed identity of the app.')
 param principalId string
 
-@description('The identity\'s name, known before it exists: names of role assignments follow from it.')
+@description('Name of the managed identity. It is known before deployment, so role assignment names derive from it.')
 param identityName string
 
-@description('Three zones, not one.')
+@description('Use zone-redundant storage.')
 param zoneRedundant bool
 
 param publicNetworkAccess 'Enabled' | 'Disabled'
 
 param containerNames string[]
 
-@description('How long what was deleted, and overwritten versions of data, can be had back.')
+@description('Days for which deleted and overwritten blobs can be restored.')
 @minValue(1)
 @maxValue(365)
 param retentionInDays int
 
 param workspaceId string
 
-@description('Where Event Grid leaves what it could not deliver.')
+@description('Dead-letter container for undelivered Event Grid events.')
 param undeliveredContainerName string
 
 // Written once, read soon, of no use after that: receipts, and manifests of uploads.

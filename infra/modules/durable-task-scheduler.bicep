@@ -1,4 +1,4 @@
-metadata description = 'The task hub as a service of its own, instead of one in the host\'s storage account.'
+metadata description = 'Durable Task Scheduler, which replaces the task hub in the host storage account.'
 
 import { roles } from 'roles.bicep'
 import { Tags } from 'types.bicep'
@@ -7,13 +7,13 @@ param name string
 param location string
 param tags Tags
 
-@description('Whose orchestrations these are.')
+@description('Principal id of the managed identity of the app.')
 param principalId string
 
-@description('The identity\'s name, known before it exists: names of role assignments follow from it.')
+@description('Name of the managed identity. It is known before deployment, so role assignment names derive from it.')
 param identityName string
 
-@description('Consumption is paid by the action; Dedicated by the capacity, with 3 of which a scheduler outlives the loss of a zone.')
+@description('Consumption is billed per action, Dedicated per capacity unit. A dedicated scheduler with 3 units is zone-redundant.')
 param sku 'Consumption' | 'Dedicated'
 
 @description('Capacity units of a dedicated scheduler.')

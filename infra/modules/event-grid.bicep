@@ -1,4 +1,4 @@
-metadata description = 'What tells the app of uploads. On a plan that sleeps nothing looks for new blobs, so the account says when there are some.'
+metadata description = 'Event Grid system topic for upload notifications. The Flex Consumption plan does not poll for new blobs.'
 
 import { roles } from 'roles.bicep'
 import { Tags } from 'types.bicep'
@@ -7,16 +7,16 @@ param name string
 param location string
 param tags Tags
 
-@description('The account whose uploads are told.')
+@description('Name of the storage account that receives uploads.')
 param dataStorageName string
 
-@description('The container for what could not be delivered.')
+@description('Dead-letter container for undelivered Event Grid events.')
 param undeliveredContainerName string
 
-@description('In a private network: the namespace with the hub for uploads. Event Grid reaches no webhook there, but it reaches a hub.')
+@description('Event Hubs namespace of the upload hub. Set only in a private network, where Event Grid can reach a hub but not a webhook.')
 param eventHubNamespaceName string?
 
-@description('The hub for uploads.')
+@description('Name of the event hub for upload notifications.')
 param uploadHubName string
 
 param workspaceId string

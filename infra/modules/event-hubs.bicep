@@ -1,4 +1,4 @@
-metadata description = 'The hubs that carry events. Every hub has the consumer group of the triggers and the one in which streams read again what they have missed.'
+metadata description = 'Event Hubs namespace and hubs. Each hub has one consumer group for the triggers and one for replaying missed events.'
 
 import { roles } from 'roles.bicep'
 import { Tags } from 'types.bicep'
@@ -7,30 +7,30 @@ param name string
 param location string
 param tags Tags
 
-@description('Who reads from the hubs and sends to them.')
+@description('Principal id of the managed identity of the app.')
 param principalId string
 
-@description('The identity\'s name, known before it exists: names of role assignments follow from it.')
+@description('Name of the managed identity. It is known before deployment, so role assignment names derive from it.')
 param identityName string
 
 param hubNames string[]
 
-@description('Partitions of each hub: how many instances can work on it side by side. On the standard tier they cannot be changed later.')
+@description('Partitions per hub, which is the max number of instances that process it. Cannot be changed later on the standard tier.')
 @minValue(1)
 @maxValue(32)
 param partitions int
 
-@description('How long events are kept; as far back can streams be replayed.')
+@description('Event retention in hours, which limits how far back a stream can be replayed.')
 @minValue(1)
 @maxValue(168)
 param retentionInHours int
 
-@description('Throughput units to begin with: each takes 1 MB or 1,000 events a second and gives 2 MB.')
+@description('Initial throughput units. Each allows 1 MB or 1,000 events per second of ingress, and 2 MB of egress.')
 @minValue(1)
 @maxValue(40)
 param throughputUnits int
 
-@description('Throughput units to grow to by itself.')
+@description('Max throughput units for auto-inflate.')
 @minValue(1)
 @maxValue(40)
 param maximumThroughputUnits int

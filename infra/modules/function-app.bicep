@@ -1,4 +1,4 @@
-metadata description = 'The app, on a Flex Consumption plan, and its settings. None of them is a secret.'
+metadata description = 'Function app on a Flex Consumption plan, and its settings. No setting is a secret.'
 
 import { AlwaysReady, Tags } from 'types.bicep'
 
@@ -7,17 +7,17 @@ param planName string
 param location string
 param tags Tags
 
-@description('Memory of an instance in MB. Activities run side by side by the gigabyte.')
+@description('Instance memory in MB. An instance runs 1 activity at a time with 2048, and 3 with 4096.')
 param instanceMemoryMB 2048 | 4096
 
-@description('Instances at most, of each group of functions that scales by itself.')
+@description('Max instances per scaling group of functions.')
 @minValue(1)
 @maxValue(1000)
 param maximumInstanceCount int
 
 param alwaysReady AlwaysReady[]
 
-@description('Instances in three zones, not one.')
+@description('Spread instances over three availability zones.')
 param zoneRedundant bool
 
 param identityId string
@@ -30,7 +30,7 @@ param dataQueueEndpoint string
 param componentName string
 param eventHubsHostName string
 
-@description('Hubs that streams may read, at most four.')
+@description('Input hubs for streams, at most four.')
 @maxLength(4)
 param inputHubs string[]
 
@@ -39,30 +39,30 @@ param uploadHub string
 param consumerGroup string
 param replayGroup string
 
-@description('Where orchestrations are kept.')
+@description('Durable Functions backend.')
 param durableBackend 'azureStorage' | 'durableTaskScheduler'
 
-@description('The endpoint of the task hub\'s service, where that is used.')
+@description('Endpoint of the Durable Task Scheduler, if it is the backend.')
 param durableTaskEndpoint string?
 
-@description('Whether the app is reached, and reaches others, by private addresses alone.')
+@description('Use only private addresses for inbound and outbound traffic.')
 param vnetEnabled bool
 
-@description('The subnet through which the app then reaches everything.')
+@description('Subnet for outbound traffic in a private network.')
 param subnetId string?
 
 param workspaceId string
 
-@description('The role of function keys that have none of their own; empty for operator.')
+@description('Role of unlisted function keys. Empty means operator.')
 param defaultRole string
 
-@description('SHA-256 hashes of the operators\' keys, with commas between.')
+@description('Comma-separated SHA-256 hashes of the operator keys.')
 param operatorKeys string
 
-@description('Who finds out who calls: the app itself, or the Functions host by its keys.')
+@description('Who authenticates callers: the app, or the Functions host with function keys.')
 param signIn 'app' | 'host'
 
-@description('The app\'s registration in Microsoft Entra; empty for sign-in by keys alone.')
+@description('Client id of the Microsoft Entra app registration. Empty means sign-in with keys only.')
 param entraClientId string
 
 // A task of DuckDB is given 1 GB unless its job says otherwise; half a gigabyte stays for the host and .NET.

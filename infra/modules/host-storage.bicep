@@ -1,4 +1,4 @@
-metadata description = 'The account of the host: the deployed package, keys of functions, triggers\' positions, the task hub, and state that is rewritten every moment. It keeps no versions: a stream\'s state alone would make several a second.'
+metadata description = 'Host storage account: deployment package, function keys, trigger checkpoints, task hub and working state. Versioning is off, because stream state is rewritten several times a second.'
 
 import { roles } from 'roles.bicep'
 import { Tags } from 'types.bicep'
@@ -7,23 +7,23 @@ param name string
 param location string
 param tags Tags
 
-@description('Whose app this is the host\'s account of.')
+@description('Principal id of the managed identity of the app.')
 param principalId string
 
-@description('The identity\'s name, known before it exists: names of role assignments follow from it.')
+@description('Name of the managed identity. It is known before deployment, so role assignment names derive from it.')
 param identityName string
 
-@description('Three zones, not one.')
+@description('Use zone-redundant storage.')
 param zoneRedundant bool
 
 param publicNetworkAccess 'Enabled' | 'Disabled'
 
-@description('Containers of working state, which the app keeps apart from the data.')
+@description('Containers for working state, which is stored separately from the data.')
 param containerNames string[]
 
 param workspaceId string
 
-@description('The container with the deployed package.')
+@description('Container for the deployment package.')
 var packageContainerName = 'app-package'
 
 resource account 'Microsoft.Storage/storageAccounts@2025-01-01' = {

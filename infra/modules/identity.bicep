@@ -1,4 +1,4 @@
-metadata description = 'The identity that the app uses for everything: storage, hubs, orchestrations and telemetry. There are no keys.'
+metadata description = 'Managed identity that the app uses instead of keys for storage, event hubs, orchestrations and telemetry.'
 
 import { Tags } from 'types.bicep'
 

@@ -1,4 +1,4 @@
-metadata description = 'Logs, traces and metrics. Only the identity with the publisher role may write; nobody can with a key.'
+metadata description = 'Logs, traces and metrics. Ingestion requires the publisher role; key authentication is disabled.'
 
 import { roles } from 'roles.bicep'
 import { Tags } from 'types.bicep'
@@ -8,18 +8,18 @@ param componentName string
 param location string
 param tags Tags
 
-@description('Who may send telemetry.')
+@description('Principal id of the managed identity of the app.')
 param principalId string
 
-@description('The identity\'s name, known before it exists: names of role assignments follow from it.')
+@description('Name of the managed identity. It is known before deployment, so role assignment names derive from it.')
 param identityName string
 
-@description('How long logs are kept. The first 31 days cost nothing.')
+@description('Log retention in days. The first 31 days are free.')
 @minValue(30)
 @maxValue(730)
 param retentionInDays int
 
-@description('Disabled: telemetry comes in, and is read, through the private link scope alone.')
+@description('If Disabled, telemetry is ingested and queried only through the private link scope.')
 param publicNetworkAccess 'Enabled' | 'Disabled'
 
 resource workspace 'Microsoft.OperationalInsights/workspaces@2025-02-01' = {

@@ -1,4 +1,4 @@
-metadata description = 'The network in which the app and everything that it uses are reached by private addresses alone.'
+metadata description = 'Virtual network with private endpoints for the app and the services that it uses.'
 
 import { PrivateService, Tags } from 'types.bicep'
 
@@ -8,19 +8,19 @@ param endpointPrefix string
 param location string
 param tags Tags
 
-@description('Addresses of the network. The app has the first 256 of them, the endpoints the next 256.')
+@description('Address space of the network. The first 256 addresses are for the app, and the next 256 for private endpoints.')
 param addressPrefix string
 
-@description('What names of storage accounts end with in this cloud.')
+@description('Storage endpoint suffix of this cloud.')
 param storageSuffix string
 
-@description('What is reached through private endpoints.')
+@description('Services that get a private endpoint.')
 param services PrivateService[]
 
-@description('The workspace of logs, which shares an endpoint with the component.')
+@description('Resource id of the Log Analytics workspace, which shares a private endpoint with Application Insights.')
 param workspaceId string
 
-@description('The component that telemetry is sent to.')
+@description('Resource id of the Application Insights component.')
 param componentId string
 
 var monitoringZones = [

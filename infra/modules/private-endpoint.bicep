@@ -1,4 +1,4 @@
-metadata description = 'An address within the network for one service, and its name there.'
+metadata description = 'Private endpoint and DNS records for one service.'
 
 import { PrivateService, Tags } from 'types.bicep'
 

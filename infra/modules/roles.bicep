@@ -1,4 +1,4 @@
-metadata description = 'Built-in roles by their ids, which are the same in every tenant.'
+metadata description = 'Ids of built-in roles, which are the same in every tenant.'
 
 @export()
 var roles = {

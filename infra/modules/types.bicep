@@ -1,13 +1,13 @@
-metadata description = 'Types that several modules share.'
+metadata description = 'Shared types.'
 
 @export()
-@description('Names and values that every resource carries.')
+@description('Tags applied to every resource.')
 type Tags = {
   *: string
 }
 
 @export()
-@description('Instances that are kept running for a group of functions: http, blob, durable, or function:NAME.')
+@description('Always-ready instances for a scaling group: http, blob, durable or function:NAME.')
 type AlwaysReady = {
   name: string
   @minValue(1)
@@ -16,7 +16,7 @@ type AlwaysReady = {
 }
 
 @export()
-@description('A service behind a private endpoint: a name for it, its part that is reached, and the DNS zones in which it is found.')
+@description('A service behind a private endpoint: its name, target sub-resource and private DNS zones.')
 type PrivateService = {
   name: string
   serviceId: string
