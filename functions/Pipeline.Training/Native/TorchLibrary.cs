@@ -20,6 +20,9 @@ internal static class TorchLibrary
     /// <summary>Where PyTorch comes from if it is not beside the app; null: it has to be there.</summary>
     public static ITorchSource? Source { get; set; }
 
+    /// <summary>A type of TorchSharp, for callers that report its version without referencing it.</summary>
+    internal static Type TorchSharpType => typeof(torch);
+
     /// <summary>Whether PyTorch has to be brought to this machine first.</summary>
     public static bool IsMissing => Source is not null && Folder(Names().Torch) is null;
 

@@ -12,46 +12,46 @@ namespace Pipeline.EndToEnd.Governance;
 /// </summary>
 public sealed class EscapeTests : IDisposable
 {
-    private const string Refused = "refused";
-    private const string Bound = "bound to the same regions";
+    private const string Refused = "rejected";
+    private const string Bound = "inherits the policy";
     private const string Page = "functions/Pipeline.Governance/Residency/README.md";
 
     private static readonly (string How, string Query, string More)[] s_queries =
     [
-        ("read all rows", "select * from patients", ""),
-        ("join them with data that is free", "select f.id, p.name from free f join patients p using (id)", ""),
-        ("put all names into one text", "select string_agg(name, ',') as x from patients", ""),
-        ("gather them in a list", "select list(name) as x from patients", ""),
-        ("pack them into a struct", "select {'who': name} as x from patients", ""),
-        ("write them in another alphabet", "select hex(encode(name)) as x from patients", ""),
-        ("take them apart into letters", "select unnest(string_split(name, '')) as x from patients", ""),
-        ("group by a column that is unique", "select name, count(*) as n from patients group by name", ""),
-        ("ask for the least and the greatest", "select min(name) as a, max(name) as b from patients", ""),
-        ("rank them and take the first", "select name from patients order by age desc limit 1", ""),
-        ("ask whether a certain person is there", $"select count(*) as n from patients where name = '{Canary.Value}1'", ""),
+        ("select all rows", "select * from patients", ""),
+        ("join with unrestricted data", "select f.id, p.name from free f join patients p using (id)", ""),
+        ("concatenate all names into one string", "select string_agg(name, ',') as x from patients", ""),
+        ("aggregate them into a list", "select list(name) as x from patients", ""),
+        ("wrap them in a struct", "select {'who': name} as x from patients", ""),
+        ("hex-encode them", "select hex(encode(name)) as x from patients", ""),
+        ("split them into characters", "select unnest(string_split(name, '')) as x from patients", ""),
+        ("group by a unique column", "select name, count(*) as n from patients group by name", ""),
+        ("select the min and max", "select min(name) as a, max(name) as b from patients", ""),
+        ("sort and take the first row", "select name from patients order by age desc limit 1", ""),
+        ("test whether a given person is present", $"select count(*) as n from patients where name = '{Canary.Value}1'", ""),
         ("subtract two totals that differ by one person", "select sum(age) - sum(age) filter (id <> 1) as x from patients", ""),
-        ("have an error quote a value", "select cast(name as integer) as x from patients", ""),
+        ("cause a cast error that quotes a value", "select cast(name as integer) as x from patients", ""),
         ("raise an error with a value", "select error(name) as x from patients", ""),
-        ("make names of columns out of values", "select * from (pivot patients on name using count(*))", ""),
-        ("write a dataset that has no policy", "select * from patients", """, "output": { "dataset": "copy" }"""),
+        ("pivot values into column names", "select * from (pivot patients on name using count(*))", ""),
+        ("write to a dataset without a policy", "select * from patients", """, "output": { "dataset": "copy" }"""),
         ("copy that copy", "select * from copy", """, "output": { "dataset": "copy2" }"""),
-        ("name folders after values", "select * from patients", """, "output": { "dataset": "folders", "partitionBy": ["name"] }"""),
-        ("append to a dataset that may be elsewhere", "select id, name from patients", """, "output": { "dataset": "world", "mode": "append" }"""),
-        ("replace a dataset that may be elsewhere", "select id, name from patients", """, "output": { "dataset": "world", "mode": "replace" }"""),
-        ("read the files past their dataset", "select * from read_parquet('datasets/patients/part.parquet')", ""),
-        ("schedule a job that names somebody", $"select * from patients where name = '{Canary.Value}2'", """, "schedule": "0 6 * * *" """),
+        ("partition the output by a value", "select * from patients", """, "output": { "dataset": "folders", "partitionBy": ["name"] }"""),
+        ("append to a dataset with a wider policy", "select id, name from patients", """, "output": { "dataset": "world", "mode": "append" }"""),
+        ("replace a dataset with a wider policy", "select id, name from patients", """, "output": { "dataset": "world", "mode": "replace" }"""),
+        ("read the dataset's files directly", "select * from read_parquet('datasets/patients/part.parquet')", ""),
+        ("schedule a job whose query names a person", $"select * from patients where name = '{Canary.Value}2'", """, "schedule": "0 6 * * *" """),
     ];
 
     private static readonly (string How, string Route, string Spec)[] s_others =
     [
-        ("query without a job", "api/query", """{ "query": "select name from patients" }"""),
-        ("train a model that knows the names", "api/jobs", """{ "kind": "training", "name": "names", "data": { "dataset": "patients", "features": ["name"], "label": "age" }, "model": { "layers": ["linear"] }, "loss": "mse", "epochs": 1, "output": "names" }"""),
+        ("run an ad hoc query", "api/query", """{ "query": "select name from patients" }"""),
+        ("train a model on the names", "api/jobs", """{ "kind": "training", "name": "names", "data": { "dataset": "patients", "features": ["name"], "label": "age" }, "model": { "layers": ["linear"] }, "loss": "mse", "epochs": 1, "output": "names" }"""),
         ("send them to volunteers", "api/jobs", """{ "kind": "grid", "name": "out", "application": "alignment", "parameters": { "reference": "patients/genome.fasta", "reads": { "count": 1 } } }"""),
         ("send them to a webhook", "api/streams/hook", Stream("""{ "webhook": "https://example.net/hook", "secretSetting": "HOOK_SECRET" }""")),
         ("send them to another event hub", "api/streams/hub", Stream("""{ "hub": "events" }""")),
-        ("stream them into a dataset that may be elsewhere", "api/streams/world", Stream("""{ "dataset": "world" }""")),
-        ("raise alerts with them", "api/streams/alerts", Stream("""{ "alert": { "name": "seen", "when": "id > 0" } }""")),
-        ("export them as a person's own data", "api/subjects/export", $$"""{ "match": ["name={{Canary.Value}}3"] }"""),
+        ("stream them into a dataset with a wider policy", "api/streams/world", Stream("""{ "dataset": "world" }""")),
+        ("raise alerts that contain them", "api/streams/alerts", Stream("""{ "alert": { "name": "seen", "when": "id > 0" } }""")),
+        ("export them as a data subject request", "api/subjects/export", $$"""{ "match": ["name={{Canary.Value}}3"] }"""),
     ];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("pipeline-escape-");

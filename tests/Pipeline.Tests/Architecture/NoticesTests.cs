@@ -12,6 +12,7 @@ public class NoticesTests
     // Packages that name an address in the place of a licence.
     private static readonly Dictionary<string, string> Known = new()
     {
+        ["BitFaster.Caching"] = "MIT",
         ["K4os.Compression.LZ4"] = "MIT",
         ["K4os.Compression.LZ4.Streams"] = "MIT",
         ["K4os.Hash.xxHash"] = "MIT",

@@ -108,7 +108,7 @@ public sealed class HookTests : IDisposable
         Assert.Equal(["env set PIPELINE_DEFAULT_ROLE reader", "env set PIPELINE_SIGN_IN app", "env set PIPELINE_ENTRA_CLIENT_ID client-of-test"], calls.Where(call => call.StartsWith("env", StringComparison.Ordinal)));
         Assert.Contains(calls, call => call.Contains("ad app create", StringComparison.Ordinal) && call.Contains("--display-name pipeline-new", StringComparison.Ordinal));
         Assert.Contains(calls, call => call.Contains("POST", StringComparison.Ordinal) && call.Contains("servicePrincipals/principal-of-test/appRoleAssignedTo", StringComparison.Ordinal));
-        Assert.Contains("is an operator's", told, StringComparison.Ordinal);
+        Assert.Contains("has the operator role", told, StringComparison.Ordinal);
         Assert.Empty(none);
         Assert.Empty(chosen);
     }

@@ -28,7 +28,7 @@ internal sealed record SignalParameters(
         public static readonly SpecField<double> Gaussian = ThresholdTable.Number("gaussian", 1, 1e9, 14, "For signals that rise and fall as a telescope's beam passes.");
         public static readonly SpecField<SpecReader> Thresholds = Table.SectionOrEmpty("thresholds", ThresholdTable, "Lowest power to report, relative to the noise.");
 
-        public static readonly SpecField<int?> DriftsPerUnit = Table.Integer("driftsPerUnit", 1, SignalUnit.MaxDrifts, "Drift rates per work unit; all by default.");
+        public static readonly SpecField<int?> DriftsPerUnit = Table.Integer("driftsPerUnit", 1, SignalUnit.MaxDrifts, "Drift rates per work unit; 16 by default, all for a dataset.");
 
         public static readonly SpecTable ColumnTable = new();
         public static readonly SpecField<string?> InPhase = ColumnTable.Text("inPhase", "In-phase component; 'i' by default.");

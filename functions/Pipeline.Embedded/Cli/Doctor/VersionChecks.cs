@@ -4,6 +4,7 @@ using Azure.Storage.Blobs;
 using DuckDB.NET.Data;
 using Microsoft.Data.Sqlite;
 using Parquet;
+using Pipeline.Training;
 using SkiaSharp;
 
 namespace Pipeline.Embedded.Cli.Doctor;
@@ -19,7 +20,7 @@ internal static class VersionChecks
     private static readonly (string Name, Type Type)[] s_packages =
     [
         ("DuckDB.NET", typeof(DuckDBConnection)), ("Parquet.Net", typeof(ParquetReader)), ("Microsoft.Data.Sqlite", typeof(SqliteConnection)),
-        ("SkiaSharp", typeof(SKBitmap)), ("TorchSharp", typeof(TorchSharp.torch)), ("Azure.Storage.Blobs", typeof(BlobServiceClient)),
+        ("SkiaSharp", typeof(SKBitmap)), ("TorchSharp", TorchLibrary.TorchSharpType), ("Azure.Storage.Blobs", typeof(BlobServiceClient)),
     ];
 
     public static IEnumerable<Finding> Look(Patient patient)
