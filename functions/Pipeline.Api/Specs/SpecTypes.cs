@@ -29,7 +29,7 @@ internal static partial class SpecTypes
     /// <summary>A text of 1 to <paramref name="maxLength"/> characters.</summary>
     public static SpecType<string?> Text(int maxLength) => new(
         () => new() { ["type"] = "string", ["minLength"] = 1, ["maxLength"] = maxLength },
-        value => value.Json.ValueKind == JsonValueKind.String ? ReadText(value, maxLength) : value.Wrong<string>("a text"));
+        value => value.Json.ValueKind == JsonValueKind.String ? ReadText(value, maxLength) : value.Wrong<string>("a string"));
 
     private static string? ReadText(SpecValue value, int maxLength)
     {
@@ -77,7 +77,7 @@ internal static partial class SpecTypes
         value =>
         {
             if (value.Json.ValueKind != JsonValueKind.String)
-                return value.Wrong<string>("a text");
+                return value.Wrong<string>("a string");
             var text = value.Json.GetString()!;
             return words.Contains(text, StringComparer.Ordinal) ? text
                 : value.Refuse<string>($"'{SpecValue.Shorten(text)}' is not one of: {string.Join(", ", words)}.{NearestName.Hint(SpecValue.Shorten(text), words)}");

@@ -19,7 +19,7 @@ public sealed class RunTests : IDisposable
         Assert.Contains("Uploading flights: 7 files, ", first.Error, StringComparison.Ordinal);
         Assert.Contains("│ month   │ flights │", first.Out, StringComparison.Ordinal);
         Assert.Equal(7, first.Out.Split('\n').Count(line => line.StartsWith("│ 2001-0", StringComparison.Ordinal)));
-        Assert.Matches(@"(?m)^7 rows · .+ s · 1 task · .+ read · job \S+$", first.Error);
+        Assert.Matches(@"(?m)^7 rows · .+ s · 7 tasks · .+ read · job \S+$", first.Error);
 
         var second = (await RunAsync("run", Sample)).Expect(0);
         Assert.DoesNotContain("Uploading", second.Error, StringComparison.Ordinal);
@@ -75,7 +75,7 @@ public sealed class RunTests : IDisposable
         var plan = (await RunAsync("plan", Sample)).Expect(0);
         Assert.Contains("batch flights-by-month", plan.Out, StringComparison.Ordinal);
         Assert.Contains("└── ", plan.Out, StringComparison.Ordinal);
-        Assert.Matches(@"│ flights │ flights │ broadcast │\s+\d+ of \d+ │ 7 of 7 │", plan.Out);
+        Assert.Matches(@"│ flights │ flights │ partitioned │\s+\d+ of \d+ │ 7 of 7 │", plan.Out);
         Assert.DoesNotContain("batch", (await RunAsync("jobs")).Expect(0).Out, StringComparison.Ordinal);
     }
 

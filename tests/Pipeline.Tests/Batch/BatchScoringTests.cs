@@ -96,7 +96,7 @@ public sealed class BatchScoringTests : IDisposable
     [Theory]
     [InlineData("trade", "scored", "tens", "/dataset", "Did you mean 'trades'?")]
     [InlineData("trades", "scored", "ten", "/model", "Did you mean 'tens'?")]
-    [InlineData("trades", "trades", "tens", "/output/dataset", "The dataset 'trades' has data. Choose another name.")]
+    [InlineData("trades", "trades", "tens", "/output/dataset", "The dataset 'trades' already has data. Choose another name.")]
     [InlineData("trades", "a/b", "tens", "/output/dataset", "'/'")]
     public async Task Scoring_Fault_NamesThePlaceInTheShortForm(string dataset, string output, string model, string pointer, string detail)
     {

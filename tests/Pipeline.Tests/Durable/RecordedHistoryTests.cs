@@ -103,7 +103,7 @@ public sealed class RecordedHistoryTests(RecordedHistoryTests.Fixture recorded) 
 
     private static IEnumerable<(string Name, MethodInfo Method, ParameterInfo Input)> Functions<TTrigger>()
         where TTrigger : Attribute =>
-        from type in typeof(JobService).Assembly.GetTypes()
+        from type in PipelineModules.Types
         from method in type.GetMethods(BindingFlags.Public | BindingFlags.Static | BindingFlags.Instance | BindingFlags.DeclaredOnly)
         let function = method.GetCustomAttribute<FunctionAttribute>()
         let input = Array.Find(method.GetParameters(), parameter => parameter.IsDefined(typeof(TTrigger)))

@@ -100,7 +100,7 @@ public sealed class RowChangesTests
     [Theory]
     [InlineData("select max(amount) as most from events", "max(…) does not support retractions; sum, count and avg do")]
     [InlineData("select count(distinct shop) as n from events", "count(DISTINCT …) does not support retractions")]
-    [InlineData("select sum(amount) as total from (select amount from events)", "Write FROM events, without a subquery")]
+    [InlineData("select sum(amount) as total from (select amount from events)", "Use FROM events, without a subquery")]
     public async Task Total_ThatCannotTakeRowsAway_IsRefused(string query, string reason)
     {
         using var bed = new StreamBed();

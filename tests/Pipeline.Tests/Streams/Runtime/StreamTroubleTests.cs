@@ -234,7 +234,7 @@ public sealed class StreamTroubleTests : IDisposable
         var request = new Microsoft.AspNetCore.Http.DefaultHttpContext().Request;
         request.Body = new MemoryStream(System.Text.Encoding.UTF8.GetBytes(StreamBed.Spec(StreamBed.Bars)));
 
-        var answer = await host.Functions.PutAsync(request, "bars", default);
+        var answer = await Responses.GuardAsync(() => host.Functions.PutAsync(request, "bars", default));
 
         Assert.Equal(409, Assert.IsAssignableFrom<Microsoft.AspNetCore.Mvc.Infrastructure.IStatusCodeActionResult>(answer).StatusCode);
     }
