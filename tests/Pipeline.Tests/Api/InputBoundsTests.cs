@@ -8,6 +8,7 @@ namespace Pipeline.Tests.Api;
 
 /// <summary>Every route that takes a body is sent bodies that are too deep, too wide, too long or no JSON: each is refused in words, soon,
 /// and none makes the app fail.</summary>
+[Trait("Tier", "Full")]
 public sealed partial class InputBoundsTests(WholeApp app) : IClassFixture<WholeApp>
 {
     private static readonly (string Name, Func<string> Make)[] s_bodies =

@@ -11,6 +11,7 @@ using Pipeline.Grid.Wire;
 namespace Pipeline.Tests.Api;
 
 /// <summary>Goes to every route of the app with every role, over the real host: who may is let through, and nobody else is.</summary>
+[Trait("Tier", "Full")]
 public sealed partial class RouteWalkTests(WholeApp app) : IClassFixture<WholeApp>
 {
     private static readonly string[] s_callers = ["nobody", "guesser", "reader", "submitter", "operator", "user", "volunteer"];

@@ -6,6 +6,7 @@ using static ArchUnitNET.Fluent.ArchRuleDefinition;
 namespace Pipeline.Tests.Architecture;
 
 /// <summary>Within a scenario, only triggers, converters, orchestrators, activities and progress records depend on Azure Functions.</summary>
+[Trait("Tier", "Full")]
 public class EngineTests
 {
     // Uploads is missing because it starts jobs, so it uses the task hub's client.

@@ -5,6 +5,7 @@ using Pipeline.Jobs;
 namespace Pipeline.Tests.Batch;
 
 /// <summary>What a run is estimated to cost, against what it does.</summary>
+[Trait("Tier", "Full")]
 public sealed class BatchCostTests
 {
     // What a run reads depends on its data, too: partitions without rows, and logs of several versions.

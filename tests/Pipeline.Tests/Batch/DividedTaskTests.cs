@@ -6,6 +6,7 @@ using Pipeline.Storage;
 namespace Pipeline.Tests.Batch;
 
 /// <summary>Tasks that do not fit into their memory are done in parts.</summary>
+[Trait("Tier", "Full")]
 public sealed class DividedTaskTests : IDisposable
 {
     private readonly BatchBed _bed = new();

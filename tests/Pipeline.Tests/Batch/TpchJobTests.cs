@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace Pipeline.Tests.Batch;
 
 /// <summary>TPC-H as jobs of tiny tasks, with a shuffle wherever there can be one.</summary>
+[Trait("Tier", "Full")]
 public sealed class TpchJobTests(ITestOutputHelper output) : IDisposable
 {
     private const int Files = 6;

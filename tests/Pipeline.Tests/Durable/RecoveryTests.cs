@@ -4,6 +4,7 @@ using Pipeline.Embedded.Durable;
 
 namespace Pipeline.Tests.Durable;
 
+[Trait("Tier", "Full")]
 public sealed class RecoveryTests : DurableTest
 {
     [Fact]

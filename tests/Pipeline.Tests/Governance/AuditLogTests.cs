@@ -5,6 +5,7 @@ using Pipeline.Storage;
 namespace Pipeline.Tests.Governance;
 
 /// <summary>The audit log only grows, and shows where it was touched.</summary>
+[Trait("Tier", "Full")]
 public sealed class AuditLogTests : IDisposable
 {
     private readonly GovernedBed _app = new("westeurope");

@@ -4,6 +4,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Hosting;
 
 /// <summary>Files that several starts create at once, such as the keys of a host.</summary>
+[Trait("Tier", "Full")]
 public class AtomicFileTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Pipeline.Tests.Architecture;
 namespace Pipeline.Tests.Infra;
 
 /// <summary>The templates compile, and the linter has nothing to say of them.</summary>
+[Trait("Tier", "Full")]
 public class BicepTests
 {
     [SkippableFact]

@@ -4,6 +4,7 @@ using Pipeline.Tests.Architecture;
 namespace Pipeline.Tests.Infra;
 
 /// <summary>The scripts that azd runs around a deployment, from either system, with stand-ins for the Azure CLI and azd that note what they are asked.</summary>
+[Trait("Tier", "Full")]
 public sealed class HookTests : IDisposable
 {
     /// <summary>The script for a POSIX shell, and the one for PowerShell.</summary>

@@ -5,6 +5,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Jobs;
 
 /// <summary>The first rows of a result, read from a store that counts what is read of it.</summary>
+[Trait("Tier", "Full")]
 public sealed class JobResultReaderTests : IDisposable
 {
     private const int RowsAFile = 20_480;

@@ -12,6 +12,7 @@ using Pipeline.Storage;
 namespace Pipeline.Tests.Simulation;
 
 /// <summary>Simulations whose hosts are killed and whose blobs are lost or damaged: the final field has the bits of an undisturbed run.</summary>
+[Trait("Tier", "Full")]
 public sealed class SimulationFaultTests
 {
     private const int Steps = 120;

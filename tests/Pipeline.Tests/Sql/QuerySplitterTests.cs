@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Pipeline.Tests.Sql;
 
 /// <summary>Which queries split, and that their answer is DuckDB's own. Reads as the manual of what splits.</summary>
+[Trait("Tier", "Full")]
 public sealed class QuerySplitterTests(QuerySplitterTests.Data data, ITestOutputHelper output) : IClassFixture<QuerySplitterTests.Data>
 {
     [Theory]

@@ -6,6 +6,7 @@ namespace Pipeline.Tests.Sql;
 
 /// <summary>Queries that are allowed to begin and must not be allowed to go on, and the same attacks through a stream's query.</summary>
 [Collection(GreedyTests.Name)]
+[Trait("Tier", "Full")]
 public class ResourceBombTests
 {
     private static readonly TableSchema[] s_tables = [new("flights", [new("carrier", "VARCHAR"), new("delay", "INTEGER"), new("tags", "VARCHAR[]")])];

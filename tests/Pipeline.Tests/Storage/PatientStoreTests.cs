@@ -5,6 +5,7 @@ using Pipeline.Storage;
 namespace Pipeline.Tests.Storage;
 
 /// <summary>While the store is away, tasks of jobs wait for it, and requests are told.</summary>
+[Trait("Tier", "Full")]
 public sealed class PatientStoreTests
 {
     private static readonly CancellationToken s_ct = CancellationToken.None;

@@ -4,6 +4,7 @@ namespace Pipeline.Tests.Training;
 
 /// <summary>Strategies in which workers step by themselves: local SGD and federated averaging.</summary>
 [Collection(TorchTests.Name)]
+[Trait("Tier", "Full")]
 public sealed class AveragingTests : IDisposable
 {
     private const string Sgd = """, "optimizer": { "type": "sgd", "learningRate": 0.2, "momentum": 0 } """;

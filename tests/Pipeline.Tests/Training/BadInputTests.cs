@@ -5,6 +5,7 @@ namespace Pipeline.Tests.Training;
 
 /// <summary>What cannot be learnt from is refused with its place and a way out: in the spec by a pointer, in the data by row and file.</summary>
 [Collection(TorchTests.Name)]
+[Trait("Tier", "Full")]
 public sealed class BadInputTests : IDisposable
 {
     private readonly LocalTraining _training = new();

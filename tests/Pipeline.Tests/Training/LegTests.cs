@@ -7,6 +7,7 @@ namespace Pipeline.Tests.Training;
 /// <summary>Workers that go through several rounds by themselves come to the bits of those that are led round by round, whatever
 /// befalls them.</summary>
 [Collection(TorchTests.Name)]
+[Trait("Tier", "Full")]
 public sealed class LegTests : IClassFixture<UndisturbedRuns>, IDisposable
 {
     private const int Rounds = 12;

@@ -9,6 +9,7 @@ namespace Pipeline.Tests.Training;
 
 /// <summary>What a training leaves: weights that any reader of safetensors reads, metrics, a card, and a model that answers.</summary>
 [Collection(TorchTests.Name)]
+[Trait("Tier", "Full")]
 public sealed class ModelTests : IDisposable
 {
     private static readonly CancellationToken s_ct = CancellationToken.None;

@@ -8,6 +8,7 @@ namespace Pipeline.Tests.Training;
 
 /// <summary>A model lent to streams: the same predictions as over HTTP, and of rows that it cannot take, none.</summary>
 [Collection(TorchTests.Name)]
+[Trait("Tier", "Full")]
 public sealed class RowScorerTests : IDisposable
 {
     private static readonly CancellationToken s_ct = CancellationToken.None;

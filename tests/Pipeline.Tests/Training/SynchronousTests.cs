@@ -6,6 +6,7 @@ namespace Pipeline.Tests.Training;
 /// <summary>Synchronous training computes what one process would: the same bits for any number of workers, and within rounding what a
 /// plain loop over whole batches gives.</summary>
 [Collection(TorchTests.Name)]
+[Trait("Tier", "Full")]
 public sealed class SynchronousTests : IDisposable
 {
     private const int Rounds = 14; // more than two epochs

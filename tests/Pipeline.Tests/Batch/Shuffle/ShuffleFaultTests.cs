@@ -9,6 +9,7 @@ namespace Pipeline.Tests.Batch.Shuffle;
 
 /// <summary>Tasks that die at random points while they shuffle, sort, commit and clean up, over a store that is unreliable or slow: the dataset has all rows or is
 /// not there, and nothing else stays.</summary>
+[Trait("Tier", "Full")]
 public sealed class ShuffleFaultTests(ITestOutputHelper output)
 {
     private const int Rows = 600;

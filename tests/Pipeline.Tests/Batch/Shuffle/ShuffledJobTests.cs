@@ -5,6 +5,7 @@ using Pipeline.Jobs;
 namespace Pipeline.Tests.Batch.Shuffle;
 
 /// <summary>Jobs whose tasks work on partitions: joins of large tables, and windows.</summary>
+[Trait("Tier", "Full")]
 public sealed class ShuffledJobTests : IDisposable
 {
     private readonly BatchBed _bed = new();

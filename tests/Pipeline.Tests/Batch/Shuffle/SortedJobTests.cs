@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace Pipeline.Tests.Batch.Shuffle;
 
 /// <summary>Jobs with a large ORDER BY: every task sorts a range, and the files of the result follow each other in DuckDB's own order.</summary>
+[Trait("Tier", "Full")]
 public sealed class SortedJobTests(ITestOutputHelper output)
 {
     private const int Files = 4;

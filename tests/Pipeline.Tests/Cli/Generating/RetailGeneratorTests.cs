@@ -5,6 +5,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Cli.Generating;
 
 /// <summary>The made-up shops: the same every time, and such as real ones could be.</summary>
+[Trait("Tier", "Full")]
 public sealed class RetailGeneratorTests(RetailGeneratorTests.Sales sales) : IClassFixture<RetailGeneratorTests.Sales>
 {
     [Fact]

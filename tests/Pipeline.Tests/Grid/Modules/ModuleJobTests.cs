@@ -7,6 +7,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Grid.Modules;
 
 /// <summary>Modules from the spec to the rows, by volunteers in this process.</summary>
+[Trait("Tier", "Full")]
 public sealed class ModuleJobTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

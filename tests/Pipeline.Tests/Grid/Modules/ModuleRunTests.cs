@@ -3,6 +3,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Grid.Modules;
 
 /// <summary>What a module can do on a volunteer's machine, and what becomes of one that does more.</summary>
+[Trait("Tier", "Full")]
 public sealed class ModuleRunTests : IDisposable
 {
     private const string Forever = "(loop $again (br $again))";

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Pipeline.Tests.Sql.Shuffling;
 
 /// <summary>TPC-H with every table too large for one task.</summary>
+[Trait("Tier", "Full")]
 public sealed class TpchTests(ITestOutputHelper output)
 {
     [Fact]

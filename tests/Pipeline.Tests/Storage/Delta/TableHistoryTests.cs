@@ -1,6 +1,7 @@
 namespace Pipeline.Tests.Storage.Delta;
 
 /// <summary>Whatever writers do at once, and wherever they die, a reader sees one committed version, and the next writer goes on from there.</summary>
+[Trait("Tier", "Full")]
 public sealed class TableHistoryTests
 {
     [Theory]

@@ -3,6 +3,7 @@ using Pipeline.Storage;
 namespace Pipeline.Tests.Storage.Pseudonyms;
 
 /// <summary>Real values of a pseudonymised column are in no file of the store, whatever way they came.</summary>
+[Trait("Tier", "Full")]
 public sealed class DatasetPseudonymsTests : IDisposable
 {
     private const string Anna = "anna.canary@example.org";

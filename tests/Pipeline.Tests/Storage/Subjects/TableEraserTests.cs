@@ -4,6 +4,7 @@ using Pipeline.Storage;
 namespace Pipeline.Tests.Storage.Subjects;
 
 /// <summary>Erasure takes exactly one person's rows out of a dataset, and leaves no trace of the value in its folder.</summary>
+[Trait("Tier", "Full")]
 public sealed class TableEraserTests
 {
     private const string Row = "coalesce(who::VARCHAR, '-') || '|' || n || '|' || coalesce(note, '-')";

@@ -4,6 +4,7 @@ using Pipeline.Storage;
 namespace Pipeline.Tests.Storage.TableFiles;
 
 /// <summary>Whether the fast way to read a file gives what reading it value by value does. A file with an encoding that is told is always read that way.</summary>
+[Trait("Tier", "Full")]
 public sealed class PlainTextTests : IDisposable
 {
     private static readonly TextOptions s_byValue = new() { Encoding = "utf-8" };

@@ -6,6 +6,7 @@ using Pipeline.Tests.Streams.Runtime;
 namespace Pipeline.Tests.Streams.Engine;
 
 /// <summary>Queries over the rows of windows give what DuckDB gives over all events, however these are cut, shuffled, corrected and restored.</summary>
+[Trait("Tier", "Full")]
 public sealed class NestedWindowTests : IDisposable
 {
     private const string Bars = "select symbol, window_start, count(*) as n, sum(size) as total from trades group by symbol, tumble(time, '2 seconds')";

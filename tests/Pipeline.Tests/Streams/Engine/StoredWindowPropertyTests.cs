@@ -5,6 +5,7 @@ using Pipeline.Tests.Sql;
 namespace Pipeline.Tests.Streams.Engine;
 
 /// <summary>A stream's query over stored events gives the rows that the stream gives, in one task or in many.</summary>
+[Trait("Tier", "Full")]
 public sealed class StoredWindowPropertyTests : IDisposable
 {
     /// <summary>Each window takes every fourth query, unless more iterations are asked for: planning takes longer than running.</summary>

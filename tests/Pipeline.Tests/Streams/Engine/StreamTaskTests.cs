@@ -4,6 +4,7 @@ using Pipeline.Streams;
 namespace Pipeline.Tests.Streams.Engine;
 
 /// <summary>What a warm task does with batches of events.</summary>
+[Trait("Tier", "Full")]
 public sealed class StreamTaskTests : IDisposable
 {
     private const long Second = 1_000_000;

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Pipeline.Tests.Streams.Engine;
 
 /// <summary>Whatever way a stream is cut, corrected, restored and shuffled, its windows hold what one query over all events gives.</summary>
+[Trait("Tier", "Full")]
 public sealed class WindowPropertyTests : IDisposable
 {
     private const long Second = 1_000_000;

@@ -3,6 +3,7 @@ using Pipeline.Streams;
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>Queries that look at other events give what a batch query gives over all of them, each row once.</summary>
+[Trait("Tier", "Full")]
 public sealed class EventHistoryTests
 {
     private const string Next = "select a.id, b.id as other, b.price - a.price as rise from trades a join trades b on a.symbol = b.symbol and b.time > a.time and b.time <= a.time + interval '9 seconds'";

@@ -3,6 +3,7 @@ using Pipeline.Streams;
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>When events happened, as their senders write it, and windows that a calendar cuts.</summary>
+[Trait("Tier", "Full")]
 public sealed class EventTimeTests : IDisposable
 {
     private readonly StreamBed _bed = new();

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>However events are delivered and whatever fails, the windows that sinks get are those that a batch query computes over the same events.</summary>
+[Trait("Tier", "Full")]
 public sealed class ExactlyOnceTests(ITestOutputHelper output) : IDisposable
 {
     private const string Query = "select symbol, window_start, count(*) as n, sum(price) as total, min(id) as first from trades group by symbol, tumble(time, interval '1 minute')";

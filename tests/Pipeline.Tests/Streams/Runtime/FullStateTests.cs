@@ -3,6 +3,7 @@ using Pipeline.Streams;
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>More keys than a state may hold: an alarm, and then the policy that was chosen.</summary>
+[Trait("Tier", "Full")]
 public sealed class FullStateTests : IDisposable
 {
     private const string Query = "select id, window_start, count(*) as n from trades group by id, tumble(time, interval '1 minute')";

@@ -1,6 +1,7 @@
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>Event time stands still while nothing comes: results may come early, and no event is late for that.</summary>
+[Trait("Tier", "Full")]
 public sealed class IdleTests : IDisposable
 {
     private const string Bars = "select symbol, window_start, count(*) as n from trades where symbol <> 'flush' group by symbol, tumble(time, interval '1 minute')";

@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>An event counts in every window that had not closed when it came, and in no other, however events are delivered.</summary>
+[Trait("Tier", "Full")]
 public sealed class LateEventTests : IDisposable
 {
     private readonly StreamBed _bed = new();

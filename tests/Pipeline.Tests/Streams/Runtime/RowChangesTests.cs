@@ -6,6 +6,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>Totals over the changes of a database's rows, as Debezium sends them, are those of the table as it is now.</summary>
+[Trait("Tier", "Full")]
 public sealed class RowChangesTests
 {
     private const string Columns = """

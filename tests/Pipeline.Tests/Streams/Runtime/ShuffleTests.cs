@@ -1,6 +1,7 @@
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>Groups whose events come through several partitions are brought together, once each.</summary>
+[Trait("Tier", "Full")]
 public sealed class ShuffleTests : IDisposable
 {
     private const string Query = "select window_start, count(*) as n, sum(price) as total, count(distinct symbol) as symbols from trades group by tumble(time, interval '1 minute')";

@@ -5,6 +5,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>A stream that is paused, replayed, changed or removed: what it has counted stays counted, and nothing is missed.</summary>
+[Trait("Tier", "Full")]
 public sealed class StreamChangeTests : IDisposable
 {
     private readonly StreamBed _bed = new();

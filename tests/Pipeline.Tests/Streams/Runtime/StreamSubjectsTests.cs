@@ -4,6 +4,7 @@ using Pipeline.Storage;
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>A person is erased from a stream while it runs: from open windows, results, alerts and quarantine. All others stay as they are.</summary>
+[Trait("Tier", "Full")]
 public sealed class StreamSubjectsTests : IDisposable
 {
     private const string Canary = "canary-4711";

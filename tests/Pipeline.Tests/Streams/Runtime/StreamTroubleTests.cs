@@ -5,6 +5,7 @@ using Pipeline.Streams;
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>What keeps a stream from going on: it says so, loses nothing, holds up no other, and goes on by itself.</summary>
+[Trait("Tier", "Full")]
 public sealed class StreamTroubleTests : IDisposable
 {
     private readonly StreamBed _bed = new();

@@ -1,6 +1,7 @@
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>A query that groups without a window gives totals over all events, and gives them again while they change.</summary>
+[Trait("Tier", "Full")]
 public sealed class TotalsTests
 {
     private const string BySymbol = "select symbol, count(*) as n, sum(price) as total, max(price) as most from trades group by symbol having count(*) > 20";

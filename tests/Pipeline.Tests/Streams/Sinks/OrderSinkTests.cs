@@ -10,6 +10,7 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Streams.Sinks;
 
 /// <summary>Limit orders against ticks, held to a search through all ticks for each order.</summary>
+[Trait("Tier", "Full")]
 public sealed class OrderSinkTests : IDisposable
 {
     private static readonly IReadOnlyList<ColumnSchema> s_columns =
