@@ -13,6 +13,7 @@ public sealed class RunTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Tier", "Quick")]
     public async Task Run_TheSample_BringsItsDataAndShowsTheRows()
     {
         var first = (await RunAsync("run", Sample)).Expect(0);
@@ -124,6 +125,7 @@ public sealed class RunTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Quick")]
     public async Task Run_AStreamOverMadeUpEvents_CountsEachOnceAndShowsItsWindows()
     {
         string[] run = ["run", "samples/trading/vwap.json", "--generate", "trades", "--count", "60000", "--seed", "7", "--start", "2026-01-31T09:30:08.500Z", "--output", "json"];
@@ -137,6 +139,7 @@ public sealed class RunTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Quick")]
     public async Task Run_AGridJobWithVolunteers_ShowsItsRowsAndLeavesNoneBehind()
     {
         Directory.CreateDirectory(Path.Combine(_folder, "data", "genomes"));

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace Pipeline.EndToEnd.Documentation;
 
 /// <summary>What stands in the Markdown files besides commands that are executed.</summary>
+[Trait("Tier", "Quick")]
 public sealed partial class BlocksTests(ITestOutputHelper output)
 {
     // What each is held to. 'sh' and 'bash' are executed by CommandsTests.

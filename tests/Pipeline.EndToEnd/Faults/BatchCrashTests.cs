@@ -20,10 +20,20 @@ public sealed class BatchCrashTests(ITestOutputHelper output) : IDisposable
     private readonly SalesSpecs _sales = new();
     private string _byShop = ByShop;
 
-    [SkippableTheory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Jobs_HostKilledAgainAndAgain_GiveDuckDbsOwnAnswersAndRepeatNoCommittedTask(bool overBlobs)
+    public void Dispose()
+    {
+        _sales.Dispose();
+        _folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    [Trait("Tier", "Quick")]
+    public Task Jobs_HostKilledAgainAndAgain_GiveDuckDbsOwnAnswersAndRepeatNoCommittedTask() => CrashAsync(overBlobs: false);
+
+    [SkippableFact]
+    public Task Jobs_HostKilledOverBlobs_GiveDuckDbsOwnAnswersAndRepeatNoCommittedTask() => CrashAsync(overBlobs: true);
+
+    private async Task CrashAsync(bool overBlobs)
     {
         var random = new Random(Seeds.Next(output, overBlobs ? 1 : 0));
         var kills = Kills.Of(AllKills);
@@ -78,12 +88,6 @@ public sealed class BatchCrashTests(ITestOutputHelper output) : IDisposable
         var copyCheck = $$"""{ "kind": "batch", "name": "check", "tables": { "copies": "copies-{{jobs.Round}}" }, "query": "select count(*) as n, count(distinct id) as ids, sum(price) as total from copies" }""";
         await asking.EnsureSubmittedAsync("check", copyCheck, limit.Token);
         Assert.Equal(_sales.Answer($"select count(*) as n, count(distinct id) as ids, sum(price) as total from ({Copied})"), await asking.RowsAsync("check", limit.Token));
-    }
-
-    public void Dispose()
-    {
-        _sales.Dispose();
-        _folder.Delete(recursive: true);
     }
 
     private static void AssertNoneBeganAgain(ServedHost host, IReadOnlySet<CommittedActivity> committed) =>

@@ -18,6 +18,7 @@ public sealed class ResidencyJobTests(RegionalApps apps) : IClassFixture<Regiona
     public void Dispose() => _data.Dispose();
 
     [Fact]
+    [Trait("Tier", "Quick")]
     public async Task Job_DataThatMayBeHere_RunsAndItsResultCarriesThePolicyOn()
     {
         var app = await apps.InAsync("West Europe");

@@ -12,6 +12,7 @@ public sealed class SimulationJobTests(OneApp one) : IClassFixture<OneApp>
     private readonly RunningApp _app = one.App;
 
     [Fact]
+    [Trait("Tier", "Quick")]
     public async Task ShallowWater_OnTwoHosts_GivesFiguresFieldsFramesAndAnAnimation()
     {
         var id = await _app.SubmitAsync("""

@@ -37,6 +37,7 @@ public sealed class BlobObjectStoreTests(AzuriteFixture fixture) : ObjectStoreCo
     }
 
     [SkippableFact]
+    [Trait("Tier", "Quick")]
     public async Task Write_ContainerDeletedSinceTheLastWrite_MakesItAgain()
     {
         await WriteAsync("a", "x");
@@ -49,6 +50,7 @@ public sealed class BlobObjectStoreTests(AzuriteFixture fixture) : ObjectStoreCo
     [SkippableTheory]
     [InlineData(100)]
     [InlineData(20_000_000)]
+    [Trait("Tier", "Quick")]
     public async Task WriteIfAbsent_AnswerLostOnTheWay_IsNotTakenForAnotherWriter(int length)
     {
         var options = new BlobClientOptions { Retry = { Delay = TimeSpan.FromMilliseconds(1) } };
@@ -70,6 +72,7 @@ public sealed class BlobObjectStoreTests(AzuriteFixture fixture) : ObjectStoreCo
     }
 
     [SkippableFact]
+    [Trait("Tier", "Quick")]
     public async Task EveryMethod_WrongKey_SaysThatAccessWasDenied()
     {
         var wrongKey = new string('A', 86) + "==";

@@ -19,10 +19,14 @@ public sealed class StreamCrashTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    [SkippableTheory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Streams_HostKilledAgainAndAgain_GiveWhatABatchQueryGives(bool blobs)
+    [Fact]
+    [Trait("Tier", "Quick")]
+    public Task Streams_HostKilledAgainAndAgain_GiveWhatABatchQueryGives() => CrashAsync(blobs: false);
+
+    [SkippableFact]
+    public Task Streams_HostKilledOverBlobs_GiveWhatABatchQueryGives() => CrashAsync(blobs: true);
+
+    private async Task CrashAsync(bool blobs)
     {
         var random = new Random(Seeds.Next(output));
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(5));

@@ -26,6 +26,7 @@ public sealed class TrainingJobTests : IAsyncLifetime
     public async Task DisposeAsync() => await App.DisposeAsync();
 
     [Fact]
+    [Trait("Tier", "Quick")]
     public async Task Run_ImagesWithAConvolution_MakesAModelThatIsAskedPromotedAndDeleted()
     {
         var id = await App.SubmitAsync(Shapes.Spec());
