@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -30,6 +31,10 @@ public sealed record BatchPlan(
 {
     /// <summary>How many threads a task has.</summary>
     public int Threads { get; init; } = 1;
+
+    /// <summary>What the query reads of the dataset that it writes; null if it does not read that dataset's latest version.</summary>
+    [JsonInclude]
+    internal OutputRead? OutputRead { get; init; }
 
     /// <summary>The columns of the result's files: the query's, and those of the model.</summary>
     internal IReadOnlyList<ColumnSchema> Written() => Score is null ? ResultColumns : [.. ResultColumns, .. Score.Columns];

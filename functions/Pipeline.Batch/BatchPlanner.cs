@@ -86,6 +86,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             score)
         {
             Threads = stages.Count == 0 && tables.Any(t => t.IsLocal) ? Shares(spec, tables).ParallelTasks : 1,
+            OutputRead = OutputRead.Of(spec, tables, query.Reads),
         };
     }
 

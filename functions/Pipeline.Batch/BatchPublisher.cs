@@ -50,7 +50,9 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
             var added = await WriteAsync(plan, run, output, partitionBy, files, cancellationToken);
             try
             {
-                await tables.CommitAsync(output.Dataset, table => Change(plan, run, output, partitionBy, added, table), cancellationToken, replacesAll: output.Mode == BatchOutputSpec.Replace);
+                await tables.CommitAsync(
+                    output.Dataset, table => ChangeAsync(plan, run, output, partitionBy, added, table, cancellationToken),
+                    cancellationToken, replacesAll: output.Mode == BatchOutputSpec.Replace);
             }
             catch (Exception e) when (e is SpecException or StorageException { MayHeal: false })
             {
@@ -77,8 +79,10 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         }
     }
 
-    private static TableChange? Change(
-        BatchPlan plan, JobRun run, BatchOutputSpec output, IReadOnlyList<string> partitionBy, IReadOnlyList<DeltaAdd> added, DeltaSnapshot? table)
+    private async Task<TableChange?> ChangeAsync(
+        BatchPlan plan, JobRun run, BatchOutputSpec output, IReadOnlyList<string> partitionBy, IReadOnlyList<DeltaAdd> added,
+        DeltaSnapshot? table,
+        CancellationToken cancellationToken)
     {
         if (table is not null && Knows(table, $"{run.JobId}~{run.Run}-")) return null; // An earlier attempt has committed.
         var live = table?.Files.Values.ToList() ?? [];
@@ -88,11 +92,18 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
             throw new SpecException([PartitionFault(output, table.Metadata.PartitionColumns, null) ?? Occupied(output)]);
         // What an earlier run of this job has written goes in any mode: a job that is started again does not double its rows.
         var whole = output.Mode == BatchOutputSpec.Replace || others.Count == 0;
-        var values = added.Select(Partition).ToHashSet(StringComparer.Ordinal);
-        var removed = whole ? live : [.. live.Where(f => IsOf(run.JobId, f.Path) || (output.Mode == BatchOutputSpec.ReplacePartitions && values.Contains(Partition(f))))];
+        var values = added.Select(file => Partition(file.PartitionValues)).ToHashSet(StringComparer.Ordinal);
+        if (plan.OutputRead is { } read)
+            await read.CheckAsync(listing.Log, table, output, IsReplaced, cancellationToken);
+        var removed = whole ? live : [.. live.Where(f => IsOf(run.JobId, f.Path) || IsReplaced(f.PartitionValues))];
         return new TableChange("WRITE") { Added = added, Removed = removed, Columns = ParquetCarrier.WithStoredNames(plan.Written()), PartitionBy = partitionBy, IsWhole = whole };
 
-        string Partition(DeltaAdd file) => string.Join('\0', partitionBy.Select(p => SqlText.LiteralOrNull(file.PartitionValues.GetValueOrDefault(p))));
+        bool IsReplaced(IReadOnlyDictionary<string, string?> partition) =>
+            output.Mode == BatchOutputSpec.Replace
+                || (output.Mode == BatchOutputSpec.ReplacePartitions && values.Contains(Partition(partition)));
+
+        string Partition(IReadOnlyDictionary<string, string?> partition) =>
+            string.Join('\0', partitionBy.Select(p => SqlText.LiteralOrNull(partition.GetValueOrDefault(p))));
     }
 
     private async Task<IReadOnlyList<string>> PartitionColumnsAsync(BatchOutputSpec output, CancellationToken cancellationToken) =>

@@ -21,8 +21,9 @@ public partial class PipelineClient
     /// <exception cref="PipelineException">The app rejected the file; the message gives the reason.</exception>
     public async Task<DatasetView> UploadAsync(string dataset, string file, TextOptions? text = null, bool replace = false, CancellationToken cancellationToken = default)
     {
-        await SendFileAsync(dataset, Path.GetFileName(file), file, replace, text ?? TextOptions.None, _ => { }, cancellationToken).ConfigureAwait(false);
-        var (view, job) = await CompleteUploadAsync(dataset, replace, cancellationToken).ConfigureAwait(false);
+        var upload = new DatasetUpload(dataset, text ?? TextOptions.None, replace);
+        await SendFileAsync(upload, Path.GetFileName(file), file, _ => { }, cancellationToken).ConfigureAwait(false);
+        var (view, job) = await CompleteUploadAsync(upload, cancellationToken).ConfigureAwait(false);
         if (job is null)
             return view!;
         var ended = await WaitAsync(job.Id, cancellationToken: cancellationToken).ConfigureAwait(false);
@@ -31,33 +32,32 @@ public partial class PipelineClient
     }
 
     /// <summary>Writes one file of a dataset, a large one in parts: an attempt goes on where an earlier one has ended.</summary>
-    /// <param name="dataset">The dataset's name.</param>
+    /// <param name="upload">The upload that the file belongs to.</param>
     /// <param name="path">The file's path in it.</param>
     /// <param name="file">The file here.</param>
-    /// <param name="waits">Whether it counts only when the upload is closed.</param>
-    /// <param name="text">What a text file does not say by itself.</param>
     /// <param name="onBytes">Is told the bytes of every piece that has gone out.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    internal async Task<UploadedFile> SendFileAsync(string dataset, string path, string file, bool waits, TextOptions text, Action<long> onBytes, CancellationToken cancellationToken)
+    internal async Task<UploadedFile> SendFileAsync(
+        DatasetUpload upload, string path, string file, Action<long> onBytes, CancellationToken cancellationToken)
     {
         var length = new FileInfo(file).Length;
         if (length <= PartBytes)
         {
             using var body = new FileUpload(file, 0, length, bytes => onBytes(bytes));
-            return await UploadFileAsync(dataset, path, body, null, waits, text, cancellationToken).ConfigureAwait(false);
+            return await UploadFileAsync(upload, path, body, null, cancellationToken).ConfigureAwait(false);
         }
         string sha256;
         var content = File.OpenRead(file);
         await using (content.ConfigureAwait(false))
             sha256 = Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancellationToken).ConfigureAwait(false));
-        var offset = await GetPartsAsync(dataset, sha256, cancellationToken).ConfigureAwait(false);
+        var offset = await GetPartsAsync(upload.Dataset, sha256, cancellationToken).ConfigureAwait(false);
         onBytes(offset);
         for (; offset < length; offset += PartBytes)
         {
             using var part = new FileUpload(file, offset, Math.Min(PartBytes, length - offset), bytes => onBytes(bytes));
-            await UploadPartAsync(dataset, sha256, offset, part, cancellationToken).ConfigureAwait(false);
+            await UploadPartAsync(upload.Dataset, sha256, offset, part, cancellationToken).ConfigureAwait(false);
         }
-        return await UploadFileAsync(dataset, path, null, sha256, waits, text, cancellationToken).ConfigureAwait(false);
+        return await UploadFileAsync(upload, path, null, sha256, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Lists all datasets.</summary>
@@ -65,17 +65,18 @@ public partial class PipelineClient
         SendAsync(HttpMethod.Get, "api/datasets", null, ClientJson.Default.DatasetViewArray, cancellationToken);
 
     /// <summary>Writes one file of a dataset.</summary>
-    /// <param name="dataset">The dataset's name.</param>
+    /// <param name="upload">The upload that the file belongs to.</param>
     /// <param name="path">The file's path in it, with <c>/</c> between folders.</param>
     /// <param name="file">Its bytes; null where they have been sent in parts.</param>
     /// <param name="sha256">The checksum of those parts.</param>
-    /// <param name="waits">Whether the file counts only when the upload is closed.</param>
-    /// <param name="text">What a text file does not say by itself.</param>
     /// <param name="cancellationToken">Gives up; the app keeps no partial file.</param>
-    internal Task<UploadedFile> UploadFileAsync(string dataset, string path, HttpContent? file, string? sha256, bool waits, TextOptions text, CancellationToken cancellationToken = default)
+    internal Task<UploadedFile> UploadFileAsync(
+        DatasetUpload upload, string path, HttpContent? file, string? sha256, CancellationToken cancellationToken = default)
     {
-        var query = string.Join('&', new[] { waits ? "wait=1" : null, sha256 is null ? null : $"sha256={sha256}" }.OfType<string>().Concat(text.ToQuery()));
-        return SendAsync(HttpMethod.Put, FilePath(dataset, path) + (query.Length > 0 ? $"?{query}" : ""), file, ClientJson.Default.UploadedFile, cancellationToken);
+        // Version 1.0 of the app knows only 'wait'.
+        var own = new[] { upload.Replaces ? "wait=1" : null, sha256 is null ? null : $"sha256={sha256}" }.OfType<string>();
+        var query = Query([.. upload.ToQuery(), .. own, .. upload.Text.ToQuery()]);
+        return SendAsync(HttpMethod.Put, FilePath(upload.Dataset, path) + query, file, ClientJson.Default.UploadedFile, cancellationToken);
     }
 
     /// <summary>Shows what an upload would make of a file, or of the beginning of a text file.</summary>
@@ -93,7 +94,21 @@ public partial class PipelineClient
     /// <summary>Completes an upload, which makes its data available.</summary>
     /// <returns>The dataset, or the job that imports the files.</returns>
     public Task<(DatasetView? Dataset, JobAccepted? Job)> CompleteUploadAsync(string dataset, bool replace = false, CancellationToken cancellationToken = default) =>
-        ExchangeAsync<(DatasetView?, JobAccepted?)>(HttpMethod.Post, $"{DatasetPath(dataset)}/complete{(replace ? "?replace=1" : "")}", null, async (response, token) =>
+        CompleteUploadAsync(new DatasetUpload(dataset, TextOptions.None, replace) { Id = null }, cancellationToken);
+
+    /// <summary>Deletes the files of an upload that will not be completed.</summary>
+    internal Task AbortUploadAsync(DatasetUpload upload, CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Delete, $"{DatasetPath(upload.Dataset)}/uploads/{upload.Id}", null, cancellationToken);
+
+    /// <summary>Makes a dataset that Pipeline 1.0 wrote readable by other engines.</summary>
+    public Task<DatasetView> RepairDatasetAsync(string dataset, CancellationToken cancellationToken = default) =>
+        SendAsync(HttpMethod.Post, $"{DatasetPath(dataset)}/repair", null, ClientJson.Default.DatasetView, cancellationToken);
+
+    /// <summary>Completes one upload.</summary>
+    internal Task<(DatasetView? Dataset, JobAccepted? Job)> CompleteUploadAsync(
+        DatasetUpload upload, CancellationToken cancellationToken) =>
+        ExchangeAsync<(DatasetView?, JobAccepted?)>(
+            HttpMethod.Post, $"{DatasetPath(upload.Dataset)}/complete{Query([.. upload.ToQuery()])}", null, async (response, token) =>
             response.StatusCode == HttpStatusCode.Accepted ? (null, await ReadAsync(response, ClientJson.Default.JobAccepted, token).ConfigureAwait(false)) : (await ReadAsync(response, ClientJson.Default.DatasetView, token).ConfigureAwait(false), null), cancellationToken);
 
     /// <summary>Gets a dataset, including its columns.</summary>
@@ -113,6 +128,8 @@ public partial class PipelineClient
         SendAsync(HttpMethod.Delete, path is null ? DatasetPath(dataset) : FilePath(dataset, path), null, cancellationToken);
 
     private protected string DatasetPath(string name) => $"api/datasets/{Segment(name, "dataset name")}";
+
+    private static string Query(string[] parameters) => parameters.Length == 0 ? "" : $"?{string.Join('&', parameters)}";
 
     private string FilePath(string dataset, string path) => $"{DatasetPath(dataset)}/files/{string.Join('/', path.Split('/').Select(Uri.EscapeDataString))}";
 }

@@ -77,7 +77,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         string path,
         CancellationToken cancellationToken)
     {
-        await remover.RemoveFileAsync(name, WithSlashes(path), cancellationToken);
+        await remover.RemoveFileAsync(name, FilePaths.Of(request, path), cancellationToken);
         return new NoContentResult();
     }
 
@@ -145,7 +145,11 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Function("UploadDatasetFile")]
     [RequiresRole(Role.Submitter)]
     [Query("sha256", "The checksum of a file whose parts have been uploaded; the request then has no body.")]
-    [Query("wait", "1: the file is added only when the upload is completed. Always so for a versioned dataset.", 0, 1, 0)]
+    [Query("upload", UploadId.Description + " The file is added when that upload is completed.")]
+    [Query("replace", "1: the upload will replace the dataset, so a text file is not read with the dataset's types.", 0, 1, 0)]
+    [Query("wait",
+        "1: the file is added only when the upload is completed. Always so once a job, a stream or a replacement has written the dataset.",
+        0, 1, 0)]
     [TakesTable]
     [Takes("application/octet-stream")]
     [Answers(201, typeof(UploadedFile))]
@@ -157,20 +161,25 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
-        path = WithSlashes(path);
-        var waits = Responses.Number(request.Query, "wait", 0, 1) == 1;
-        var text = TakesTableAttribute.Read(request.Query);
+        path = FilePaths.Of(request, path);
         string? hint = null;
+        var options = new UploadOptions(
+            TakesTableAttribute.Read(request.Query), Responses.Number(request.Query, "wait", 0, 1) == 1, found => hint = found)
+        {
+            Id = UploadId.Read(request.Query),
+            Replaces = Responses.Number(request.Query, "replace", 0, 1) == 1,
+        };
         if (request.Query["sha256"].ToString() is not { Length: > 0 } sha256)
-            return Uploaded(await writer.WriteAsync(name, path, request.Body, cancellationToken, waits, text, found => hint = found));
+            return Uploaded(await writer.WriteAsync(name, path, request.Body, options, cancellationToken));
         await using var whole = await parts.OpenAsync(name, sha256, cancellationToken);
         ObjectInfo written;
         try
         {
             // A large text is the work of a job, which begins when the upload is closed; without a task hub there are no jobs.
             var isLater = client is not null && TableFile.Is(path);
-            if (isLater) await receipts.ExpectAsync(DatasetWriter.TargetOf(name, path), text, waits, cancellationToken);
-            written = isLater ? await writer.KeepAsync(name, path, whole, cancellationToken) : await writer.WriteLargeAsync(name, path, whole, cancellationToken, waits, text, found => hint = found);
+            if (isLater) await receipts.ExpectAsync(DatasetWriter.TargetOf(name, path), options.Text, options.IsHeld, cancellationToken);
+            written = isLater ? await writer.KeepAsync(name, path, whole, cancellationToken)
+                : await writer.WriteLargeAsync(name, path, whole, options, cancellationToken);
         }
         catch (InvalidDataException e)
         {
@@ -188,6 +197,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     /// <summary>Completes an upload: its files are added atomically. Large text files are imported by a job: 202 with its URL.</summary>
     [Function("CompleteDataset")]
     [RequiresRole(Role.Submitter)]
+    [Query("upload", UploadId.Description + " Without it, the files that were uploaded without an id are added.")]
     [Query("replace", "1: the uploaded files replace all existing data in the dataset.", 0, 1, 0)]
     [Answers(200, typeof(DatasetView))]
     [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
@@ -199,19 +209,32 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         CancellationToken cancellationToken)
     {
         var replace = Responses.Number(request.Query, "replace", 0, 1) == 1;
+        var upload = UploadId.Read(request.Query);
         await receipts.ReleaseAsync(name, cancellationToken);
         if (client is not null && (await receipts.FindAsync(name, cancellationToken)).Count > 0)
         {
-            var hasOthers = await writer.JoinAsync(name, replace, cancellationToken) > 0;
+            var hasOthers = await writer.Completer.CompleteAsync(name, upload, replace, cancellationToken) > 0;
             if (await imports.StartAsync(client, name, replace && !hasOthers, cancellationToken) is { } id) return JobsFunctions.Accepted(request, client, id, ImportJobKind.Name);
         }
 
-        await writer.CompleteAsync(name, cancellationToken, replace);
+        await writer.CompleteAsync(name, upload, replace, cancellationToken);
         return Responses.Ok(await datasets.DescribeAsync(name, cancellationToken));
     }
 
-    // Generated clients write a path as one part of the address.
-    private static string WithSlashes(string path) => path.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+    /// <summary>Aborts an upload: deletes its files, unless it has been completed.</summary>
+    [Function("AbortUpload")]
+    [RequiresRole(Role.Submitter)]
+    [Answers(204)]
+    [MayFail(ProblemTypes.InvalidRequest)]
+    public async Task<IActionResult> AbortAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/datasets/{name}/uploads/{upload}")] HttpRequest request,
+        string name,
+        string upload,
+        CancellationToken cancellationToken)
+    {
+        await writer.Completer.AbortAsync(name, UploadId.Check(upload), cancellationToken);
+        return new NoContentResult();
+    }
 }
 
 /// <summary>What a dataset held when an upload to it was over; written to <c>jobs/uploads/{dataset}/{fingerprint}.json</c>.</summary>

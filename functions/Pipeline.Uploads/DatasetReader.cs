@@ -12,9 +12,29 @@ public sealed class DatasetReader(DatasetCatalog catalog, ParquetFetcher fetcher
     /// <inheritdoc cref="DatasetCatalog.OpenAsync" path="/exception"/>
     public async Task<IReadOnlyList<DatasetFileView>> FilesAsync(string name, int top, CancellationToken cancellationToken)
     {
-        var dataset = await catalog.OpenAsync(name, cancellationToken);
-        return [.. dataset.Files.Take(top).Select(f => new DatasetFileView(
-            DatasetUploads.ShownName(f.Object.Path)[(name.Length + 1)..], Partition(dataset, f), f.Rows, f.Object.Length, f.Footer.RowGroups.Count, f.Object.LastModified))];
+        var snapshot = await catalog.FindAsync(name, cancellationToken);
+        var first = snapshot.Files.Take(top).ToList();
+        var dataset = new Dataset(name, snapshot.Columns, snapshot.PartitionColumns, await catalog.LoadAsync(first, cancellationToken));
+        var views = new List<DatasetFileView>();
+        foreach (var (file, entry) in dataset.Files.Zip(first.Select(file => file.Entry)))
+        {
+            var path = DatasetUploads.ShownName(file.Object.Path)[(name.Length + 1)..];
+            views.Add(new DatasetFileView(
+                path, Partition(dataset, file), file.Rows, file.Object.Length, file.Footer.RowGroups.Count, file.Object.LastModified)
+            {
+                Sources = entry?.Tags is null || UploadOrigin.StreamOf(entry) is not null ? null
+                    : await SourcesAsync(name, entry, cancellationToken),
+            });
+        }
+        return views;
+    }
+
+    private async Task<IReadOnlyList<DatasetFileSource>?> SourcesAsync(string dataset, DeltaAdd file, CancellationToken cancellationToken)
+    {
+        var sources = (await UploadOrigin.PartsAsync(catalog.Store, dataset, file, cancellationToken)).Where(part => part.Name is not null)
+            .Select(part => new DatasetFileSource(part.Name!, part.Bytes, DateTimeOffset.FromUnixTimeMilliseconds(part.ModificationTime)))
+            .ToList();
+        return sources.Count == 0 ? null : sources;
     }
 
     /// <summary>The first rows of a dataset.</summary>

@@ -23,11 +23,14 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
         var isKnown = false;
         if (!DeltaPath.IsOfLog(target) && await listing.Log.FindAsync(dataset, cancellationToken) is not null)
         {
-            await tables.CommitAsync(dataset, table =>
+            HashSet<string> names = [path, DatasetFolders.DataName(path)];
+            await tables.CommitAsync(dataset, async table =>
             {
-                var files = table?.Files.Values.Where(f => DeltaPath.ToObject(dataset, f.Path) is var file && (file == target || DatasetUploads.ShownName(file) == target)).ToList() ?? [];
-                isKnown |= files.Count > 0;
-                return files.Count == 0 ? null : new TableChange("DELETE") { Removed = files };
+                if (table is null) return null;
+                var (removed, added) = await UploadOrigin.RemoveAsync(store, tables.Rewriter, table, names, cancellationToken);
+                removed = [.. removed.Union(table.Files.Values.Where(file => Uri.UnescapeDataString(file.Path) == path))];
+                isKnown |= removed.Count > 0;
+                return removed.Count == 0 ? null : new TableChange("DELETE") { Removed = removed, Added = added };
             }, cancellationToken);
         }
 

@@ -65,9 +65,10 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
     {
         try
         {
-            await writer.JoinAsync(dataset, replace: false, cancellationToken);
+            foreach (var reason in await writer.Completer.CommitUnattendedAsync(dataset, cancellationToken))
+                logger.LogWarning("Files uploaded to dataset '{Dataset}' could not be added: {Reason}", dataset, reason);
         }
-        catch (StorageException e) when (!e.MayHeal)
+        catch (StorageException e) when (!e.MayHeal && e is not (ObjectNotFoundException or ConditionFailedException))
         {
             logger.LogWarning("Files uploaded to dataset '{Dataset}' could not be added: {Reason}", dataset, e.Message);
             return;

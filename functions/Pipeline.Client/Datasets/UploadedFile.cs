@@ -8,7 +8,17 @@ namespace Pipeline.Uploads;
 /// <param name="RowGroups">The number of row groups.</param>
 /// <param name="ModifiedAt">When the file was last written.</param>
 public sealed record DatasetFileView(
-    string Path, IReadOnlyDictionary<string, string?> Partition, long Rows, long Bytes, int RowGroups, DateTimeOffset ModifiedAt);
+    string Path, IReadOnlyDictionary<string, string?> Partition, long Rows, long Bytes, int RowGroups, DateTimeOffset ModifiedAt)
+{
+    /// <summary>The uploaded files whose rows it holds, if it was converted, compacted or rewritten; otherwise null.</summary>
+    public IReadOnlyList<DatasetFileSource>? Sources { get; init; }
+}
+
+/// <summary>An uploaded file whose rows are in a data file. Uploading or deleting it by this path replaces or deletes those rows.</summary>
+/// <param name="Path">The path within the dataset.</param>
+/// <param name="Bytes">Its size as Parquet.</param>
+/// <param name="ModifiedAt">When it was uploaded.</param>
+public sealed record DatasetFileSource(string Path, long Bytes, DateTimeOffset ModifiedAt);
 
 /// <summary>An uploaded file.</summary>
 /// <param name="Container">The container that stores the file.</param>

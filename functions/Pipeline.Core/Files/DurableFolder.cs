@@ -8,6 +8,7 @@ internal static class DurableFolder
     private const int NoEntry = 2;
     private const int Exists = 17;
     private const int CrossDevice = 18;
+    private const int InvalidArgument = 22;
     private const int MostAttempts = 100;
 
     /// <summary>Makes a folder and those above it.</summary>
@@ -96,9 +97,16 @@ internal static class DurableFolder
     {
         if (OperatingSystem.IsWindows()) return;
         var descriptor = open(folder, 0);
-        if (descriptor < 0) return; // gone again
-        _ = fsync(descriptor);
-        _ = close(descriptor);
+        var error = descriptor < 0 || fsync(descriptor) != 0 ? Marshal.GetLastPInvokeError() : 0;
+        if (descriptor >= 0) _ = close(descriptor);
+        ThrowIfFlushFailed(folder, error);
+    }
+
+    /// <summary>Throws for the <c>errno</c> of a flush, unless the folder is gone or its file system cannot flush folders at all.</summary>
+    internal static void ThrowIfFlushFailed(string folder, int error)
+    {
+        if (error is not (0 or NoEntry or InvalidArgument) && error != (OperatingSystem.IsMacOS() ? 45 : 95)) // ENOTSUP
+            throw new IOException($"Cannot flush the folder '{folder}' to disk: {Marshal.GetPInvokeErrorMessage(error)}", error);
     }
 
     /// <summary>Whether a file system takes no changes.</summary>

@@ -97,9 +97,12 @@ public sealed class DatasetCompactor(
     }
 
     /// <summary>Ends a compaction, and removes files that no version needs any more.</summary>
-    public async Task FinishAsync(string dataset, string id, CancellationToken ct)
+    public Task FinishAsync(string dataset, string id, CancellationToken ct) => FinishAsync(dataset, id, TimeSpan.Zero, ct);
+
+    /// <summary>Ends a compaction, and retains the files that left the table within a grace period.</summary>
+    internal async Task FinishAsync(string dataset, string id, TimeSpan grace, CancellationToken ct)
     {
-        if (await listing.Log.FindAsync(dataset, ct) is { } table) await listing.Upkeep.VacuumAsync(table, ct);
+        if (await listing.Log.FindAsync(dataset, ct) is { } table) await listing.Upkeep.VacuumAsync(table, ct, grace);
         await store.DeleteAsync(DatasetFolders.Container, CompactionFiles.Plan(dataset, id), ct);
     }
 
@@ -122,7 +125,8 @@ public sealed class DatasetCompactor(
         var groups =
             from file in table.Files.Values
             where file.Size < options.TargetBytes / 2 && !DatasetFolders.IsOfOldStream(DeltaPath.ToObject(dataset, file.Path))
-            group file by (Folder: string.Join('\0', table.Metadata.PartitionColumns.Select(p => SqlText.LiteralOrNull(file.PartitionValues.GetValueOrDefault(p)))), Writer: FileOrigin.WriterOf(file)) into small
+            group file by (Folder: string.Join('\0', table.Metadata.PartitionColumns.Select(
+                p => SqlText.LiteralOrNull(file.PartitionValues.GetValueOrDefault(p)))), Writer: UploadOrigin.StreamOf(file)) into small
             where small.Count() >= options.MinFiles
             select small.OrderBy(f => f.ModificationTime).ThenBy(f => f.Path, StringComparer.Ordinal);
         var targets = new List<CompactionPlan.Target>();

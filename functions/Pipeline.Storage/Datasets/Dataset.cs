@@ -23,6 +23,9 @@ public sealed record Dataset(
 public sealed record DatasetSnapshot(
     string Name, long? Version, IReadOnlyList<DatasetColumn> Columns, IReadOnlyList<string> PartitionColumns, IReadOnlyList<SnapshotFile> Files)
 {
+    /// <summary>The id in its log, which changes when the dataset is deleted and created again; null for a plain folder.</summary>
+    internal string? TableId { get; init; }
+
     /// <summary>The dataset as a table of a query.</summary>
     public TableSchema Table(string name) => Columns.ToTable(name, PartitionColumns);
 }
@@ -44,6 +47,9 @@ public sealed record SnapshotFile(ObjectInfo Object, IReadOnlyList<string?> Part
 
     /// <summary>The rows that are deleted; null for none.</summary>
     public DeletionVector? Deletes { get; init; }
+
+    /// <summary>Its entry in the log; null in a plain folder.</summary>
+    internal DeltaAdd? Entry { get; init; }
 
     /// <summary>Its footer, where it was read to know the dataset's columns.</summary>
     internal ParquetFooter? Footer { get; init; }

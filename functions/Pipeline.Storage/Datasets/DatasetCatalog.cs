@@ -102,7 +102,9 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         if (dataset.IsPast)
         {
             return SnapshotOf(latest is null
-                ? throw new StorageException($"Dataset '{name}' has no versions yet: it is a plain folder. Versioning starts with the first change by a job, a stream or an upload.")
+                ? throw new StorageException(
+                    $"Dataset '{name}' has no versions yet: it is a plain folder. "
+                    + "It becomes a table when its upload is complete, or when a job or a stream writes to it.")
                 : await listing.Log.ReadAsync(latest, dataset, ct));
         }
 
@@ -119,6 +121,12 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             }
         }
     }
+
+    /// <summary>The store that has the datasets.</summary>
+    internal IObjectStore Store => store;
+
+    /// <summary>Reads and caches Parquet footers.</summary>
+    internal FooterReader Footers => footers;
 
     /// <summary>Whether a file lies on a disk of this machine.</summary>
     internal bool IsLocal(SnapshotFile file) => store.LocalPath(file.Object.Container, file.Object.Path) is not null;
@@ -149,7 +157,11 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             {
                 Statistics = f.Stats,
                 Deletes = f.DeletionVector,
-            }).OrderBy(f => f.Object.Path, StringComparer.Ordinal)]);
+                Entry = f,
+            }).OrderBy(f => f.Object.Path, StringComparer.Ordinal)])
+        {
+            TableId = table.Metadata.Id,
+        };
     }
 
     private async Task<DatasetSnapshot> FindFolderAsync(string name, CancellationToken ct)
@@ -157,6 +169,12 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         var others = new List<string>();
         var objects = await listing.ReadAsync(name, others.Add, ct);
         if (objects.Count == 0) throw await NotFoundAsync(name, others, ct);
+        return await DescribeFolderAsync(name, objects, ct);
+    }
+
+    /// <summary>Some files of a plain folder as a dataset.</summary>
+    internal async Task<DatasetSnapshot> DescribeFolderAsync(string name, IReadOnlyList<ObjectInfo> objects, CancellationToken ct)
+    {
         var (partitionColumns, values) = PartitionColumns.Read(name, objects);
         var files = await LoadAsync([.. objects.Select((o, i) => new SnapshotFile(o, values[i]))], ct);
         return new DatasetSnapshot(

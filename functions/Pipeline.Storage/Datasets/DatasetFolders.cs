@@ -70,7 +70,8 @@ public static partial class DatasetFolders
     }
 
     /// <summary>Whether a file has a name that streams gave before datasets had logs: it says what the file holds.</summary>
-    internal static bool IsOfOldStream(string path) => Streamed().IsMatch(path) || CompactionFiles.IsCompacted(path);
+    internal static bool IsOfOldStream(string path) =>
+        DatasetUploads.ShownName(path) is var name && (Streamed().IsMatch(name) || CompactionFiles.IsCompacted(name));
 
     [GeneratedRegex(@"~[0-9a-f]{12}(?:-[0-9]+)?\.parquet$")]
     private static partial Regex TableFile();

@@ -33,7 +33,8 @@ internal static class DatasetSchema
             }
         }
 
-        var faults = columns.Where(c => !Settle(c, files)).ToList();
+        foreach (var column in columns) column.Type = TypeOf(column.Name, column.Types.Keys, files, IsInferred);
+        var faults = columns.Where(c => c.Type is null).ToList();
         if (faults.Count > 0) throw Mismatch(dataset, faults);
         var nullable = files.SelectMany(f => f.Footer.Columns).Where(c => c.Nullable).Select(c => c.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         var counts = files.SelectMany(f => f.Footer.Columns).CountBy(c => c.Name, StringComparer.OrdinalIgnoreCase).ToDictionary(StringComparer.OrdinalIgnoreCase);
@@ -46,16 +47,46 @@ internal static class DatasetSchema
 
     private static DatasetColumn Partition(string name, IReadOnlyCollection<string?> values) => new(name, HivePartition.TypeOf(values), values.Contains(null));
 
-    private static bool Settle(Column column, IReadOnlyList<DatasetFile> files)
+    /// <summary>The type that holds a column's values in all files without loss; null if there is none.</summary>
+    /// <param name="name">The column.</param>
+    /// <param name="types">Its types in the files.</param>
+    /// <param name="files">The files.</param>
+    /// <param name="isInferred">Whether a file's types were inferred from text, so that its integers may be codes such as <c>123</c> beside
+    /// <c>A7</c>.</param>
+    public static string? TypeOf(
+        string name, IEnumerable<string> types, IReadOnlyList<DatasetFile> files, Func<DatasetFile, bool> isInferred)
     {
-        column.Type = column.Types.Keys.Aggregate((string?)null, (type, next) => type is null ? next : type.Length == 0 ? type : CommonType.Of(type, next) ?? "");
-        if (column.Type!.Length > 0) return true;
-        // Many programs write a column of nulls alone, or one of whole numbers with a gap, in another type than the rest.
-        var types = column.Types.Keys.Where(type => !files.All(f => HasOnlyNulls(f, column.Name, type))).ToList();
-        column.Type = types.Aggregate((string?)null, (type, next) => type is null ? next : type.Length == 0 ? type : CommonType.Of(type, next) ?? "");
-        if (column.Type is { Length: 0 } && types.TrueForAll(type => type is "FLOAT" or "DOUBLE" || files.All(f => IsExactAsDouble(f, column.Name, type)))) column.Type = "DOUBLE";
-        return column.Type is { Length: > 0 };
+        if (Common(types) is { } common) return common;
+        // Many programs write a column of nulls, or of integers with a gap, in another type than the rest.
+        var used = types.Where(type => !files.All(f => HasOnlyNulls(f, name, type))).ToList();
+        if (used.Count == 0) return types.First();
+        if (Common(used) is { } ofValues) return ofValues;
+        if (used.TrueForAll(type => type is "FLOAT" or "DOUBLE" || (IsInteger(type) && files.All(f => IsExactAsDouble(f, name, type)))))
+            return "DOUBLE";
+        // Strings never become numbers, but integers become strings beside codes such as 01067.
+        return used.TrueForAll(type => type == "VARCHAR" || IsInteger(type))
+            && (files.All(f => HasOnlyDigits(f, name))
+                || files.All(f => isInferred(f) || used.Where(IsInteger).All(type => HasOnlyNulls(f, name, type))))
+            ? "VARCHAR" : null;
     }
+
+    /// <summary>Whether a file was converted from CSV, JSON or Excel.</summary>
+    public static bool IsInferred(DatasetFile file) =>
+        TableFile.Is(DatasetUploads.ShownName(file.Object.Path)[..^DatasetFolders.Extension.Length]);
+
+    /// <summary>Whether a file has no value in a column.</summary>
+    public static bool HasOnlyNulls(DatasetFile file, string name) =>
+        file.Footer.Columns.Where(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).All(c => HasOnlyNulls(file, name, c.Type));
+
+    private static string? Common(IEnumerable<string> types) =>
+        types.Skip(1).Aggregate((string?)types.First(), (type, next) => type is null ? null : CommonType.Of(type, next));
+
+    private static bool IsInteger(string type) =>
+        type.EndsWith("INT", StringComparison.Ordinal) || type.EndsWith("INTEGER", StringComparison.Ordinal);
+
+    private static bool HasOnlyDigits(DatasetFile file, string name) =>
+        Chunks(file, name, "VARCHAR").All(c => c.Statistics.NullCount == c.Rows
+        || (c.Statistics is { Min: [_, ..] min, Max: { } max } && min.Concat(max).All(char.IsAsciiDigit)));
 
     private static bool HasOnlyNulls(DatasetFile file, string name, string type) =>
         Chunks(file, name, type).All(c => c.Statistics.NullCount == c.Rows);
@@ -73,7 +104,8 @@ internal static class DatasetSchema
 
     private static SchemaMismatchException Mismatch(string dataset, List<Column> faults)
     {
-        var shown = faults.Take(MostDifferencesShown).Select(c => $"column '{c.Name}' is {string.Join(" and ", c.Types.Select(t => $"{t.Key} in '{t.Value.Object.Path}'"))}");
+        var shown = faults.Take(MostDifferencesShown).Select(c => $"column '{c.Name}' is "
+            + string.Join(" and ", c.Types.Select(t => $"{t.Key} in '{DatasetUploads.ShownName(t.Value.Object.Path)}'")));
         var more = faults.Count - MostDifferencesShown;
         return new SchemaMismatchException(
             $"The files of dataset '{dataset}' have incompatible types: {string.Join("; ", shown)}{(more > 0 ? $"; and {more} more" : "")}. " +

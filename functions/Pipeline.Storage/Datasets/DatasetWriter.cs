@@ -3,8 +3,9 @@ using System.Runtime.InteropServices;
 namespace Pipeline.Storage;
 
 /// <summary>
-/// Takes uploads into datasets. Nothing that is not Parquet gets in as data, and nothing replaces a good file but a good file. Files of a plain folder
-/// count at once; those of a dataset with a log when their upload is closed, all in one commit.
+/// Takes uploads into datasets. Nothing that is not Parquet gets in as data, and nothing replaces a good file but a good file. An upload
+/// becomes one version of a Delta table when it is completed. Files that are not held for that are visible at once in a plain folder, and
+/// in a table that only uploads have written.
 /// </summary>
 /// <remarks>Files that programs read by name (<c>.fasta</c>, <c>.mtx</c>, <c>.wav</c>) may lie beside: they are no data of the dataset, but what
 /// has a registered format is looked at likewise.</remarks>
@@ -15,6 +16,8 @@ public sealed class DatasetWriter(
     // Programs compiled against version 1.0 pass null.
     private readonly DatasetPseudonyms _pseudonyms = pseudonyms ?? DatasetPseudonyms.FromEnvironment(store);
 
+    private readonly UploadTarget _target = new(store, listing, catalog);
+
     /// <summary>The constructor of version 1.0. It pseudonymises with the key settings of the environment.</summary>
     [Obsolete("Pass the app's DatasetPseudonyms.")]
     public DatasetWriter(
@@ -23,6 +26,9 @@ public sealed class DatasetWriter(
         : this(store, listing, catalog, tables, formats, DatasetPseudonyms.FromEnvironment(store))
     {
     }
+
+    /// <summary>Commits uploaded files.</summary>
+    internal UploadCompleter Completer => field ??= new(store, listing, catalog, tables, _pseudonyms);
 
     /// <summary>Writes a file of a dataset, whole or not at all.</summary>
     /// <param name="dataset">The dataset, which need not exist yet.</param>
@@ -36,7 +42,12 @@ public sealed class DatasetWriter(
     /// <exception cref="DamagedFileException">The content is not of the format that its name promises; nothing was written.</exception>
     /// <exception cref="CorruptParquetException">The content is no whole Parquet file; nothing was written.</exception>
     /// <exception cref="StorageFullException">There is no room; nothing was written.</exception>
-    public async Task<ObjectInfo> WriteAsync(string dataset, string path, Stream content, CancellationToken ct, bool waits = false, TextOptions? text = null, Action<string>? onHint = null)
+    public Task<ObjectInfo> WriteAsync(string dataset, string path, Stream content, CancellationToken ct, bool waits = false,
+        TextOptions? text = null, Action<string>? onHint = null) =>
+        WriteAsync(dataset, path, content, new UploadOptions(text ?? TextOptions.None, waits, onHint), ct);
+
+    /// <summary>Writes a file of an upload, whole or not at all.</summary>
+    internal async Task<ObjectInfo> WriteAsync(string dataset, string path, Stream content, UploadOptions options, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(content);
         var target = TargetOf(dataset, path);
@@ -56,59 +67,95 @@ public sealed class DatasetWriter(
             return await store.WriteAsync(DatasetFolders.Container, target, received, WriteCondition.None, ct);
         }
 
-        var (parquet, facts) = TableFile.Is(path) ? await TableFile.ConvertAsync(received.Name, target, text ?? TextOptions.None, folder, ct) : (null, null);
-        if (facts?.Hint is { } hint) onHint?.Invoke(hint);
+        var existing = TableFile.Is(path) && options.UsesDatasetTypes ? await _target.FindAsync(dataset, options.Id, ct) : null;
+        var (parquet, facts) = TableFile.Is(path)
+            ? await new TypedConversion(catalog, existing, hidden).ConvertAsync(received.Name, target, options.Text, folder, ct)
+            : (null, null);
+        if (facts?.Hint is { } hint) options.OnHint?.Invoke(hint);
         if (parquet is null) await CheckIsParquetAsync(dataset, path, received, ct);
         if (hidden.Count > 0)
         {
             if (DatasetPseudonyms.HiddenIn(await FooterReader.ReadAsync(parquet ?? received.Name, target, ct), hidden) is { Count: > 0 } before)
-                onHint?.Invoke($"'{path}' already has pseudonyms in {string.Join(", ", before)}. They are left unchanged.");
+                options.OnHint?.Invoke($"'{path}' already has pseudonyms in {string.Join(", ", before)}. They are left unchanged.");
             parquet = await _pseudonyms.ReplaceAsync(parquet ?? received.Name, target, hidden, folder, ct);
         }
 
         await using var file = parquet is null ? received : File.OpenRead(parquet);
         target = DatasetFolders.DataName(target);
-        await FooterReader.ReadAsync(file.Name, name: target, ct);
+        var footer = await FooterReader.ReadAsync(file.Name, name: target, ct);
         file.Position = 0;
-        var table = await listing.Log.FindAsync(dataset, ct);
-        if (hidden.Count > 0 && !waits)
-            return await store.WriteAsync(DatasetFolders.Container, DatasetUploads.PseudonymisedName(target, $"{Guid.NewGuid()}"), file, WriteCondition.None, ct) with { Path = target };
-        if (table is null && !waits)
-            return await store.WriteAsync(DatasetFolders.Container, target, file, WriteCondition.None, ct);
+        if (options.IsHeld || hidden.Count > 0)
+        {
+            var waiting = options.IsHeld ? DatasetUploads.HeldName(target, options.Id)
+                : DatasetUploads.PseudonymisedName(target, $"{Guid.NewGuid()}");
+            return await store.WriteAsync(DatasetFolders.Container, waiting, file, WriteCondition.None, ct) with { Path = target };
+        }
 
-        // A file that readers have stays as it is for them: the new one has a name of its own.
-        var name = DeltaPath.FromObject(dataset, target);
-        var isLive = table?.Files.ContainsKey((name, null)) == true;
-        if (isLive && await store.FindAsync(DatasetFolders.Container, target, ct) is { } there && await IsSameAsync(there, file, ct)) return there;
+        var table = await listing.Log.FindAsync(dataset, ct);
+        if (table is null)
+            await _target.CheckAsync(dataset, new ObjectInfo(DatasetFolders.Container, target, file.Length, "", default), footer, ct);
+        else if (table.Files.ContainsKey((DeltaPath.FromObject(dataset, target), null))
+            && await store.FindAsync(DatasetFolders.Container, target, ct) is { } there && await IsSameAsync(there, file, ct))
+            return there;
         file.Position = 0;
-        var place = !waits && !isLive && table?.Removed.ContainsKey((name, null)) != true ? target : DatasetUploads.NameFor(target);
-        return await store.WriteAsync(DatasetFolders.Container, place, file, WriteCondition.None, ct) with { Path = target };
+        var written = await store.WriteAsync(DatasetFolders.Container, PlaceOf(target, table), file, WriteCondition.None, ct);
+        await AutoCommitAsync(dataset, written, ct);
+        return written with { Path = target };
     }
 
     /// <summary>Writes a Parquet file that may be larger than the local disk: it is judged where it lies, and goes if it is damaged.</summary>
-    /// <inheritdoc cref="WriteAsync"/>
-    public async Task<ObjectInfo> WriteLargeAsync(string dataset, string path, Stream content, CancellationToken ct, bool waits = false, TextOptions? text = null, Action<string>? onHint = null)
+    /// <inheritdoc cref="WriteAsync(string, string, Stream, CancellationToken, bool, TextOptions, Action{string})"/>
+    public Task<ObjectInfo> WriteLargeAsync(string dataset, string path, Stream content, CancellationToken ct, bool waits = false,
+        TextOptions? text = null, Action<string>? onHint = null) =>
+        WriteLargeAsync(dataset, path, content, new UploadOptions(text ?? TextOptions.None, waits, onHint), ct);
+
+    /// <summary>Writes a large file of an upload.</summary>
+    internal async Task<ObjectInfo> WriteLargeAsync(
+        string dataset, string path, Stream content, UploadOptions options, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(content);
         var target = TargetOf(dataset, path);
         if (!path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase) || DeltaPath.IsOfLog(target) || (await HiddenAsync(dataset, target, ct)).Count > 0)
-            return await WriteAsync(dataset, path, content, ct, waits, text, onHint);
-        var isFree = !waits && await store.FindAsync(DatasetFolders.Container, target, ct) is null;
-        var written = await store.WriteAsync(DatasetFolders.Container, isFree ? target : DatasetUploads.NameFor(target), content, WriteCondition.None, ct);
+            return await WriteAsync(dataset, path, content, options, ct);
+        var table = await listing.Log.FindAsync(dataset, ct);
+        // It has not been checked yet, so it must not overwrite a file of a plain folder.
+        var isHeld = options.IsHeld || (table is null && await store.FindAsync(DatasetFolders.Container, target, ct) is not null);
+        var place = isHeld ? DatasetUploads.HeldName(target, options.Id) : PlaceOf(target, table);
+        var written = await store.WriteAsync(DatasetFolders.Container, place, content, WriteCondition.None, ct);
         try
         {
-            await catalog.LoadAsync([new SnapshotFile(written, [])], ct);
-            return written with { Path = target };
+            var footer = await catalog.Footers.ReadAsync(written, ct);
+            if (table is null && !isHeld) await _target.CheckAgainstOthersAsync(dataset, written, footer, ct);
         }
-        catch (CorruptParquetException)
+        catch (Exception e) when (e is CorruptParquetException or SchemaMismatchException)
         {
             await store.DeleteAsync(DatasetFolders.Container, written.Path, ct);
             throw;
         }
+
+        await AutoCommitAsync(dataset, written, ct);
+        return written with { Path = target };
+    }
+
+    // A file that a version of the table has is never overwritten. Files that an uploaded log will name keep their names.
+    private static string PlaceOf(string target, DeltaSnapshot? table)
+    {
+        if (table is null) return target;
+        var key = (DeltaPath.FromObject(table.Dataset, target), (string?)null);
+        var isNamedByLog = !table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) || DatasetFolders.IsTableFile(target);
+        return isNamedByLog && !table.Files.ContainsKey(key) && !table.Removed.ContainsKey(key) ? target
+            : DatasetUploads.PendingName(target);
+    }
+
+    // The log is read after the write: a plain folder may have become a table meanwhile, without this file.
+    private async Task AutoCommitAsync(string dataset, ObjectInfo file, CancellationToken ct)
+    {
+        if (DatasetFolders.IsDataFile(file.Path)
+            && (await listing.Log.FindAsync(dataset, ct))?.Metadata.Configuration.ContainsKey(TableRules.AutoCommit) == true)
+            await Completer.CommitAsync(dataset, file, ct);
     }
 
     /// <summary>Keeps a file as it came, for whoever makes rows of it later.</summary>
-    /// <inheritdoc cref="WriteAsync"/>
     internal async Task<ObjectInfo> KeepAsync(string dataset, string path, Stream content, CancellationToken ct)
     {
         var target = TargetOf(dataset, path);
@@ -122,46 +169,14 @@ public sealed class DatasetWriter(
     /// <param name="replace">Whether the files take the place of all that the dataset had.</param>
     /// <inheritdoc cref="DatasetCatalog.FindAsync(string, CancellationToken)" path="/exception"/>
     /// <exception cref="IncompatibleColumnsException">The files' columns do not go with those of the dataset; it stays as it was.</exception>
-    public async Task CompleteAsync(string dataset, CancellationToken ct, bool replace = false)
+    public Task CompleteAsync(string dataset, CancellationToken ct, bool replace = false) => CompleteAsync(dataset, null, replace, ct);
+
+    /// <summary>Completes the upload with an id.</summary>
+    internal async Task CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct)
     {
-        await JoinAsync(dataset, replace, ct);
+        await Completer.CompleteAsync(dataset, upload, replace, ct);
         await catalog.FindAsync(dataset, ct);
         await store.WriteAsync(DatasetFolders.Container, $"{dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, ct);
-    }
-
-    /// <summary>Lets files that were uploaded, by whatever way, join a dataset that has a log.</summary>
-    /// <returns>How many there were.</returns>
-    internal async Task<int> JoinAsync(string dataset, bool replace, CancellationToken ct)
-    {
-        ObjectName.CheckSegment(dataset);
-        var table = await listing.Log.FindAsync(dataset, ct);
-        var waiting = await DatasetUploads.FindAsync(store, dataset, table, ct);
-        if (waiting.Count == 0) return 0;
-        if (await _pseudonyms.FindAsync(dataset, ct) is { Columns: { Count: > 0 } hidden }) waiting = await HideAsync(waiting, hidden, ct);
-        var names = waiting.Select(file => DatasetUploads.ShownName(file.Path));
-        await new UploadCommitter(catalog, tables).CommitAsync(dataset, waiting, names, replace, ct);
-        return waiting.Count;
-    }
-
-    // Real values that were copied into the folder go before the others join the dataset.
-    private async Task<IReadOnlyList<ObjectInfo>> HideAsync(IReadOnlyList<ObjectInfo> waiting, IReadOnlyList<string> columns, CancellationToken ct)
-    {
-        var hidden = new Dictionary<string, ObjectInfo>(StringComparer.Ordinal);
-        foreach (var file in waiting)
-        {
-            if (DatasetUploads.ShownName(file.Path) != file.Path && (await catalog.LoadAsync([new SnapshotFile(file, [])], ct))[0].Footer is var footer && await _pseudonyms.IsDoneAsync(footer, columns, ct))
-            {
-                hidden[file.Path] = file;
-                continue;
-            }
-
-            // The same name each time, should a host die before the original goes.
-            var replaced = await _pseudonyms.ReplaceAsync(file, DatasetUploads.PseudonymisedName(file.Path, file.ETag), columns, isStrict: true, ct);
-            hidden[replaced.Path] = replaced;
-            await store.DeleteAsync(file.Container, file.Path, ct);
-        }
-
-        return [.. hidden.Values];
     }
 
     // The columns whose values must not be stored as they come.

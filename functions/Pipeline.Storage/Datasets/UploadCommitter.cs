@@ -3,49 +3,120 @@ using Pipeline.Sql;
 namespace Pipeline.Storage;
 
 /// <summary>Adds uploaded Parquet files to a dataset in one commit, whether a client sent them or an import job converted them.</summary>
-internal sealed class UploadCommitter(DatasetCatalog catalog, TableCommitter tables)
+internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog, TableCommitter tables)
 {
     /// <summary>Commits the files. Calling it again with the same files changes nothing.</summary>
     /// <param name="dataset">The dataset.</param>
     /// <param name="uploaded">The Parquet files, already in the dataset's folder.</param>
-    /// <param name="names">The names under which they were uploaded. Earlier uploads of these names are removed.</param>
-    /// <param name="replace">Whether all earlier files are removed.</param>
+    /// <param name="replace">Whether all earlier files are removed; otherwise only earlier uploads of the same names are.</param>
     /// <param name="ct">Cancels the commit.</param>
-    /// <returns>The columns and the number of rows of the files.</returns>
+    /// <param name="superseded">Earlier attempts to upload the same files, which are discarded.</param>
+    /// <param name="emptyFiles">The names of uploads that had no rows, and so have no file.</param>
+    /// <returns>The columns and the number of rows of the files, and the table after the commit.</returns>
     /// <exception cref="IncompatibleColumnsException">The files do not match the dataset, which is unchanged.</exception>
-    public async Task<(IReadOnlyList<ColumnSchema> Columns, long Rows)> CommitAsync(
-        string dataset, IReadOnlyList<ObjectInfo> uploaded, IEnumerable<string> names, bool replace, CancellationToken ct)
+    public async Task<(IReadOnlyList<ColumnSchema> Columns, long Rows, DeltaSnapshot? Table)> CommitAsync(
+        string dataset, IReadOnlyList<ObjectInfo> uploaded, bool replace, CancellationToken ct,
+        IEnumerable<ObjectInfo>? superseded = null, IEnumerable<string>? emptyFiles = null)
     {
         var (partitionBy, values) = PartitionColumns.Read(dataset, uploaded);
         var files = await catalog.LoadAsync([.. uploaded.Select((file, i) => new SnapshotFile(file, values[i]))], ct);
-        var columns = DatasetSchema.Join(dataset, files, partitionBy).ToTable("t", partitionBy).Columns;
-        var added = files.Select(file => TableCommitter.Describe(dataset, file.Object, file.Footer, partitionBy.Zip(file.Partition))).ToList();
-        var (paths, replaced) = (added.Select(file => file.Path).ToHashSet(), names.ToHashSet());
-        await tables.CommitAsync(dataset, table =>
+        var inFiles = DatasetSchema.Join(dataset, files, partitionBy).ToTable("t", partitionBy).Columns;
+        var columns = await tables.Rewriter.WithoutUnusedNanosecondsAsync(inFiles, files, ct);
+        var described = files.Select(file => TableCommitter.Describe(dataset, file.Object, file.Footer, partitionBy.Zip(file.Partition)))
+            .ToList();
+        return (columns, files.Sum(file => file.Footer.Rows), await tables.CommitAsync(dataset, ChangeAsync, ct, replacesAll: replace));
+
+        async Task<TableChange?> ChangeAsync(DeltaSnapshot? table)
         {
-            var live = table?.Files.Values.ToList() ?? [];
-            var retained = replace ? [] : live.Where(file => !replaced.Contains(NameOf(file))).ToList();
-            if (added.Count > 0 && added.TrueForAll(file => IsCommitted(table, file)))
+            // Another attempt, or the end of the quiet period, may have committed some of them.
+            var isCommitted = described.ToLookup(file => DatasetUploads.IsKnown(table, file));
+            var added = isCommitted[false].ToList();
+            if (added.Count == 0 && described.Count > 0)
                 return null;
-            if (retained.Count > 0 && !table!.Metadata.PartitionColumns.SequenceEqual(partitionBy, StringComparer.OrdinalIgnoreCase))
-                throw OtherPartitioning(dataset, table.Metadata.PartitionColumns, replaced.First(), partitionBy);
-            return new TableChange("WRITE")
+            var change = new TableChange("WRITE")
             {
                 Added = added,
-                // A file that was overwritten in place has the same path in the log.
-                Removed = [.. live.Except(retained).Where(file => !paths.Contains(file.Path))],
+                Discarded = [.. (superseded ?? []).Select(file => TableCommitter.Describe(dataset, file))
+                    .Where(file => !DatasetUploads.IsKnown(table, file))],
                 Columns = columns,
                 PartitionBy = partitionBy,
-                IsWhole = retained.Count == 0,
+                IsWhole = true,
+                KeepsAutoCommit = !replace,
             };
-        }, ct, replacesAll: replace);
-        return (columns, files.Sum(file => file.Footer.Rows));
+            if (table is null)
+                return change;
 
-        string NameOf(DeltaAdd file) => DatasetUploads.ShownName(DeltaPath.ToObject(dataset, file.Path));
+            var committed = isCommitted[true].Select(UploadOrigin.NameOf).OfType<string>().ToHashSet();
+            var names = added.Select(UploadOrigin.NameOf).OfType<string>().Concat(emptyFiles ?? []).ToHashSet();
+            var (removed, rest) = replace
+                ? ([.. table.Files.Values.Where(file => !committed.Contains(UploadOrigin.NameOf(file) ?? ""))], [])
+                : await UploadOrigin.RemoveAsync(store, tables.Rewriter, table, names, ct);
+            // A file that was overwritten in place has the same path in the log.
+            var paths = added.Select(file => file.Path).ToHashSet();
+            change = change with { Added = [.. added, .. rest], Removed = [.. removed.Where(file => !paths.Contains(file.Path))] };
+            if (removed.Count == table.Files.Count && rest.Count == 0)
+                return change;
+            if (!table.Metadata.PartitionColumns.SequenceEqual(partitionBy, StringComparer.OrdinalIgnoreCase) && added.Count > 0)
+                throw OtherPartitioning(dataset, table.Metadata.PartitionColumns, names.First(), partitionBy);
+            var spelled = partitionBy.Zip(table.Metadata.PartitionColumns).ToDictionary(pair => pair.First, pair => pair.Second);
+            var respelled = added
+                .Select(f => f with { PartitionValues = f.PartitionValues.ToDictionary(p => spelled[p.Key], p => p.Value) });
+            change = change with
+            {
+                Added = [.. respelled, .. rest],
+                PartitionBy = null,
+                IsWhole = false,
+            };
+            return await RetypeAsync(table, change, rest.Count > 0 ? [] : removed, files, ct);
+        }
     }
 
-    private static bool IsCommitted(DeltaSnapshot? table, DeltaAdd file) =>
-        table?.Files.GetValueOrDefault((file.Path, null)) is { } live && (live.Size, live.ModificationTime) == (file.Size, file.ModificationTime);
+    // Types without a common one may still go together, given the values: 10 and 10.5, or 80331 and 01067.
+    private async Task<TableChange> RetypeAsync(
+        DeltaSnapshot table, TableChange change, List<DeltaAdd> removed, IReadOnlyList<DatasetFile> files, CancellationToken ct)
+    {
+        var known = table.Columns.ToLookup(column => column.Name, column => column.SqlType, StringComparer.OrdinalIgnoreCase);
+        var (columns, retyped, isNew) = (change.Columns!.ToList(), new List<string>(), files.Select(file => file.Object.Path).ToHashSet());
+        IReadOnlyList<DatasetFile>? retained = null;
+        foreach (var (index, column) in change.Columns!.Index())
+        {
+            if (known[column.Name].FirstOrDefault() is not { } type || CommonType.Of(type, column.Type) is not null)
+                continue;
+            retyped.Add(column.Name);
+            columns[index] = column with { Type = await TypeOfAsync(column, type) ?? throw OtherType(table.Dataset, column, type, files) };
+        }
+        return change with { Columns = columns, Retyped = retyped };
+
+        async Task<string?> TypeOfAsync(ColumnSchema column, string type)
+        {
+            // The log has the values of partition columns as strings.
+            if (table.Metadata.PartitionColumns.Contains(column.Name, StringComparer.OrdinalIgnoreCase))
+                return files.All(file => file.Partition.All(value => value is null)) ? type : "VARCHAR";
+            if (files.All(file => DatasetSchema.HasOnlyNulls(file, column.Name)))
+                return type;
+            var gone = removed.Select(file => file.Key).ToHashSet();
+            retained ??= await catalog.LoadAsync(
+                [.. DatasetCatalog.SnapshotOf(table).Files.Where(file => !gone.Contains(file.Entry!.Key))], ct);
+            if (retained.All(file => DatasetSchema.HasOnlyNulls(file, column.Name)))
+                return column.Type;
+            IReadOnlyList<DatasetFile> all = [.. retained, .. files];
+            var types = all.SelectMany(file => file.Footer.Columns)
+                .Where(c => c.Name.Equals(column.Name, StringComparison.OrdinalIgnoreCase));
+            return DeltaTypes.Stored(type) != type ? null : DatasetSchema.TypeOf(
+                column.Name, [.. types.Select(c => c.Type).Distinct()], all,
+                file => isNew.Contains(file.Object.Path) && DatasetSchema.IsInferred(file));
+        }
+    }
+
+    private static IncompatibleColumnsException OtherType(
+        string dataset, ColumnSchema column, string type, IReadOnlyList<DatasetFile> files)
+    {
+        var file = files.FirstOrDefault(f => f.Footer.Columns.Any(c => c.Name == column.Name && c.Type == column.Type)) ?? files[0];
+        var name = DatasetUploads.ShownName(file.Object.Path)[(dataset.Length + 1)..];
+        return new($"The files do not match the schema of dataset '{dataset}': column '{column.Name}' is {type} in the dataset but "
+            + $"{column.Type} in '{(DatasetSchema.IsInferred(file) ? name[..^DatasetFolders.Extension.Length] : name)}'. "
+            + "Correct the file, cast the dataset's column with a job, or replace the dataset.");
+    }
 
     private static IncompatibleColumnsException OtherPartitioning(
         string dataset, IReadOnlyList<string> expected, string file, IReadOnlyList<string> actual) => new(

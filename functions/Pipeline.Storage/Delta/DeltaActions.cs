@@ -154,6 +154,10 @@ internal sealed record DeltaAdd
 
     public DeletionVector? DeletionVector { get; init; }
 
+    /// <summary>The file's footer, while the file is being added. It is not part of the log.</summary>
+    [JsonIgnore]
+    public ParquetFooter? Footer { get; init; }
+
     /// <summary>What a remove must name: the same file with other rows deleted is another one.</summary>
     [JsonIgnore]
     public (string Path, string? Deletes) Key => (Path, DeletionVector?.Id);

@@ -57,9 +57,26 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         var reason = number > latest.Version ? $"version {number} does not exist yet"
             : wanted.AsOf is { } at && number < first ? $"no version as of {at:u} is retained"
             : $"version {number} is no longer retained";
+        if (number >= first && number < latest.Version && !log.Any(f => f.File.Version == number))
+            throw new DeltaException(latest.Dataset, $"version {number} is missing from its log", "Restore its commit from a backup.");
         return number >= first && number < latest.Version && await LoadAsync(latest.Dataset, number, ct) is { } found
+            && found.Version == number
             ? found
             : throw new DeltaException(latest.Dataset, reason, $"Available versions are {first} to {latest.Version}.");
+    }
+
+    /// <summary>The actions of the commits after a version, up to a snapshot; null if one of them is no longer retained.</summary>
+    public async Task<IReadOnlyList<DeltaAction>?> ActionsSinceAsync(DeltaSnapshot table, long version, CancellationToken ct)
+    {
+        var actions = new List<DeltaAction>();
+        for (var next = version + 1; next <= table.Version; next++)
+        {
+            var path = DeltaPath.Commit(table.Dataset, next);
+            if (await store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } lines) return null;
+            ReadLines(table.Dataset, path, lines, actions.Add);
+        }
+
+        return actions.Exists(action => action.IsErased) ? null : actions;
     }
 
     private async Task<bool> IsErasedAsync(DeltaLogFile commit, CancellationToken ct)
@@ -213,16 +230,8 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     public void Forget(string dataset) => _cache.Remove(dataset);
 
     /// <summary>The commits and checkpoints of a log, in the order of their versions.</summary>
-    public async Task<IReadOnlyList<(DeltaLogFile File, ObjectInfo Info)>> ListAsync(string dataset, CancellationToken ct)
-    {
-        var files = new List<(DeltaLogFile, ObjectInfo)>();
-        await foreach (var info in store.ListAsync(DatasetFolders.Container, $"{dataset}/{DeltaPath.Log}/", ct))
-        {
-            if (DeltaPath.Parse(info.Path) is { } file) files.Add((file, info));
-        }
-
-        return files;
-    }
+    public async Task<IReadOnlyList<(DeltaLogFile File, ObjectInfo Info)>> ListAsync(string dataset, CancellationToken ct) =>
+        await DeltaLogListing.AllAsync(store, dataset, ct);
 
     /// <inheritdoc/>
     public void Dispose() => _cache.Dispose();
@@ -267,7 +276,9 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
 
     private async Task<DeltaSnapshot?> LoadOnceAsync(string dataset, long upTo, CancellationToken ct)
     {
-        var log = (await ListAsync(dataset, ct)).Where(f => f.File.Version <= upTo).ToList();
+        var log = upTo == long.MaxValue
+            ? await DeltaLogListing.FromLastCheckpointAsync(store, dataset, ct)
+            : [.. (await ListAsync(dataset, ct)).Where(f => f.File.Version <= upTo)];
         if (log.Count == 0) return null;
         // Of several checkpoints of one version, one is enough; one in parts counts if all of them are there.
         var checkpoint = log.Where(f => f.File.IsCheckpoint).Select(f => f.File)

@@ -11,7 +11,7 @@ internal static partial class DeltaPath
     /// <summary>The folder of the log, below the table's.</summary>
     public const string Log = "_delta_log";
 
-    /// <summary>The object that names the last checkpoint; a hint for other programs.</summary>
+    /// <summary>The object that names the last checkpoint; only a hint, as it is written after the checkpoint.</summary>
     public static string LastCheckpoint(string dataset) => $"{dataset}/{Log}/_last_checkpoint";
 
     /// <summary>The commit that made a version.</summary>
@@ -22,6 +22,11 @@ internal static partial class DeltaPath
 
     /// <summary>Whether a path belongs to a log, or is what a log refers to beside data files.</summary>
     public static bool IsOfLog(string path) => path.Split('/') is [_, Log, ..] || (path.EndsWith(".bin", StringComparison.Ordinal) && path.Contains("deletion_vector_", StringComparison.Ordinal));
+
+    /// <summary>
+    /// Whether a data file is named as Spark and delta-rs name them, so that it may belong to a table whose log is still to come.
+    /// </summary>
+    public static bool HasUuid(string path) => Uuid().IsMatch(path);
 
     /// <summary>The version and kind of an object of the log; null for others.</summary>
     public static DeltaLogFile? Parse(string path)
@@ -60,6 +65,9 @@ internal static partial class DeltaPath
 
     [GeneratedRegex(@"/_delta_log/(?<version>[0-9]{20})(?:\.(?<checkpoint>checkpoint)(?:\.(?<part>[0-9]{10})\.(?<parts>[0-9]{10})|\.[0-9a-fA-F-]{36})?\.(?:parquet|json)|\.json)$")]
     private static partial Regex LogFile();
+
+    [GeneratedRegex("[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}[^/]*$")]
+    private static partial Regex Uuid();
 }
 
 /// <summary>A commit or (a part of) a checkpoint.</summary>

@@ -22,6 +22,9 @@ internal static class FileOrigin
     public static bool Overlaps(DeltaAdd file, string writer, long from, long to) =>
         WriterOf(file) == writer && Number(file.Tags, From) <= to && Number(file.Tags, To) >= from;
 
+    /// <summary>Whether the origin of a file's rows must be carried over when some of them are removed.</summary>
+    public static bool IsTracked(DeltaAdd file) => WriterOf(file) is not null || UploadOrigin.NameOf(file) is not null;
+
     /// <summary>The list of a file's parts.</summary>
     public static string ListOf(string dataset, string path) => $"{dataset}/{Folder}/{path[(path.LastIndexOf('/') + 1)..]}.json";
 
@@ -54,7 +57,7 @@ internal static class FileOrigin
     /// <summary>Says of a file that several have become where its rows come from.</summary>
     public static async Task<DeltaAdd> JoinAsync(IObjectStore store, string dataset, DeltaAdd file, IReadOnlyList<DeltaAdd> sources, CancellationToken ct)
     {
-        if (WriterOf(sources[0]) is not { } writer) return file;
+        if (UploadOrigin.StreamOf(sources[0]) is not { } writer) return await UploadOrigin.JoinAsync(store, dataset, file, sources, ct);
         var parts = new List<JsonElement>();
         foreach (var source in sources) parts.AddRange(await ReadAsync<JsonElement>(store, dataset, source, ct));
         return await TagAsync(store, dataset, file, writer, sources.Min(s => Number(s.Tags, From)), sources.Max(s => Number(s.Tags, To)), parts, ct);
@@ -70,6 +73,7 @@ internal static class FileOrigin
     public static async Task<DeltaAdd> CutAsync(IObjectStore store, string dataset, DeltaAdd file, DeltaAdd source, IReadOnlyList<long> without, CancellationToken ct)
     {
         const string Rows = "Rows";
+        if (UploadOrigin.StreamOf(source) is null) return await UploadOrigin.CutAsync(store, dataset, file, source, without, ct);
         var (parts, next, end) = (await ReadAsync<JsonObject>(store, dataset, source, ct), 0, 0L);
         foreach (var part in parts)
         {

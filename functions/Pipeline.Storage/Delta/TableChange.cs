@@ -26,6 +26,25 @@ internal sealed record TableChange(string Operation)
 
     /// <summary>Whether nothing of what was there before stays, so that the table takes the schema of the new files.</summary>
     public bool IsWhole { get; init; }
+
+    /// <summary>
+    /// Columns that take their type from <see cref="Columns"/> instead of a common type: the writer has checked that all values fit.
+    /// </summary>
+    public IReadOnlyCollection<string> Retyped { get; init; } = [];
+
+    /// <summary>
+    /// Files that never join the table. The log lists them as removed, so that they are vacuumed and not taken for uploads.
+    /// </summary>
+    public IReadOnlyList<DeltaAdd> Discarded { get; init; } = [];
+
+    /// <summary>Files of the table that are replaced by others with the same rows.</summary>
+    public IReadOnlyList<(DeltaAdd Old, IReadOnlyList<DeltaAdd> New)> Rewritten { get; init; } = [];
+
+    /// <summary>Whether uploads are still committed file by file afterwards; see <see cref="TableRules.AutoCommit"/>.</summary>
+    public bool KeepsAutoCommit { get; init; }
+
+    /// <summary>Whether every file of the table is checked against the schema, and not only those that the change affects.</summary>
+    public bool Repairs { get; init; }
 }
 
 /// <summary>A change cannot be made, as a table's columns and those of the new files do not go together.</summary>

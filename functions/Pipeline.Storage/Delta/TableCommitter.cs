@@ -37,14 +37,24 @@ public sealed class TableCommitter(
     /// <summary>How long a writer may take from its look at the log to its commit; tests of deletions do not wait.</summary>
     internal TimeSpan SettlesFor { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Writes converted copies of data files.</summary>
+    internal FileRewriter Rewriter => field ??= new FileRewriter(store, catalog.Footers);
+
     /// <summary>Changes a dataset.</summary>
     /// <param name="dataset">The dataset, which need not exist yet.</param>
     /// <param name="change">Says what to change, of the latest version; it is asked again where another writer was quicker. Null: nothing is to be done.</param>
     /// <param name="ct">Gives up.</param>
     /// <returns>The latest version; null where there is none and nothing was to be done.</returns>
     /// <exception cref="IncompatibleColumnsException">The new files have columns that do not go with the table's.</exception>
-    /// <param name="replacesAll">Whether nothing of what is there stays, so that a plain folder need not make a table first: its files may be damaged, or not fit together.</param>
-    internal async Task<DeltaSnapshot?> CommitAsync(string dataset, Func<DeltaSnapshot?, TableChange?> change, CancellationToken ct, bool replacesAll = false)
+    /// <param name="replacesAll">Whether nothing of what is there stays, so that a plain folder whose files are corrupt or incompatible is
+    /// no obstacle.</param>
+    internal Task<DeltaSnapshot?> CommitAsync(
+        string dataset, Func<DeltaSnapshot?, TableChange?> change, CancellationToken ct, bool replacesAll = false) =>
+        CommitAsync(dataset, table => Task.FromResult(change(table)), ct, replacesAll);
+
+    /// <inheritdoc cref="CommitAsync(string, Func{DeltaSnapshot, TableChange}, CancellationToken, bool)"/>
+    internal async Task<DeltaSnapshot?> CommitAsync(
+        string dataset, Func<DeltaSnapshot?, Task<TableChange?>> change, CancellationToken ct, bool replacesAll = false)
     {
         ObjectName.CheckSegment(dataset);
         for (var attempt = 1; attempt <= Attempts; attempt++)
@@ -65,20 +75,32 @@ public sealed class TableCommitter(
 
             if (before is null && await listing.ReadFolderAsync(dataset, null, ct) is { Count: > 0 } files)
             {
-                if (!replacesAll) await AdoptAsync(dataset, null, ct);
-                else if (change(null) is not { } whole) return null;
-                else if (await TryAsync(dataset, null, whole, files, ct) is { } replaced) return replaced;
+                try
+                {
+                    await AdoptAsync(dataset, null, ct);
+                }
+                catch (StorageException e) when (replacesAll
+                    && e is CorruptParquetException or SchemaMismatchException or DamagedFileException)
+                {
+                    if (await change(null) is not { } whole) return null;
+                    var discarded = whole with { Discarded = [.. whole.Discarded, .. files.Select(file => Describe(dataset, file))] };
+                    if (await TryAsync(dataset, null, discarded, ct) is { } replaced) return replaced;
+                }
+
                 continue;
             }
 
-            if (change(before) is not { } wanted) return before;
+            if (await change(before) is not { } wanted) return before;
             if (before is not null) TableRules.EnsureWritable(before, wanted);
-            if (await TryAsync(dataset, before, wanted, [], ct) is { } after) return after;
+            if (await TryAsync(dataset, before, wanted, ct) is { } after) return after;
             await Task.Delay(Random.Shared.Next(Math.Min(attempt, 20)), ct);
         }
 
         throw new StorageException($"Cannot write to dataset '{dataset}': all {Attempts} attempts had write conflicts. Use fewer writers, or try again.") { MayHeal = true };
     }
+
+    /// <summary>The latest version of a table; null for a plain folder.</summary>
+    internal Task<DeltaSnapshot?> FindLogAsync(string dataset, CancellationToken ct) => listing.Log.FindAsync(dataset, ct);
 
     /// <summary>The latest version of a dataset, which becomes a table if it was a plain folder; null where there is none.</summary>
     /// <exception cref="SchemaMismatchException">The folder's files do not make one table.</exception>
@@ -92,6 +114,17 @@ public sealed class TableCommitter(
             await AdoptAsync(dataset, table, ct);
         }
     }
+
+    /// <summary>
+    /// Makes a dataset readable by other engines: a Delta table without column mapping, whose files have the schema's types.
+    /// </summary>
+    /// <exception cref="StorageException">Another program created the table.</exception>
+    internal async Task RepairAsync(string dataset, CancellationToken ct) => await CommitAsync(dataset, table =>
+        table is null ? null
+        : table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline)
+            ? new TableChange("REPAIR") { Repairs = true, KeepsAutoCommit = true }
+        : throw new StorageException($"Dataset '{dataset}' was created by another program. Only Pipeline's own tables can be repaired."),
+            ct);
 
     /// <summary>Deletes a dataset with all that lies in its folder. From the first step on nobody sees any of it; what a killed host leaves, the next call or the next writer removes a minute later.</summary>
     /// <returns>False where there is none.</returns>
@@ -131,49 +164,56 @@ public sealed class TableCommitter(
     {
         var folder = await catalog.FindAsync(dataset, ct);
         if (folder.Version is not null) return; // Somebody was quicker.
-        var added = (await catalog.LoadAsync(folder.Files, ct)).Select(f => Describe(dataset, f.Object, f.Footer, folder.PartitionColumns.Zip(f.Partition))).ToList();
+        var files = await catalog.LoadAsync(folder.Files, ct);
+        var added = files.Select(f => Describe(dataset, f.Object, f.Footer, folder.PartitionColumns.Zip(f.Partition))).ToList();
         // Files that an earlier compaction has replaced go when nobody reads the folder any more.
-        var (live, replaced) = (folder.Files.Select(f => f.Object.Path).ToHashSet(StringComparer.Ordinal), new List<ObjectInfo>());
+        var (live, replaced) = (folder.Files.Select(f => f.Object.Path).ToHashSet(StringComparer.Ordinal), new List<DeltaAdd>());
         await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct))
         {
-            if (DatasetFolders.IsOfOldStream(file.Path) && !live.Contains(file.Path)) replaced.Add(file);
+            if (DatasetFolders.IsOfOldStream(file.Path) && !live.Contains(file.Path)) replaced.Add(Describe(dataset, file));
         }
 
         var table = folder.Table("t");
-        await TryAsync(dataset, before, new TableChange("CONVERT") { Added = added, Columns = table.Columns, PartitionBy = table.PartitionColumns, IsWhole = true }, replaced, ct);
+        var change = new TableChange("CONVERT")
+        {
+            Added = added,
+            Discarded = replaced,
+            Columns = await Rewriter.WithoutUnusedNanosecondsAsync(table.Columns, files, ct),
+            PartitionBy = table.PartitionColumns,
+            IsWhole = true,
+            KeepsAutoCommit = true,
+        };
+        await TryAsync(dataset, before, change, ct);
     }
 
     /// <summary>Says of a data file what the log needs to know.</summary>
-    internal static DeltaAdd Describe(string dataset, ObjectInfo file, ParquetFooter footer, IEnumerable<(string Column, string? Value)> partition) => new()
+    internal static DeltaAdd Describe(
+        string dataset, ObjectInfo file, ParquetFooter footer, IEnumerable<(string Column, string? Value)> partition) =>
+        Describe(dataset, file) with
+        {
+            PartitionValues = partition.ToDictionary(p => p.Column, p => p.Value),
+            Stats = DeltaStatistics.Write(footer),
+            Footer = footer,
+        };
+
+    /// <summary>Identifies a file without reading it.</summary>
+    internal static DeltaAdd Describe(string dataset, ObjectInfo file) => new()
     {
         Path = DeltaPath.FromObject(dataset, file.Path),
-        PartitionValues = partition.ToDictionary(p => p.Column, p => p.Value),
         Size = file.Length,
         ModificationTime = file.LastModified.ToUnixTimeMilliseconds(),
-        Stats = DeltaStatistics.Write(footer),
     };
 
-    private async Task<DeltaSnapshot?> TryAsync(string dataset, DeltaSnapshot? before, TableChange change, IReadOnlyList<ObjectInfo> replaced, CancellationToken ct)
+    private async Task<DeltaSnapshot?> TryAsync(string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
     {
         change = await _pseudonyms.ReplaceAsync(dataset, change, ct);
+        var columns = TableRules.ColumnsAfter(dataset, before, change);
+        change = await new TableConformer(store, catalog, Rewriter).ApplyAsync(dataset, before, change, columns, ct);
         // To make up the change may have taken longer than a deletion waits for.
         if (before?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true && !await listing.Log.HasAsync(before, ct)) return null;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var actions = TableRules.Describe(dataset, before, change, now)
-            .Concat(change.Removed.Select(f => new DeltaRemove
-            {
-                Path = f.Path,
-                DeletionTimestamp = now,
-                DataChange = change.DataChange,
-                ExtendedFileMetadata = true,
-                PartitionValues = f.PartitionValues,
-                Size = f.Size,
-                DeletionVector = f.DeletionVector,
-                Tags = f.Tags,
-            }).Concat(replaced.Select(f => new DeltaRemove { Path = DeltaPath.FromObject(dataset, f.Path), DeletionTimestamp = now, Size = f.Length }))
-                .Select(r => new DeltaAction { Remove = r }))
-            .Concat(change.Added.Select(f => new DeltaAction { Add = f with { DataChange = change.DataChange } }))
-            .ToList();
+        List<DeltaAction> actions = [.. TableRules.Describe(before, change, columns, now), .. FileActions(change, now)];
+        if (change.Repairs && actions.Count == 0) return before;
         if (await listing.Log.TryCommitAsync(dataset, before, change.Operation, actions, ct) is not { } after) return null;
         try
         {
@@ -187,5 +227,34 @@ public sealed class TableCommitter(
         }
 
         return after;
+    }
+
+    private static IEnumerable<DeltaAction> FileActions(TableChange change, long now)
+    {
+        var removed = change.Removed.Select(file => (File: file, change.DataChange))
+            .Concat(change.Rewritten.Select(pair => pair.Old).Concat(change.Discarded).Select(file => (File: file, DataChange: false)));
+        foreach (var (file, dataChange) in removed.DistinctBy(remove => remove.File.Key))
+        {
+            yield return new DeltaAction
+            {
+                Remove = new DeltaRemove
+                {
+                    Path = file.Path,
+                    // A file that is newer than its tombstone was uploaded again, and the store's clock may be ahead.
+                    DeletionTimestamp = Math.Max(now, file.ModificationTime),
+                    DataChange = dataChange,
+                    ExtendedFileMetadata = true,
+                    PartitionValues = file.PartitionValues,
+                    Size = file.Size,
+                    DeletionVector = file.DeletionVector,
+                    Tags = file.Tags,
+                },
+            };
+        }
+
+        foreach (var file in change.Added)
+            yield return new DeltaAction { Add = file with { DataChange = change.DataChange, Footer = null } };
+        foreach (var file in change.Rewritten.SelectMany(pair => pair.New))
+            yield return new DeltaAction { Add = file with { DataChange = false, Footer = null } };
     }
 }

@@ -30,16 +30,27 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     }
 
     /// <summary>Removes files that left a table so long ago that no version that can be read has them, and what writers left that died before their commit.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="ct">Cancels the work.</param>
+    /// <param name="grace">How long removed files stay at least, even if the retention period is shorter.</param>
     /// <returns>How many were removed.</returns>
-    public async Task<int> VacuumAsync(DeltaSnapshot table, CancellationToken ct)
+    public async Task<int> VacuumAsync(DeltaSnapshot table, CancellationToken ct, TimeSpan grace = default)
     {
         if (!table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline)) return 0;
-        var before = (time.GetUtcNow() - RetentionOf(table)).ToUnixTimeMilliseconds();
+        var before = (time.GetUtcNow() - (grace > RetentionOf(table) ? grace : RetentionOf(table))).ToUnixTimeMilliseconds();
         var live = table.Files.Keys.Select(k => k.Path).ToHashSet(StringComparer.Ordinal);
         var expired = table.Removed.Values.Where(r => (r.DeletionTimestamp ?? 0) < before && !live.Contains(r.Path)).ToList();
-        foreach (var file in expired)
+        foreach (var file in expired.ToList())
         {
             var path = DeltaPath.ToObject(table.Dataset, file.Path);
+            // A blob of the same name may have just been copied in, and wait for its commit.
+            if (DatasetFolders.IsDataFile(path) && await store.FindAsync(DatasetFolders.Container, path, ct) is { } found
+                && IsRecent(found, file))
+            {
+                expired.Remove(file);
+                continue;
+            }
+
             await store.DeleteAsync(DatasetFolders.Container, path, ct);
             if (file.Tags is not null)
                 await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(table.Dataset, path), ct);
@@ -98,6 +109,9 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
 
         await EraseHistoryAsync(table, gone, ct);
     }
+
+    private bool IsRecent(ObjectInfo file, DeltaRemove tombstone) =>
+        file.LastModified.ToUnixTimeMilliseconds() > tombstone.DeletionTimestamp && file.LastModified > time.GetUtcNow().AddHours(-1);
 
     private TimeSpan RetentionOf(DeltaSnapshot table) => Interval(table.Metadata.Configuration.GetValueOrDefault("delta.deletedFileRetentionDuration")) ?? retention.Time;
 

@@ -102,7 +102,13 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
             if (!await IsDoneAsync(await footers.ReadAsync(file, ct), columns, ct)) file = await ReplaceAsync(file, path, columns, isStrict: false, ct);
             if (file.Length == added[i].Size) continue;
             var described = TableCommitter.Describe(dataset, file, await footers.ReadAsync(file, ct), []);
-            added[i] = added[i] with { Size = described.Size, ModificationTime = described.ModificationTime, Stats = described.Stats };
+            added[i] = added[i] with
+            {
+                Size = described.Size,
+                ModificationTime = described.ModificationTime,
+                Stats = described.Stats,
+                Footer = described.Footer,
+            };
         }
 
         return change with { Added = added, Columns = change.Columns is { } all ? AsText(all, columns) : null };

@@ -109,7 +109,7 @@ public sealed class TableEraser
             if (await _files.WriteRestAsync(holder, schema, sql, DatasetFolders.Container, path, WriteCondition.None, token) == 0) return;
             var file = (await _store.FindAsync(DatasetFolders.Container, path, token))!;
             var add = TableCommitter.Describe(table.Dataset, file, await _footers.ReadAsync(file, token), source.PartitionValues.Select(p => (p.Key, p.Value)));
-            added[i] = FileOrigin.WriterOf(source) is null ? add
+            added[i] = !FileOrigin.IsTracked(source) ? add
                 : await FileOrigin.CutAsync(_store, table.Dataset, add, source, await _files.NumbersAsync(holder, schema, sql, token), token);
         });
         var isDone = false;

@@ -13,7 +13,7 @@ public sealed class CompactionActivities(DatasetCompactor compactor, CompactionO
     {
         var files = await compactor.PlanAsync(step.Dataset, step.Id, options, cancellationToken);
         if (files > 0) return new CompactionStart(step.Id, files, options.Grace, null);
-        await compactor.FinishAsync(step.Dataset, step.Id, cancellationToken);
+        await compactor.FinishAsync(step.Dataset, step.Id, options.Grace, cancellationToken);
         return new CompactionStart(null, 0, options.Grace, null);
     }
 
@@ -32,7 +32,7 @@ public sealed class CompactionActivities(DatasetCompactor compactor, CompactionO
     /// <summary>Deletes what no version needs any more.</summary>
     [Function(nameof(FinishCompaction))]
     public Task FinishCompaction([ActivityTrigger] CompactionStep step, CancellationToken cancellationToken) =>
-        compactor.FinishAsync(step.Dataset, step.Id, cancellationToken);
+        compactor.FinishAsync(step.Dataset, step.Id, options.Grace, cancellationToken);
 
     /// <summary>Gives a compaction up.</summary>
     [Function(nameof(AbandonCompaction))]

@@ -69,7 +69,17 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
     private static async Task<string> StartAsync(DurableTaskClient client, string dataset, CancellationToken cancellationToken)
     {
         var id = await OrchestrationId.FindAsync(client, "compact", dataset, cancellationToken);
-        await client.StartOnceAsync(CompactionOrchestrator.Name, id, dataset, cancellationToken);
+        if (await client.StartOnceAsync(CompactionOrchestrator.Name, id, dataset, cancellationToken)) return id;
+        try
+        {
+            await client.RaiseEventAsync(id, CompactionOrchestrator.Again, true, cancellationToken);
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            // It has ended meanwhile; anything worse fails here too.
+            await client.StartOnceAsync(CompactionOrchestrator.Name, id, dataset, cancellationToken);
+        }
+
         return id;
     }
 }

@@ -10,6 +10,9 @@ public static class CompactionOrchestrator
     /// <summary>The orchestrator's function name.</summary>
     public const string Name = "DatasetCompaction";
 
+    /// <summary>The event that asks a running orchestration for another compaction, so that its grace period delays none.</summary>
+    internal const string Again = "Again";
+
     private const int ParallelFiles = 4;
 
     /// <summary>Runs the compaction.</summary>
@@ -28,8 +31,13 @@ public static class CompactionOrchestrator
         }
 
         // Jobs that were planned on the small files may still read them.
-        await context.CreateTimer((start.SwitchedAt?.UtcDateTime ?? context.CurrentUtcDateTime) + start.Grace, CancellationToken.None);
+        using var waiting = new CancellationTokenSource();
+        var again = context.WaitForExternalEvent<bool>(Again);
+        await Task.WhenAny(
+            context.CreateTimer((start.SwitchedAt?.UtcDateTime ?? context.CurrentUtcDateTime) + start.Grace, waiting.Token), again);
+        waiting.Cancel();
         await context.CallActivityAsync(nameof(CompactionActivities.FinishCompaction), step, JobOrchestration.Retries);
+        if (again.IsCompleted) context.ContinueAsNew(dataset, preserveUnprocessedEvents: false);
         return start.Files;
     }
 

@@ -29,7 +29,8 @@ public sealed class ImportActivities(
     {
         var plan = await plans.ReadAsync<ImportPlan>(new JobRun(part.JobId, part.Run), cancellationToken);
         var file = plan.Files[part.File];
-        var report = await JobTask.GuardAsync(store, time, part.JobId, file.Path, token => ReadAsync(plan.Dataset, file, part, token), JobFaults.Describe, error => new ImportReport(Error: error), cancellationToken);
+        var report = await JobTask.GuardAsync(store, time, part.JobId, file.Path, token => ReadAsync(plan, file, part, token),
+            JobFaults.Describe, error => new ImportReport(Error: error), cancellationToken);
         // It no longer waits, so that it does not stop the next upload.
         if (report.Error is not { IsCancellation: false } refused) return report;
         await RemoveOriginalAsync(plan.Dataset, file, cancellationToken);
@@ -43,8 +44,10 @@ public sealed class ImportActivities(
     {
         var plan = await plans.ReadAsync<ImportPlan>(new JobRun(commit.JobId, commit.Run), cancellationToken);
         var outcome = await JobTask.GuardAsync(store, time, commit.JobId, "commit", token => JoinAsync(plan, commit, token), JobFaults.Describe, error => new ImportOutcome([], [], Error: error), cancellationToken);
-        if (outcome.Error is not { IsCancellation: false } refused || (await pseudonyms.FindAsync(plan.Dataset, cancellationToken)).Columns.Count == 0) return outcome;
-        // They wait no longer, as their real values may not.
+        if (outcome.Error is not { IsCancellation: false } refused) return outcome;
+        // Rejected files must not block the next upload, and their real values must not stay.
+        await ImportRemains.RemovePartsAsync(
+            store, await tables.FindLogAsync(plan.Dataset, cancellationToken), plan.Dataset, [commit.Run], cancellationToken);
         foreach (var file in plan.Files)
         {
             await RemoveOriginalAsync(plan.Dataset, file, cancellationToken);
@@ -57,9 +60,14 @@ public sealed class ImportActivities(
     private async Task<ImportShape> PlanAsync(JobRun run, CancellationToken cancellationToken)
     {
         var (dataset, replace) = ImportJobKind.Read(await specs.ReadAsync(run.JobId, cancellationToken));
-        var files = new List<ImportFile>();
+        var (files, conversion) = (new List<ImportFile>(), await ConversionAsync(dataset, replace, cancellationToken));
         foreach (var (file, note) in await receipts.FindAsync(dataset, cancellationToken))
-            files.Add(await DivideAsync(file, note.Options, cancellationToken));
+        {
+            var divided = await DivideAsync(file, note.Options, cancellationToken);
+            files.Add(divided.Layout is null ? divided
+                : divided with { Layout = await conversion.WithStringsAsync(divided.Layout, note.Options, cancellationToken) });
+        }
+
         var plan = await plans.WriteAsync(run, new ImportPlan(dataset, replace, files), cancellationToken);
         return plan.Files.Count == 0 ? new ImportShape([], new JobError($"Dataset '{dataset}' has no files to import.", "plan")) : new ImportShape([.. plan.Files.Select(f => f.Parts)]);
     }
@@ -77,12 +85,13 @@ public sealed class ImportActivities(
         return whole with { Layout = layout, FirstRow = first, Parts = (int)((file.Length + PartBytes - 1) / PartBytes) };
     }
 
-    private async Task<ImportReport> ReadAsync(string dataset, ImportFile file, ImportPart part, CancellationToken ct)
+    private async Task<ImportReport> ReadAsync(ImportPlan plan, ImportFile file, ImportPart part, CancellationToken ct)
     {
+        var dataset = plan.Dataset;
         var hidden = (await pseudonyms.FindAsync(dataset, ct)).Columns;
         try
         {
-            return await ReadAsync(file, part, hidden, ct);
+            return await ReadAsync(file, part, await ConversionAsync(dataset, plan.Replaces, ct), hidden, ct);
         }
         catch (DamagedFileException) when (hidden.Count > 0)
         {
@@ -93,7 +102,8 @@ public sealed class ImportActivities(
         }
     }
 
-    private async Task<ImportReport> ReadAsync(ImportFile file, ImportPart part, IReadOnlyList<string> hidden, CancellationToken ct)
+    private async Task<ImportReport> ReadAsync(
+        ImportFile file, ImportPart part, TypedConversion conversion, IReadOnlyList<string> hidden, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
         var (from, to) = part.Part < 0 || file.Layout is null ? (0, file.Length) : file.Range(part.Part);
@@ -101,17 +111,24 @@ public sealed class ImportActivities(
         await CopyAsync(file, from, Math.Min(to + Slack, file.Length), local, ct);
         if (part.Part < 0 || file.Layout is null)
         {
-            var (parquet, _) = await TableFile.ConvertAsync(local, file.Path, file.Options, folder, ct);
+            var (parquet, _) = await conversion.ConvertAsync(local, file.Path, file.Options, folder, ct);
             return new ImportReport(await WriteAsync(await HideAsync(parquet), part.Target(file.Path), ct), file.Length, 0, file.Length);
         }
 
         var target = folder.File("part.parquet");
         if (await PlainText.TryConvertPartAsync(local, target, file.Layout, part.Part == 0, to - from, folder, ct) is not var (start, end, rows)) return new ImportReport(IsOdd: true);
-        if (rows > 0) await WriteAsync(await HideAsync(target), part.Target(file.Path), ct);
+        if (rows > 0)
+            await WriteAsync(
+                await HideAsync(await conversion.NarrowAsync(target, file.Path, file.Options, folder, ct)), part.Target(file.Path), ct);
         return new ImportReport(rows, to - from, from + start, from + end);
 
         async Task<string> HideAsync(string parquet) => hidden.Count == 0 ? parquet : await pseudonyms.ReplaceAsync(parquet, file.Path, hidden, folder, ct);
     }
+
+    private async Task<TypedConversion> ConversionAsync(string dataset, bool replaces, CancellationToken ct) => new(
+        catalog,
+        !replaces && await tables.FindAsync(dataset, ct) is { Files.Count: > 0 } table ? DatasetCatalog.SnapshotOf(table) : null,
+        (await pseudonyms.FindAsync(dataset, ct)).Columns);
 
     // A file with real values does not stay beside the table.
     private async Task RemoveOriginalAsync(string dataset, ImportFile file, CancellationToken ct)
@@ -152,8 +169,10 @@ public sealed class ImportActivities(
             }
         }
 
-        var names = plan.Files.Select(file => DatasetFolders.DataName(file.Path));
-        var (columns, rows) = await new UploadCommitter(catalog, tables).CommitAsync(plan.Dataset, made, names, plan.Replaces, ct);
+        var empty = plan.Files.Select(file => DatasetFolders.DataName(file.Path))
+            .Except(made.Select(file => DatasetUploads.ShownName(file.Path)));
+        var (columns, rows, _) = await new UploadCommitter(store, catalog, tables).CommitAsync(
+            plan.Dataset, made, plan.Replaces, ct, emptyFiles: [.. empty.Select(path => path[(plan.Dataset.Length + 1)..])]);
         foreach (var source in plan.Files)
         {
             await RemoveOriginalAsync(plan.Dataset, source, ct);

@@ -13,19 +13,25 @@ internal sealed class ImportRemains(IObjectStore store, JobSpecs specs, DatasetL
         var (dataset, _) = ImportJobKind.Read(spec);
         // Its runs are known by the folders of their plans.
         var runs = await store.ListAsync(JobFiles.Container, $"{jobId}/", cancellationToken).Select(f => f.Path.Split('/')).Where(p => p.Length == 3).Select(p => p[1]).Distinct().ToListAsync(cancellationToken);
-        var table = await listing.Log.FindAsync(dataset, cancellationToken);
-        await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{dataset}/", cancellationToken))
-        {
-            if (runs.Exists(run => file.Path.Contains($".import~{run}-", StringComparison.Ordinal)) && table?.Files.ContainsKey((DeltaPath.FromObject(dataset, file.Path), null)) != true)
-                await store.DeleteAsync(DatasetFolders.Container, file.Path, cancellationToken);
-        }
-
+        await RemovePartsAsync(store, await listing.Log.FindAsync(dataset, cancellationToken), dataset, runs, cancellationToken);
         if ((await pseudonyms.FindAsync(dataset, cancellationToken)).Columns.Count == 0) return;
         // The files have real values, and nobody may come for them any more.
         foreach (var (file, _) in (await receipts.FindAsync(dataset, cancellationToken)).Where(f => f.Note.Started == f.File.ETag))
         {
             await store.DeleteAsync(DatasetFolders.Container, file.Path, cancellationToken);
             await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, "The import was cancelled."), cancellationToken);
+        }
+    }
+
+    /// <summary>Deletes the Parquet files of some runs that the table does not know.</summary>
+    internal static async Task RemovePartsAsync(
+        IObjectStore store, DeltaSnapshot? table, string dataset, List<string> runs, CancellationToken ct)
+    {
+        await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct))
+        {
+            if (runs.Exists(run => file.Path.Contains($".import~{run}-", StringComparison.Ordinal))
+                && !DatasetUploads.IsKnown(table, TableCommitter.Describe(dataset, file)))
+                await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
         }
     }
 }

@@ -96,7 +96,8 @@ public sealed class OpenApiTests(AppSchemas app) : IClassFixture<AppSchemas>
 
     // What is named by its address needs no more said.
     private static bool IsWithoutBody(string path) =>
-        new[] { "/restart", "/run", "/complete", "/compact", "/promote", "/pause", "/resume", "/flush", "/resend", "/renew", "/ban", "/readmit", "/totals" }.Any(end => path.EndsWith(end, StringComparison.Ordinal));
+        path.Split('/')[^1] is "restart" or "run" or "complete" or "compact" or "repair" or "promote" or "pause" or "resume" or "flush"
+            or "resend" or "renew" or "ban" or "readmit" or "totals";
 
     private static IEnumerable<string> Parameters(string path) => path.Split('/').Where(s => s.StartsWith('{')).Select(s => s.Trim('{', '}'));
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Pipeline.Tests.Http;
@@ -51,8 +52,10 @@ internal sealed class FakeApp : IAsyncDisposable
     {
         http.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = null;
         using var reader = new StreamReader(http.Request.Body, System.Text.Encoding.Latin1);
+        // Upload ids are random, so they are left out of the line.
+        var target = Regex.Replace(http.Features.Get<IHttpRequestFeature>()!.RawTarget, "upload=[0-9a-f]{12}&?", "").TrimEnd('?');
         var request = new Request(
-            $"{http.Request.Method} {http.Features.Get<IHttpRequestFeature>()!.RawTarget}",
+            $"{http.Request.Method} {target}",
             await reader.ReadToEndAsync(),
             http.Request.Headers["x-functions-key"],
             http.Request.ContentType,

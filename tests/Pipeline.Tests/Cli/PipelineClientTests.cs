@@ -67,7 +67,8 @@ public sealed class PipelineClientTests : IAsyncLifetime
     {
         using var content = new ByteArrayContent([80, 65, 82, 49]);
         _app.On("PUT /api/datasets/flights/files/month%3D2001-01/a%20%23.parquet", "{}", 201);
-        await _client.UploadFileAsync("flights", "month=2001-01/a #.parquet", content, null, false, Pipeline.Storage.TextOptions.None, default);
+        await _client.UploadFileAsync(
+            new("flights", Pipeline.Storage.TextOptions.None) { Id = null }, "month=2001-01/a #.parquet", content, null, default);
         Assert.Equal("PAR1", Assert.Single(_app.Requests).Body);
     }
 

@@ -148,7 +148,7 @@ public sealed class DatasetWriterTests : IDisposable
     public async Task Complete_FilesThatDisagree_SaysSoAndWritesNoMarker()
     {
         await WriteAsync("a.parquet", Parquet("SELECT 1 AS x"));
-        await WriteAsync("b.parquet", Parquet("SELECT 'text' AS x"));
+        await _bed.Store.WriteAsync("datasets", "d/b.parquet", new MemoryStream(Parquet("SELECT 'text' AS x")), WriteCondition.None, s_ct);
 
         await Assert.ThrowsAsync<SchemaMismatchException>(() => _writer.CompleteAsync("d", s_ct));
 
@@ -168,12 +168,12 @@ public sealed class DatasetWriterTests : IDisposable
         Assert.Equal(["1"], await _bed.RowsAsync("d", "x"));
     }
 
-    // From its first version on, a dataset takes files when their upload is closed.
+    // Once a dataset has been replaced, it takes files when their upload is closed.
     [Fact]
     public async Task Write_ToADatasetWithALog_CountsWhenTheUploadIsClosed()
     {
-        await WriteAsync("a.parquet", Parquet("SELECT 1 AS x"));
-        await _bed.Tables.FindAsync("d", s_ct);
+        await _writer.WriteAsync("d", "a.parquet", new MemoryStream(Parquet("SELECT 1 AS x")), s_ct, waits: true);
+        await _writer.CompleteAsync("d", s_ct, replace: true);
         await WriteAsync("b.parquet", Parquet("SELECT 2 AS x, 'new' AS y"));
         await WriteAsync("a.parquet", Parquet("SELECT 3 AS x"));
         Assert.Equal(["1"], await _bed.RowsAsync("d", "x"));
@@ -192,10 +192,10 @@ public sealed class DatasetWriterTests : IDisposable
         await _bed.Tables.FindAsync("d", s_ct);
         await _bed.Store.WriteAsync("datasets", "d/a.parquet", new MemoryStream(Parquet("SELECT 2 AS x FROM range(50)")), WriteCondition.None, s_ct);
 
-        Assert.Equal(1, await _writer.JoinAsync("d", replace: false, s_ct));
+        Assert.Equal(1, await _writer.Completer.CompleteAsync("d", null, replace: false, s_ct));
 
         Assert.Equal(50, (await _bed.RowsAsync("d", "x")).Count);
-        Assert.Equal(0, await _writer.JoinAsync("d", replace: false, s_ct));
+        Assert.Equal(0, await _writer.Completer.CompleteAsync("d", null, replace: false, s_ct));
     }
 
     [Theory]
@@ -215,18 +215,17 @@ public sealed class DatasetWriterTests : IDisposable
     }
 
     [Theory]
-    [InlineData("c.parquet", "SELECT 'text' AS x", "column 'x' is INTEGER in the dataset but VARCHAR in the new rows")]
-    [InlineData("day=1/c.parquet", "SELECT 1 AS x", "which is not partitioned: 'd/day=1/c.parquet' has folders for day")]
+    [InlineData("c.parquet", "SELECT 'text' AS x", "column 'x' is INTEGER in the dataset but VARCHAR in 'c.parquet'")]
+    [InlineData("day=1/c.parquet", "SELECT 1 AS x", "which is not partitioned: 'day=1/c.parquet' has folders for day")]
     public async Task Complete_FilesThatDoNotFit_LeaveTheDatasetAsItWas(string path, string sql, string reason)
     {
-        await WriteAsync("a.parquet", Parquet("SELECT 1 AS x"));
-        await _bed.Tables.FindAsync("d", s_ct);
+        await _writer.WriteAsync("d", "a.parquet", new MemoryStream(Parquet("SELECT 1 AS x")), s_ct, waits: true);
+        await _writer.CompleteAsync("d", s_ct, replace: true);
         await WriteAsync(path, Parquet(sql));
 
         Assert.Contains(reason, (await Assert.ThrowsAsync<IncompatibleColumnsException>(() => _writer.CompleteAsync("d", s_ct))).Message, StringComparison.Ordinal);
 
         Assert.Equal(["1"], await _bed.RowsAsync("d", "x"));
-        await new DatasetRemover(_bed.Store, _bed.Listing, _bed.Tables).RemoveFileAsync("d", path, s_ct);
         await _writer.CompleteAsync("d", s_ct);
     }
 
@@ -279,7 +278,9 @@ public sealed class DatasetWriterTests : IDisposable
             Assert.Empty(await _bed.Catalog.ListAsync(s_ct));
 
             // Who deletes may still be alive.
-            if (killed && step > 2) Assert.True((await Assert.ThrowsAnyAsync<StorageException>(() => _bed.Tables.CommitAsync("d", _ => null, s_ct))).MayHeal);
+            if (killed && step > 2)
+                Assert.True((await Assert.ThrowsAnyAsync<StorageException>(
+                    () => _bed.Tables.CommitAsync("d", _ => (TableChange?)null, s_ct))).MayHeal);
             _time.Advance(TimeSpan.FromMinutes(1));
             await _bed.Tables.CommitAsync("d", _ => new TableChange("WRITE") { Columns = [new("y", "BIGINT")], IsWhole = true }, s_ct);
             Assert.Equal("y", Assert.Single((await _bed.Catalog.FindAsync("d", s_ct)).Columns).Name);

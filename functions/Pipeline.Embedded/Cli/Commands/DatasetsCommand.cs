@@ -14,6 +14,7 @@ internal sealed class DatasetsCommand : Verb
         Arguments.Add(_dataset);
         Subcommands.Add(new DatasetHistoryCommand());
         Subcommands.Add(new DatasetPseudonymsCommand());
+        Subcommands.Add(new DatasetRepairCommand());
         Subcommands.Add(new DatasetDeleteCommand());
     }
 
@@ -49,6 +50,21 @@ internal sealed class DatasetHistoryCommand : Verb
     {
         await using var app = await context.ConnectAsync();
         DatasetText.Answer(context, await app.Client.GetDatasetHistoryAsync(parsed.GetRequiredValue(_dataset), parsed.GetValue(_top) ?? Usual, context.Interrupted));
+    }
+}
+
+/// <summary><c>datasets repair DATASET</c>: makes what version 1.0 wrote readable by other engines.</summary>
+internal sealed class DatasetRepairCommand : Verb
+{
+    private readonly Argument<string> _dataset = new("DATASET") { Description = "The dataset" };
+
+    public DatasetRepairCommand()
+        : base("repair", "Make a dataset that Pipeline 1.0 wrote readable by other Delta engines") => Arguments.Add(_dataset);
+
+    public override async Task RunAsync(CliContext context, ParseResult parsed)
+    {
+        await using var app = await context.ConnectAsync();
+        DatasetText.Answer(context, await app.Client.RepairDatasetAsync(parsed.GetRequiredValue(_dataset), context.Interrupted));
     }
 }
 

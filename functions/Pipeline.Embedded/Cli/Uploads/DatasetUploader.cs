@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Pipeline.Client;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Jobs;
 using Pipeline.Storage;
@@ -17,18 +18,25 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
 
     /// <summary>Uploads the files, shows how far it is, writes the marker that makes them usable, and tells what in them may not be meant so.</summary>
     /// <exception cref="CliException">A file is too large, cannot be read, or was refused.</exception>
-    public Task<DatasetView> UploadAsync(LocalDataset local, string dataset, CliContext context, bool replace = false) =>
-        UploadAsync(local, dataset, context, replace, progress => CloseAsync(dataset, replace, progress, context.Interrupted));
+    public Task<DatasetView> UploadAsync(LocalDataset local, string dataset, CliContext context, bool replace = false)
+    {
+        var upload = new DatasetUpload(dataset, text ?? TextOptions.None, replace);
+        if (local.Files.Any(file => file.IsLog))
+            upload = upload with { Id = null };
+        return UploadAsync(local, upload, context, progress => CloseAsync(upload, progress, context.Interrupted));
+    }
 
     /// <summary>Uploads files that programs read by name, and shows how far it is.</summary>
     /// <returns>The names by which specs refer to them, one per line.</returns>
     /// <exception cref="CliException">The file is too large, cannot be read, or was refused.</exception>
     public Task<string> UploadFileAsync(LocalDataset local, string dataset, CliContext context) =>
-        UploadAsync(local, dataset, context, false, _ => Task.FromResult(string.Join('\n', local.Files.Select(file => $"{dataset}/{file.Path}"))));
+        UploadAsync(local, new DatasetUpload(dataset, TextOptions.None) { Id = null }, context,
+            _ => Task.FromResult(string.Join('\n', local.Files.Select(file => $"{dataset}/{file.Path}"))));
 
-    private async Task<T> UploadAsync<T>(LocalDataset local, string dataset, CliContext context, bool replace, Func<IProgress<ProgressStep>, Task<T>> close)
+    private async Task<T> UploadAsync<T>(
+        LocalDataset local, DatasetUpload upload, CliContext context, Func<IProgress<ProgressStep>, Task<T>> close)
     {
-        var hints = new ConcurrentQueue<string>();
+        var (dataset, hints) = (upload.Dataset, new ConcurrentQueue<string>());
         // Before the first byte goes out: half a dataset helps nobody.
         try
         {
@@ -38,35 +46,58 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         {
             throw new CliException(CliFault.InvalidInput(e.Message, "A dataset name may contain only letters, digits, '-' and '_'."), e);
         }
-        var uploaded = await context.Progress.ShowAsync(
-            new ProgressStep(Label(dataset), $"{Shown.Count(local.Files.Count, "file")}, {ByteSize.Format(local.Bytes)} from {local.Source}", 0),
-            async progress =>
-            {
-                try
+        try
+        {
+            return await context.Progress.ShowAsync(
+                new ProgressStep(
+                    Label(dataset), $"{Shown.Count(local.Files.Count, "file")}, {ByteSize.Format(local.Bytes)} from {local.Source}", 0),
+                async progress =>
                 {
-                    await SendAsync(local, dataset, replace, progress, hints, context.Interrupted);
+                    await SendOrAbortAsync(local, upload, progress, hints, context.Interrupted);
                     return await close(progress);
-                }
-                catch (OperationCanceledException e) when (context.Interrupted.IsCancellationRequested)
-                {
-                    throw new CliException(CliFault.Interrupted($"Interrupted; the upload of '{dataset}' is incomplete.", "Run it again: files that were already uploaded are overwritten."), e);
-                }
-            });
-        foreach (var hint in hints.Take(MostHints)) context.Note(hint);
-        if (hints.Count > MostHints) context.Note($"{Shown.Count(hints.Count - MostHints, "more file")} like these.");
-        return uploaded;
+                });
+        }
+        catch (OperationCanceledException e) when (context.Interrupted.IsCancellationRequested)
+        {
+            throw new CliException(CliFault.Interrupted($"Interrupted; the upload of '{dataset}' is incomplete.", "Run it again."), e);
+        }
+        finally
+        {
+            // They often explain why a file was rejected.
+            foreach (var hint in hints.Take(MostHints)) context.Note(hint);
+            if (hints.Count > MostHints) context.Note($"{Shown.Count(hints.Count - MostHints, "more file")} like these.");
+        }
+    }
+
+    private async Task SendOrAbortAsync(
+        LocalDataset local, DatasetUpload upload, IProgress<ProgressStep> progress, ConcurrentQueue<string> hints,
+        CancellationToken cancellationToken)
+    {
+        try
+        {
+            await SendAsync(local, upload, progress, hints, cancellationToken);
+        }
+        catch (Exception e) when (e is CliException or OperationCanceledException && upload.Id is not null && local.Files.Count > 1)
+        {
+            // If this fails too, the files stay invisible, and a table's daily cleanup deletes them.
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+            await client.AbortUploadAsync(upload, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
     }
 
     // Of large texts, the app makes rows in a job.
-    private async Task<DatasetView> CloseAsync(string dataset, bool replace, IProgress<ProgressStep> progress, CancellationToken cancellationToken)
+    private async Task<DatasetView> CloseAsync(DatasetUpload upload, IProgress<ProgressStep> progress, CancellationToken cancellationToken)
     {
-        var (view, job) = await client.CompleteUploadAsync(dataset, replace, cancellationToken);
+        var (view, job) = await client.CompleteUploadAsync(upload, cancellationToken);
         if (job is null) return view!;
         var ended = await client.Watcher(TimeProvider.System).WatchAsync(job.Id, seen => progress.Report(ProgressStep.Of(seen)), cancellationToken);
-        return ended.Status == JobStatus.Completed ? await client.GetDatasetAsync(dataset, cancellationToken) : throw new CliException(CliFault.JobFailed(ended));
+        return ended.Status == JobStatus.Completed ? await client.GetDatasetAsync(upload.Dataset, cancellationToken)
+            : throw new CliException(CliFault.JobFailed(ended));
     }
 
-    private async Task SendAsync(LocalDataset local, string dataset, bool waits, IProgress<ProgressStep> progress, ConcurrentQueue<string> hints, CancellationToken cancellationToken)
+    private async Task SendAsync(LocalDataset local, DatasetUpload upload, IProgress<ProgressStep> progress, ConcurrentQueue<string> hints,
+        CancellationToken cancellationToken)
     {
         var filesDone = 0;
         long bytesDone = 0;
@@ -79,7 +110,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         {
             try
             {
-                var sent = await client.SendFileAsync(dataset, file.Path, file.FullPath, waits, text ?? TextOptions.None, bytes => Report(bytes, 0), token);
+                var sent = await client.SendFileAsync(upload, file.Path, file.FullPath, bytes => Report(bytes, 0), token);
                 if (sent.Hint is { } hint) hints.Enqueue($"{Shown.Text(file.Path)}: {Shown.Text(hint)}");
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -96,7 +127,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
                 bytesDone += bytes;
                 filesDone += files;
                 progress.Report(new ProgressStep(
-                    Label(dataset),
+                    Label(upload.Dataset),
                     string.Create(CultureInfo.InvariantCulture, $"{filesDone} of {local.Files.Count} files, {ByteSize.Format(bytesDone)} of {ByteSize.Format(local.Bytes)}"),
                     local.Bytes == 0 ? null : Math.Min(1, (double)bytesDone / local.Bytes)));
             }

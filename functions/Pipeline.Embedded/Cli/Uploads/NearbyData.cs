@@ -1,4 +1,5 @@
 using Pipeline.Storage;
+using Pipeline.Uploads;
 
 namespace Pipeline.Embedded.Cli.Uploads;
 
@@ -38,10 +39,14 @@ internal static class NearbyData
     // What was written since it was uploaded. A dataset that has none of the folder's files came from somewhere else.
     private static async Task<LocalDataset> ChangedAsync(PipelineClient client, string name, LocalDataset local, CancellationToken cancellationToken)
     {
-        var there = (await client.GetDatasetFilesAsync(name, cancellationToken)).DistinctBy(f => f.Path).ToDictionary(f => f.Path, StringComparer.Ordinal);
+        var there = (await client.GetDatasetFilesAsync(name, cancellationToken))
+            .SelectMany(f => f.Sources ?? [new DatasetFileSource(f.Path, f.Bytes, f.ModifiedAt)]).DistinctBy(f => f.Path)
+            .ToDictionary(f => f.Path, StringComparer.Ordinal);
         if (!local.Files.Any(f => there.ContainsKey(f.StoredPath)))
             return local with { Files = [] };
-        var changed = local.Files.Where(f => !f.IsLog && (!there.TryGetValue(f.StoredPath, out var known) || (!TableFile.Is(f.Path) && known.Bytes != f.Length) || known.ModifiedAt < File.GetLastWriteTimeUtc(f.FullPath))).ToList();
+        var changed = local.Files.Where(f => !f.IsLog && (!there.TryGetValue(f.StoredPath, out var known)
+            || (!TableFile.Is(f.Path) && known.Bytes != f.Length)
+            || known.ModifiedAt.AddMilliseconds(1) <= File.GetLastWriteTimeUtc(f.FullPath))).ToList();
         return local with { Files = changed.Count == 0 || !local.Files.Any(f => f.IsLog) ? changed : local.Files };
     }
 }

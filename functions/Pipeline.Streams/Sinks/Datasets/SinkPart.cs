@@ -18,7 +18,7 @@ internal static class SinkParts
     public static bool MayHold(DeltaAdd file, string stream, long from, long to)
     {
         if (FileOrigin.WriterOf(file) is not null) return FileOrigin.Overlaps(file, stream, from, to);
-        var path = Uri.UnescapeDataString(file.Path);
+        var path = DatasetUploads.ShownName(Uri.UnescapeDataString(file.Path));
         return SinkFileName.TryParse(path, out var old) ? old.Stream == stream && old.Start <= to && old.End >= from
             : CompactionFiles.IsCompacted(path) && CompactionFiles.SeriesOf(path) == stream;
     }
@@ -27,7 +27,7 @@ internal static class SinkParts
     public static async Task<IReadOnlyList<SinkPart>> ReadAsync(IObjectStore store, string dataset, DeltaAdd file, CancellationToken cancellationToken)
     {
         if (FileOrigin.WriterOf(file) is not null) return await FileOrigin.ReadAsync<SinkPart>(store, dataset, file, cancellationToken);
-        var path = DeltaPath.ToObject(dataset, file.Path);
+        var path = DatasetUploads.ShownName(DeltaPath.ToObject(dataset, file.Path));
         if (!CompactionFiles.IsCompacted(path)) return await ReadOldAsync(store, dataset, path, DeltaStatistics.Rows(file.Stats) ?? 0, cancellationToken);
         var sources = (await CompactionFiles.ReadAsync<CompactionManifest>(store, CompactionFiles.Manifest(dataset, path), cancellationToken))?.Value.Sources ?? [];
         var found = new List<SinkPart>();

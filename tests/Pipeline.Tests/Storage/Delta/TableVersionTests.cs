@@ -92,7 +92,7 @@ public sealed class TableVersionTests : IDisposable
         var checkpoint = Directory.GetFiles(_bed.Folder["datasets", "d", "_delta_log"], "*.checkpoint.parquet").Single();
 
         Assert.Equal([[1L, 1L, 1L, 100L]], _duck.Rows($"SELECT count(protocol), count(metaData), count(add), count(remove) FROM '{checkpoint}'"));
-        Assert.Equal([["d/100.parquet"]], _duck.Rows($"SELECT 'd/' || add.path FROM '{checkpoint}' WHERE add IS NOT NULL"));
+        Assert.Equal([["d/100~0123456789ab.parquet"]], _duck.Rows($"SELECT 'd/' || add.path FROM '{checkpoint}' WHERE add IS NOT NULL"));
         Assert.Equal("""{"version":100,"size":103}""", await File.ReadAllTextAsync(_bed.Folder["datasets", "d", "_delta_log", "_last_checkpoint"]));
     }
 
@@ -101,7 +101,7 @@ public sealed class TableVersionTests : IDisposable
         var local = _bed.Folder[$"{value}.parquet"];
         _duck.Write($"SELECT {value} AS x", local);
         await using var content = File.OpenRead(local);
-        var file = await _bed.Store.WriteAsync("datasets", $"d/{value}.parquet", content, WriteCondition.None, default);
+        var file = await _bed.Store.WriteAsync("datasets", $"d/{value}~0123456789ab.parquet", content, WriteCondition.None, default);
         var add = TableCommitter.Describe("d", file, await _bed.Footers.ReadAsync(file, default), []);
         await _bed.Tables.CommitAsync("d", table => new TableChange("WRITE") { Added = [add], Removed = [.. table?.Files.Values ?? []], Columns = [new("x", "INTEGER")], IsWhole = true }, default, replacesAll: true);
     }

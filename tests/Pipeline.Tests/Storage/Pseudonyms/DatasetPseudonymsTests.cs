@@ -34,13 +34,13 @@ public sealed class DatasetPseudonymsTests : IDisposable
 
         await _bed.CopyAsync("people/b.parquet", $"select 2::bigint as id, '{Anna}' as email");
         Assert.Single(await _bed.RowsAsync("people", "email"));
-        await _bed.Get<DatasetWriter>().JoinAsync("people", replace: false, default);
+        await _bed.Get<DatasetWriter>().Completer.CompleteAsync("people", null, replace: false, default);
 
         Assert.Equal([await _bed.OfAsync(Anna), await _bed.OfAsync(Anna)], await _bed.RowsAsync("people", "email"));
         Assert.Empty(_bed.FilesWith("canary"));
         // The same name again takes the place of its rows.
         await _bed.CopyAsync("people/b.parquet", "select 3::bigint as id, 'ben' as email");
-        await _bed.Get<DatasetWriter>().JoinAsync("people", replace: false, default);
+        await _bed.Get<DatasetWriter>().Completer.CompleteAsync("people", null, replace: false, default);
         Assert.Equal(["1", "3"], await _bed.RowsAsync("people", "id"));
     }
 

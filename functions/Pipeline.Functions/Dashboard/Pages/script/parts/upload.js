@@ -50,16 +50,17 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
 
   const send = async () => {
     const { files, name } = state, total = files.reduce((sum, { file }) => sum + file.size, 0);
+    const upload = [...crypto.getRandomValues(new Uint8Array(6))].map(byte => byte.toString(16).padStart(2, "0")).join("");
     let sent = 0;
     state.fault = null;
     try {
       for (const { path: where, file } of files) {
         const show = now => { state.busy = { file: where, share: total ? (sent + now) / total : 0 }; draw(); };
         show(0);
-        await sendFile(name, where, file, state.preview.parameters(), show, signal);
+        await sendFile(name, where, file, new URLSearchParams([...state.preview.parameters(), ["upload", upload]]), show, signal);
         sent += file.size;
       }
-      const closed = await call(`api/datasets/${path(name)}/complete`, { method: "POST", signal });
+      const closed = await call(`api/datasets/${path(name)}/complete?upload=${upload}`, { method: "POST", signal });
       toast(`${plural(files.length, "file")}, ${bytes(total)}, uploaded to ${name}.`);
       leave();
       // Of large texts, a job makes rows.

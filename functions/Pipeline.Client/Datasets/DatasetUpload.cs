@@ -1,0 +1,18 @@
+using Pipeline.Storage;
+
+namespace Pipeline.Client;
+
+/// <summary>Files that are added to a dataset in one commit.</summary>
+/// <param name="Dataset">The dataset's name.</param>
+/// <param name="Text">How text files are parsed.</param>
+/// <param name="Replaces">Whether they replace all existing files.</param>
+internal sealed record DatasetUpload(string Dataset, TextOptions Text, bool Replaces = false)
+{
+    /// <summary>
+    /// Separates these files from those of concurrent uploads; null for files that must keep their names, such as a Delta table's.
+    /// </summary>
+    public string? Id { get; init; } = Guid.NewGuid().ToString("n")[..12];
+
+    /// <summary>The query parameters that name the upload.</summary>
+    public IEnumerable<string> ToQuery() => new[] { Id is null ? null : $"upload={Id}", Replaces ? "replace=1" : null }.OfType<string>();
+}

@@ -1,0 +1,20 @@
+namespace Pipeline.Storage;
+
+/// <summary>How one file is uploaded.</summary>
+/// <param name="Text">How a text file is parsed.</param>
+/// <param name="Waits">Whether the file is added only when the upload is completed.</param>
+/// <param name="OnHint">Receives what the user should check.</param>
+internal sealed record UploadOptions(TextOptions Text, bool Waits = false, Action<string>? OnHint = null)
+{
+    /// <summary>The upload that the file belongs to, 12 hexadecimal digits; null if the client gave none.</summary>
+    public string? Id { get; init; }
+
+    /// <summary>Whether the upload will replace all of the dataset.</summary>
+    public bool Replaces { get; init; }
+
+    /// <summary>Whether the file waits until the upload is completed.</summary>
+    public bool IsHeld => Waits || Replaces || Id is not null;
+
+    /// <summary>Whether a text file is read with the dataset's types. Clients without an id ask to wait when they replace.</summary>
+    public bool UsesDatasetTypes => !Replaces && (Id is not null || !Waits);
+}

@@ -1,0 +1,65 @@
+using System.Text.Json;
+
+namespace Pipeline.Storage;
+
+/// <summary>Lists the commits and checkpoints of a Delta log, in version order.</summary>
+internal static class DeltaLogListing
+{
+    // Object stores list by prefix, so the log is listed in blocks of versions that differ only in their last three digits.
+    private const int BlockDigits = 3;
+    private const long BlockSize = 1_000;
+
+    /// <summary>The whole log.</summary>
+    public static Task<List<(DeltaLogFile File, ObjectInfo Info)>> AllAsync(IObjectStore store, string dataset, CancellationToken ct) =>
+        ListAsync(store, $"{dataset}/{DeltaPath.Log}/", ct);
+
+    /// <summary>
+    /// What the latest version needs: the log from <c>_last_checkpoint</c> on, or all of it if that hint is missing or stale.
+    /// </summary>
+    public static async Task<List<(DeltaLogFile File, ObjectInfo Info)>> FromLastCheckpointAsync(
+        IObjectStore store, string dataset, CancellationToken ct)
+    {
+        if (VersionOf(await store.TryReadAllAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(dataset), ct)) is not { } checkpoint)
+            return await AllAsync(store, dataset, ct);
+        var log = new List<(DeltaLogFile File, ObjectInfo Info)>();
+        for (var version = checkpoint; ; version += BlockSize)
+        {
+            var block = await ListAsync(store, DeltaPath.Commit(dataset, version)[..^(BlockDigits + ".json".Length)], ct);
+            if (block.Count == 0)
+                break;
+            log.AddRange(block.Where(entry => entry.File.Version >= checkpoint));
+        }
+
+        var parts = log.Select(entry => entry.File).Where(file => file.IsCheckpoint && file.Version == checkpoint);
+        return parts.GroupBy(file => file.Parts).Any(files => files.Count() >= files.Key) ? log : await AllAsync(store, dataset, ct);
+    }
+
+    private static async Task<List<(DeltaLogFile File, ObjectInfo Info)>> ListAsync(IObjectStore store, string prefix, CancellationToken ct)
+    {
+        var files = new List<(DeltaLogFile, ObjectInfo)>();
+        await foreach (var info in store.ListAsync(DatasetFolders.Container, prefix, ct))
+        {
+            if (DeltaPath.Parse(info.Path) is { } file)
+                files.Add((file, info));
+        }
+
+        return files;
+    }
+
+    private static long? VersionOf(byte[]? hint)
+    {
+        try
+        {
+            return hint is not null
+                && JsonSerializer.Deserialize<Hint>(hint, StoredJson.Options) is { Version: >= 0 and < long.MaxValue / 2 } found
+                ? found.Version
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private sealed record Hint(long? Version);
+}

@@ -1,0 +1,162 @@
+using System.Security.Cryptography;
+using System.Text;
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>Writes copies of a table's data files with other types or fewer rows. A copy is not visible until a commit adds it.</summary>
+/// <remarks>A copy's name is derived from its source and its content, so a retried commit reuses it.</remarks>
+internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
+{
+    private const string Table = "file";
+
+    // Larger files are converted in parts, so that an instance's disk holds a part and its copy.
+    private const long MaxPartBytes = 256L << 20;
+
+    private readonly ParquetFetcher _fetcher = new(store, footers);
+
+    /// <summary>Converts a file to a schema, keeping the order of its rows.</summary>
+    /// <exception cref="DamagedFileException">Its values cannot be read or converted.</exception>
+    public async Task<IReadOnlyList<DeltaAdd>> ConvertAsync(
+        string dataset, DeltaAdd file, ParquetFooter footer, FileSchema schema, CancellationToken ct)
+    {
+        if (file is { Size: <= MaxPartBytes, DeletionVector: null } && ParquetAnnotations.WithUtcTimestamps(footer) is { } patched
+            && schema.Matches(await FooterParser.ParseAsync(patched, file.Size, ct)))
+        {
+            return [await WriteOnceAsync(dataset, file, "utc", folder => CopyAsync(dataset, file, patched, folder, ct), ct)];
+        }
+
+        // A file's recorded origin refers to its row numbers, so such a file stays whole.
+        var hasOrigin = FileOrigin.WriterOf(file) is not null || DatasetFolders.IsOfOldStream(DeltaPath.ToObject(dataset, file.Path));
+        var parts = Parts(footer, hasOrigin ? long.MaxValue : MaxPartBytes);
+        var copies = new List<DeltaAdd>();
+        foreach (var rowGroups in parts)
+            copies.Add(await RewriteAsync(dataset, file, schema, rowGroups, null, ct));
+        return copies;
+    }
+
+    /// <summary>Copies some ranges of a file's rows, each given by its first and last row number.</summary>
+    public async Task<DeltaAdd> CutAsync(
+        string dataset, DeltaAdd file, FileSchema schema, IReadOnlyList<(long First, long Last)> rows, CancellationToken ct)
+    {
+        var footer = await footers.ReadAsync(DatasetListing.ObjectOf(dataset, file), ct);
+        return await RewriteAsync(dataset, file, schema, [.. Enumerable.Range(0, footer.RowGroups.Count)], rows, ct);
+    }
+
+    /// <summary>
+    /// The columns, with TIMESTAMP in place of TIMESTAMP_NS where no value has nanoseconds, as in most files from pandas. Delta has no such
+    /// type, so it would be stored as strings.
+    /// </summary>
+    public async Task<IReadOnlyList<ColumnSchema>> WithoutUnusedNanosecondsAsync(
+        IReadOnlyList<ColumnSchema> columns, IReadOnlyList<DatasetFile> files, CancellationToken ct)
+    {
+        var narrowed = columns.ToList();
+        foreach (var (index, column) in columns.Index().Where(column => column.Item.Type == "TIMESTAMP_NS"))
+        {
+            if (!await files.ToAsyncEnumerable().AnyAsync((file, token) => HasNanosecondsAsync(file, column, token), ct))
+                narrowed[index] = column with { Type = "TIMESTAMP" };
+        }
+        return narrowed;
+    }
+
+    private async ValueTask<bool> HasNanosecondsAsync(DatasetFile file, ColumnSchema column, CancellationToken ct)
+    {
+        using var folder = TaskFolder.Create();
+        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        var local = await _fetcher.FetchAsync(file.Slice([column]), folder, ct);
+        session.AddTable(new TableSchema(Table, [column]), [local.ToFile([], [])]);
+        session.Confine();
+        var sql = $"SELECT 1 FROM {Table} WHERE epoch_ns({SqlText.Name(column.Name)}) % 1000 <> 0 LIMIT 1";
+        return await ReadingAsync(file.Object.Path, () => session.RunAsync(sql, reader => reader.Read(), ct));
+    }
+
+    private static List<List<int>> Parts(ParquetFooter footer, long maxBytes)
+    {
+        var (parts, bytes) = (new List<List<int>> { new() }, 0L);
+        foreach (var (index, group) in footer.RowGroups.Index())
+        {
+            var size = group.Chunks.Sum(chunk => chunk.CompressedBytes);
+            if (parts[^1].Count > 0 && size > maxBytes - bytes)
+            {
+                parts.Add([]);
+                bytes = 0;
+            }
+            parts[^1].Add(index);
+            bytes += size;
+        }
+        return parts;
+    }
+
+    private Task<DeltaAdd> RewriteAsync(
+        string dataset, DeltaAdd file, FileSchema schema, List<int> rowGroups, IReadOnlyList<(long, long)>? rows, CancellationToken ct)
+    {
+        var content = string.Join('\n', [.. schema.Logical.Select(c => $"{c.Name} {c.Type}"), rowGroups.FirstOrDefault(), .. rows ?? []]);
+        return WriteOnceAsync(dataset, file, content, async folder =>
+        {
+            var (source, target) = (DatasetListing.ObjectOf(dataset, file), folder.File("copy.parquet"));
+            var slice = new ParquetSlice(source.Container, source.Path, source.ETag, [.. schema.Columns.Select(c => c.Name)], rowGroups)
+            {
+                Deletes = file.DeletionVector,
+            };
+            var local = await _fetcher.FetchAsync(slice, folder, ct);
+            var input = local.ToFile([], []);
+            using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+            session.AddTable(new TableSchema(Table, schema.Logical), [rows is null ? input : input with { Rows = rows }]);
+            session.Confine(target);
+            await ReadingAsync(source.Path, () => session.WriteAsync($"SELECT * FROM {Table}", schema.Columns, target, "zstd", [], ct));
+            await _fetcher.EnsureUnchangedAsync(slice, local, ct);
+            return target;
+        }, ct);
+    }
+
+    private async Task<string> CopyAsync(string dataset, DeltaAdd file, byte[] footer, TaskFolder folder, CancellationToken ct)
+    {
+        var (source, target) = (DeltaPath.ToObject(dataset, file.Path), folder.File("copy.parquet"));
+        await using var content = await store.OpenReadAsync(DatasetFolders.Container, source, ct);
+        await using var copy = File.Create(target);
+        await content.CopyToAsync(copy, ct);
+        if (copy.Length != file.Size)
+            throw ConditionFailedException.Changed(DatasetFolders.Container, source);
+        copy.Position -= footer.Length;
+        await copy.WriteAsync(footer, ct);
+        return target;
+    }
+
+    private async Task<DeltaAdd> WriteOnceAsync(
+        string dataset, DeltaAdd file, string content, Func<TaskFolder, Task<string>> write, CancellationToken ct)
+    {
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{file.Key} {file.Size} {file.ModificationTime}\n{content}"));
+        var path = DatasetUploads.RewrittenName(DeltaPath.ToObject(dataset, file.Path), Convert.ToHexStringLower(hash)[..12]);
+        if (await store.FindAsync(DatasetFolders.Container, path, ct) is not { } copy)
+        {
+            using var folder = TaskFolder.Create();
+            await using var local = File.OpenRead(await write(folder));
+            try
+            {
+                copy = await store.WriteAsync(DatasetFolders.Container, path, local, WriteCondition.IfAbsent, ct);
+            }
+            catch (ConditionFailedException)
+            {
+                copy = await store.FindAsync(DatasetFolders.Container, path, ct)
+                    ?? throw new ObjectNotFoundException(DatasetFolders.Container, path);
+            }
+        }
+
+        var described =
+            TableCommitter.Describe(dataset, copy, await footers.ReadAsync(copy, ct), file.PartitionValues.Select(p => (p.Key, p.Value)));
+        return described with { ModificationTime = file.ModificationTime, Tags = UploadOrigin.TagsOfCopy(file) };
+    }
+
+    private static async Task<T> ReadingAsync<T>(string path, Func<Task<T>> read)
+    {
+        try
+        {
+            return await read();
+        }
+        catch (Exception e) when (e is SqlException or SqlExecutionException)
+        {
+            throw new DamagedFileException(
+                DatasetUploads.ShownName(path), $"Its values cannot be converted to the dataset's types: {e.Message}", e);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>The columns of a Delta table's data files: all but the partition columns, with the types that the log declares.</summary>
+internal sealed class FileSchema
+{
+    private readonly Dictionary<string, ColumnSchema> _byName;
+
+    public FileSchema(IReadOnlyList<DeltaColumn> columns, IReadOnlyList<string> partitionColumns)
+    {
+        var inFiles = columns.Where(column => !partitionColumns.Contains(column.Name, StringComparer.OrdinalIgnoreCase)).ToList();
+        Logical = [.. inFiles.Select(column => new ColumnSchema(column.Name, column.SqlType))];
+        Columns = Stored(inFiles);
+        _byName = Columns.DistinctBy(column => column.Name, StringComparer.OrdinalIgnoreCase)
+            .ToDictionary(column => column.Name, StringComparer.OrdinalIgnoreCase);
+    }
+
+    /// <summary>The columns as they are stored.</summary>
+    public IReadOnlyList<ColumnSchema> Columns { get; }
+
+    /// <summary>The columns as queries see them.</summary>
+    public IReadOnlyList<ColumnSchema> Logical { get; }
+
+    /// <summary>Columns of a log with their stored types.</summary>
+    public static IReadOnlyList<ColumnSchema> Stored(IEnumerable<DeltaColumn> columns) =>
+        [.. columns.Select(column => new ColumnSchema(column.Name, DeltaSchema.SqlType(column.Type)))];
+
+    /// <summary>Whether other engines can read a file as part of the table. It may lack columns.</summary>
+    public bool Matches(ParquetFooter footer) =>
+        footer.Columns.All(column => column.Source is null && Accepts(column.Name, column.Type)) && ParquetAnnotations.AreStandard(footer);
+
+    /// <summary>Whether files with these columns match.</summary>
+    public bool Accepts(IEnumerable<ColumnSchema> columns) => columns.All(column => Accepts(column.Name, column.Type));
+
+    // Other engines match names by case.
+    private bool Accepts(string name, string type) => !_byName.TryGetValue(name, out var column)
+        || (column.Name == name && (column.Type == type || AreEqual(DuckDbType.Parse(column.Type), DuckDbType.Parse(type))));
+
+    private static bool AreEqual(DuckDbType a, DuckDbType b) => a.Name == b.Name && (a.Children.Count == 0
+        ? a.Text == b.Text
+        : a.Children.Count == b.Children.Count
+            && a.Children.Zip(b.Children)
+                .All(pair => pair.First.Field == pair.Second.Field && AreEqual(pair.First.Type, pair.Second.Type)));
+}

@@ -1,0 +1,52 @@
+namespace Pipeline.Storage;
+
+/// <summary>
+/// Enforces Delta's rule that data files have the names and types of the table's schema. A new file that differs is converted before it is
+/// added. When a column's stored type changes, the files that the table retains are rewritten in the same commit.
+/// </summary>
+internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog, FileRewriter rewriter)
+{
+    private const int ParallelFiles = 4;
+
+    /// <summary>The change, with converted files in place of those that do not match the columns that the table will have.</summary>
+    public async Task<TableChange> ApplyAsync(
+        string dataset, DeltaSnapshot? before, TableChange change, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)
+    {
+        // Pipeline adds no rows to a table whose files use other column names.
+        if (columns.Any(column => DeltaSchema.Source(column) is not null))
+            return change;
+        var schema = new FileSchema(columns, change.PartitionBy ?? before?.Metadata.PartitionColumns ?? []);
+
+        // Writers produce the stored types of their own columns, so unless those differ, an unread footer need not be read.
+        var mayDiffer = change.Columns is { } own && !schema.Accepts(DeltaTypes.StoredColumns(own));
+        var added = await ConvertAsync(dataset, [.. change.Added.Where(file => mayDiffer || file.Footer is not null)], schema, ct);
+        var removed = change.Removed.Concat(change.Added).Select(file => file.Key).ToHashSet();
+        var isRetyped = before is not null && change.Columns is not null && !schema.Accepts(FileSchema.Stored(before.Columns));
+        var retained = isRetyped || change.Repairs ? before!.Files.Values.Where(file => !removed.Contains(file.Key)).ToList() : [];
+        var rewritten = await ConvertAsync(dataset, retained, schema, ct);
+
+        var converted = added.ToDictionary(pair => pair.Old.Key, pair => pair.New);
+        return change with
+        {
+            Added = [.. change.Added.SelectMany(file => converted.GetValueOrDefault(file.Key) ?? [file])],
+            Discarded = [.. change.Discarded, .. added.Select(pair => pair.Old)],
+            Rewritten = rewritten,
+        };
+    }
+
+    private async Task<List<(DeltaAdd Old, IReadOnlyList<DeltaAdd> New)>> ConvertAsync(
+        string dataset, List<DeltaAdd> files, FileSchema schema, CancellationToken ct)
+    {
+        var converted = new IReadOnlyList<DeltaAdd>?[files.Count];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct };
+        await Parallel.ForAsync(0, files.Count, options, async (i, token) =>
+        {
+            var footer = files[i].Footer ?? await catalog.Footers.ReadAsync(DatasetListing.ObjectOf(dataset, files[i]), token);
+            if (schema.Matches(footer))
+                return;
+            var copies = await rewriter.ConvertAsync(dataset, files[i], footer, schema, token);
+            converted[i] = copies is [var one] ? [await FileOrigin.MoveAsync(store, dataset, one, files[i], token)] : copies;
+        });
+        return [.. files.Zip(converted).Where(pair => pair.Second is not null).Select(pair => (pair.First, pair.Second!))];
+    }
+}

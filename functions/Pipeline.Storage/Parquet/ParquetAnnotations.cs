@@ -1,0 +1,100 @@
+namespace Pipeline.Storage;
+
+/// <summary>Reads the type annotations in a validated footer that DuckDB's type names do not show, such as a timestamp's unit.</summary>
+/// <remarks>Field and enum numbers are those of parquet.thrift.</remarks>
+internal static class ParquetAnnotations
+{
+    /// <summary>Whether the file avoids encodings that Delta's types lack: timestamps in other units than microseconds, enums, half
+    /// floats, fixed-length binaries and decimals of more than 38 digits.</summary>
+    public static bool AreStandard(ParquetFooter footer) => Scan(footer.Bytes.Span, []);
+
+    /// <summary>The footer with every local timestamp marked as UTC, which leaves its length and the data pages unchanged.</summary>
+    /// <returns>Null if there is no such timestamp, or an embedded Arrow schema would contradict the change.</returns>
+    public static byte[]? WithUtcTimestamps(ParquetFooter footer)
+    {
+        var flags = new List<int>();
+        Scan(footer.Bytes.Span, flags);
+        if (flags.Count == 0 || footer.Bytes.Span.IndexOf("ARROW:schema"u8) >= 0)
+            return null;
+        var bytes = footer.Bytes.ToArray();
+        // Thrift's compact protocol stores a boolean in the low bits of its field header.
+        foreach (var position in flags)
+            bytes[position] = (byte)((bytes[position] & 0xF0) | (int)ThriftType.True);
+        return bytes;
+    }
+
+    private static bool Scan(ReadOnlySpan<byte> footer, List<int> localFlags)
+    {
+        var reader = new ThriftCompactReader(footer[..^FooterParser.TrailerLength]);
+        reader.BeginStruct();
+        for (var id = 0; reader.NextField(ref id, out var type);)
+        {
+            if (id != 2)
+            {
+                reader.Skip(type);
+                continue;
+            }
+
+            var isStandard = true;
+            for (var elements = reader.ReadListOf(ThriftType.Struct); elements > 0; elements--)
+                isStandard &= SchemaElement(ref reader, localFlags);
+            return isStandard;
+        }
+
+        return true;
+    }
+
+    private static bool SchemaElement(ref ThriftCompactReader reader, List<int> localFlags)
+    {
+        const int FixedLength = 7, Enum = 4, Decimal = 5, TimestampMillis = 9;
+        var (physical, converted, precision, logical, isMicros) = (-1, -1, 0, -1, true);
+        reader.BeginStruct();
+        for (var id = 0; reader.NextField(ref id, out var type);)
+        {
+            if (id == 1) physical = reader.ReadInt32();
+            else if (id == 6) converted = reader.ReadInt32();
+            else if (id == 8) precision = reader.ReadInt32();
+            else if (id == 10) (logical, isMicros) = LogicalType(ref reader, localFlags);
+            else reader.Skip(type);
+        }
+
+        return isMicros && precision <= 38 && converted is not (Enum or TimestampMillis) && logical != Enum
+            && (physical != FixedLength || converted == Decimal || logical == Decimal);
+    }
+
+    private static (int Kind, bool IsMicros) LogicalType(ref ThriftCompactReader reader, List<int> localFlags)
+    {
+        const int Timestamp = 8;
+        var (kind, isMicros) = (-1, true);
+        reader.BeginStruct();
+        for (var id = 0; reader.NextField(ref id, out var type); kind = id)
+        {
+            if (id == Timestamp) isMicros = TimestampType(ref reader, localFlags);
+            else reader.Skip(type);
+        }
+
+        return (kind, isMicros);
+    }
+
+    private static bool TimestampType(ref ThriftCompactReader reader, List<int> localFlags)
+    {
+        const int Micros = 2;
+        var isMicros = false;
+        reader.BeginStruct();
+        for (var (id, header) = (0, reader.Position); reader.NextField(ref id, out var type); header = reader.Position)
+        {
+            if (id == 1 && type == ThriftType.False) localFlags.Add(header);
+            if (id != 2)
+            {
+                reader.Skip(type);
+                continue;
+            }
+
+            reader.BeginStruct();
+            for (var unit = 0; reader.NextField(ref unit, out var empty); isMicros = unit == Micros)
+                reader.Skip(empty);
+        }
+
+        return isMicros;
+    }
+}

@@ -1,0 +1,65 @@
+using System.Net;
+using Pipeline.Client;
+using Pipeline.EndToEnd.Fixtures;
+
+namespace Pipeline.EndToEnd.Uploads;
+
+/// <summary>Uploads and compactions over HTTP.</summary>
+public sealed class GrowingDatasetTests(OneApp one) : IClassFixture<OneApp>
+{
+    private readonly RunningApp _app = one.App;
+
+    [Theory]
+    [InlineData("slash1", "city=N%252FA/a.csv")]
+    [InlineData("slash2", "city=N%2FA/a.csv")]
+    [InlineData("slash3", "city%3DN%252FA%2Fa.csv")]
+    public async Task Upload_PartitionValueWithASlash_KeepsIt(string dataset, string path)
+    {
+        await _app.UploadAsync(dataset, path, "id\n1\n"u8.ToArray());
+        await SendAsync(HttpMethod.Post, $"{dataset}/complete");
+
+        var rows = await _app.RunAsync(
+            $$"""{ "kind": "batch", "name": "read", "tables": { "t": "{{dataset}}" }, "query": "select city from t" }""");
+
+        Assert.Equal("N/A", rows.Rows[0][0].GetString());
+    }
+
+    [Fact]
+    public async Task Abort_DeletesTheFilesOfThatUploadOnly()
+    {
+        await _app.UploadAsync("aborted", "a.csv?upload=00000000000a", "id\n1\n"u8.ToArray());
+        await _app.UploadAsync("aborted", "b.csv?upload=00000000000b", "id\n2\n"u8.ToArray());
+
+        await SendAsync(HttpMethod.Delete, "aborted/uploads/00000000000a");
+
+        Assert.StartsWith("b.csv", Path.GetFileName(
+            Assert.Single(Directory.GetFiles(Path.Combine(_app.Root, "store", "datasets", "aborted")))), StringComparison.Ordinal);
+        using var invalid = await _app.Http.DeleteAsync("api/datasets/aborted/uploads/a");
+        Assert.Equal(HttpStatusCode.BadRequest, invalid.StatusCode);
+    }
+
+    [Fact]
+    public async Task Compact_DuringTheGracePeriodOfAnother_RunsAtOnce()
+    {
+        var client = new PipelineClient(_app.Http);
+        for (var round = 0; round < 2; round++)
+        {
+            for (var i = 0; i < 16; i++)
+                await _app.UploadAsync("small", $"{round}-{i}.csv", "id\n1\n"u8.ToArray());
+
+            await SendAsync(HttpMethod.Post, "small/compact");
+
+            var compacted = await RunningApp.UntilAsync(() => client.GetDatasetAsync("small"), dataset => dataset.Files == 1);
+            Assert.Equal(16 * (round + 1), compacted.Rows);
+        }
+
+        Assert.Equal(32, Assert.Single(await client.GetDatasetFilesAsync("small")).Sources!.Count);
+    }
+
+    private async Task SendAsync(HttpMethod method, string path)
+    {
+        using var request = new HttpRequestMessage(method, $"api/datasets/{path}");
+        using var response = await _app.Http.SendAsync(request);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+    }
+}
