@@ -1,0 +1,58 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text.Json;
+using Pipeline.EndToEnd.Fixtures;
+
+namespace Pipeline.EndToEnd.Interop;
+
+/// <summary>
+/// delta-rs and Polars in a Python process, which ends with its input. <c>PIPELINE_TEST_PYTHON</c> names the interpreter.
+/// </summary>
+internal sealed class DeltaEngines(Process python) : IDisposable
+{
+    private const string Missing = "This test needs Python with deltalake, polars and pyarrow; name it in PIPELINE_TEST_PYTHON.";
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
+
+    /// <summary>The engines.</summary>
+    public static IReadOnlyList<string> Names { get; } = ["delta-rs", "polars"];
+
+    /// <summary>Starts them; skips the test if they are not installed.</summary>
+    public static async Task<DeltaEngines> StartAsync()
+    {
+        var script = Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", "Interop", "engines.py");
+        var start = new ProcessStartInfo(Environment.GetEnvironmentVariable("PIPELINE_TEST_PYTHON") ?? "python3", [script])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        };
+        Process? python = null;
+        try
+        {
+            python = Process.Start(start);
+        }
+        catch (Win32Exception e)
+        {
+            Requires.That(false, $"{Missing} {e.Message}");
+        }
+
+        Requires.That(await python!.StandardOutput.ReadLineAsync().WaitAsync(s_timeout) == "ready", Missing);
+        return new DeltaEngines(python);
+    }
+
+    /// <summary>Runs an action of engines.py, which must succeed.</summary>
+    public async Task RunAsync(string action, string table, string file, string? partitionBy = null)
+    {
+        await python.StandardInput.WriteLineAsync(
+            JsonSerializer.Serialize(new { action, table, file, partitionBy = partitionBy?.Split(',') }));
+        await python.StandardInput.FlushAsync();
+        var result = await python.StandardOutput.ReadLineAsync().WaitAsync(s_timeout);
+        Assert.True(result == "ok", $"{action}: {result}");
+    }
+
+    public void Dispose()
+    {
+        python.StandardInput.Close();
+        python.Dispose();
+    }
+}
