@@ -107,16 +107,18 @@ internal sealed class OpenResult : IDisposable
     private Task<int> WriteCsvAsync(string from, bool forExcel, CancellationToken cancellationToken)
     {
         var mark = Encoding.UTF8.GetPreamble();
-        return _session.RunAsync($"SELECT {ResultValues.ForText(_columns, forExcel)} FROM {from}", reader =>
+        return _session.RunAsync($"SELECT {ResultValues.ForText(_columns)} FROM {from}", reader =>
         {
             using var writer = new StreamWriter(Output, append: false, new UTF8Encoding(encoderShouldEmitUTF8Identifier: forExcel), 1 << 16);
             var (fields, isAscii) = (new string?[_columns.Count], _columns.All(c => Ascii.IsValid(c.Name)));
-            CsvText.WriteRecord(writer, [.. _columns.Select(c => c.Name)]);
+            var isEscaped = _columns.Select(c => forExcel && CsvFormulas.AppliesTo(c.Type)).ToArray();
+            CsvText.WriteRecord(writer, [.. _columns.Select(c => forExcel ? CsvFormulas.Escape(c.Name) : c.Name)]);
             while (reader.Read())
             {
                 for (var i = 0; i < fields.Length; i++)
                 {
                     fields[i] = reader.IsDBNull(i) ? null : reader.GetString(i);
+                    if (isEscaped[i]) fields[i] = CsvFormulas.Escape(fields[i]);
                     isAscii = isAscii && Ascii.IsValid(fields[i]);
                 }
 
@@ -148,8 +150,16 @@ internal sealed class OpenResult : IDisposable
 
     private static JsonElement Parse(string json)
     {
-        using var document = JsonDocument.Parse(json);
-        return document.RootElement.Clone();
+        // The row itself is one more level.
+        const int RowDepth = Nesting.MaxDepth + 1;
+        try
+        {
+            return JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = RowDepth });
+        }
+        catch (JsonException) when (JsonDepthScanner.IsTooDeep(Encoding.UTF8.GetBytes(json), RowDepth))
+        {
+            throw new ConflictException($"A JSON value in the result is {Nesting.TooDeep}. Cast it to VARCHAR, or download a file.");
+        }
     }
 
     // Its length is not told, as it is sent from its start, which may lie behind the file's.

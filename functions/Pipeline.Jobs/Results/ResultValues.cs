@@ -11,16 +11,14 @@ internal static class ResultValues
 
     /// <summary>The select list that makes the columns texts. Times stay as spreadsheets read them.</summary>
     /// <param name="columns">The columns.</param>
-    /// <param name="forExcel">Whether a text that begins like a formula gets an apostrophe before it, as without it Excel calculates it.</param>
-    public static string ForText(IEnumerable<ColumnSchema> columns, bool forExcel) =>
-        string.Join(", ", columns.Select(c => $"{Text(SqlText.Name(c.Name), DuckDbType.Parse(c.Type), forExcel)} AS {SqlText.Name(c.Name)}"));
+    public static string ForText(IEnumerable<ColumnSchema> columns) =>
+        string.Join(", ", columns.Select(c => $"{Text(SqlText.Name(c.Name), DuckDbType.Parse(c.Type))} AS {SqlText.Name(c.Name)}"));
 
     private static string Json(string value, string type) => Change(value, DuckDbType.Parse(type), 0) ?? value;
 
-    private static string Text(string value, DuckDbType type, bool forExcel) => type.Name switch
+    private static string Text(string value, DuckDbType type) => type.Name switch
     {
         "FLOAT" or "DOUBLE" => $"CASE WHEN {value} IS NOT NULL THEN CAST(to_json({value}) AS VARCHAR) END",
-        "VARCHAR" or "JSON" when forExcel => $"CASE WHEN regexp_matches({value}, '^[=+@\\t\\r-].') THEN '''' || {value} ELSE {value} END",
         "BLOB" => $"to_base64({value})",
         "LIST" or "ARRAY" or "STRUCT" or "MAP" => $"CAST(to_json({Change(value, type, 0) ?? value}) AS VARCHAR)",
         _ => $"CAST({value} AS VARCHAR)",

@@ -50,6 +50,21 @@ public sealed class ResultFormatTests : IDisposable
     public async Task Write_CsvForExcel_KeepsTextsThatLookLikeFormulas(string text, string expected) =>
         Assert.Equal(expected, Encoding.UTF8.GetString(await WriteAsync($"select '{text}' as a", ResultFormat.Csv, forExcel: true)));
 
+    [Theory]
+    [InlineData("select 1 id, '=1+1' \"=2+2\"", true, "id,'=2+2\r\n1,'=1+1\r\n")]
+    [InlineData("select 1 id, '=1+1' \"=2+2\"", false, "id,=2+2\r\n1,=1+1\r\n")]
+    [InlineData("select -5 \"@a\", '=1+1'::enum('=1+1') b, '=\n1' c", true, "'@a,b,c\r\n-5,'=1+1,\"'=\n1\"\r\n")]
+    public async Task Write_Csv_EscapesNamesAndAllStringsForExcelOnly(string sql, bool forExcel, string expected) =>
+        Assert.Equal(expected, Encoding.UTF8.GetString(await WriteAsync(sql, ResultFormat.Csv, forExcel)));
+
+    [Fact]
+    public async Task Read_JsonValueBeyondTheNestingLimit_SaysSo()
+    {
+        using var table = (await QueryAsync($"select '{Nested.Arrays(65)}'::json")).Table;
+
+        Assert.Contains(Nested.Error, (await Assert.ThrowsAsync<ConflictException>(() => table.ReadAsync(0, 1, default))).Message);
+    }
+
     [Fact]
     public async Task Write_JsonLines_HasAnObjectARow()
     {

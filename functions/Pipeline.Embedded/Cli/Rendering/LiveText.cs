@@ -7,7 +7,8 @@ namespace Pipeline.Embedded.Cli.Rendering;
 /// <param name="writer">Where to.</param>
 /// <param name="format">As what.</param>
 /// <param name="width">How many cells a line has; null where there is no such limit.</param>
-internal sealed class LiveText(TextWriter writer, OutputFormat format, int? width)
+/// <param name="forExcel">Whether CSV escapes column names and strings that start like a formula.</param>
+internal sealed class LiveText(TextWriter writer, OutputFormat format, int? width, bool forExcel = false)
 {
     private const int LongestCell = 48;
 
@@ -40,7 +41,7 @@ internal sealed class LiveText(TextWriter writer, OutputFormat format, int? widt
         _columns = page.Columns;
         string[] names = [.. _columns.Select(c => c.Name)];
         if (format == OutputFormat.Json) ResultText.BeginJson(writer, page);
-        else if (format == OutputFormat.Csv) CsvText.WriteRecord(writer, names);
+        else if (format == OutputFormat.Csv) CsvText.WriteRecord(writer, [.. names.Select(n => forExcel ? CsvFormulas.Escape(n) : n)]);
         else if (format == OutputFormat.Table)
         {
             var cells = page.Rows.Select(Cells).Append([.. names.Select(Shown.Text)]).ToList();
@@ -51,10 +52,13 @@ internal sealed class LiveText(TextWriter writer, OutputFormat format, int? widt
 
     private void Write(JsonElement row)
     {
-        if (format == OutputFormat.Csv) CsvText.WriteRecord(writer, ResultText.Fields(row, _columns));
+        if (format == OutputFormat.Csv) CsvText.WriteRecord(writer, [.. ResultText.Fields(row, _columns).Zip(_columns!, CsvField)]);
         else if (format == OutputFormat.Table) WriteLine(Cells(row));
         else writer.Write($"{{{string.Join(',', row.EnumerateArray().Zip(_columns!, (value, column) => $"{JsonSerializer.Serialize(column.Name, CliJson.Compact.String)}:{value.GetRawText()}"))}}}\n");
     }
+
+    private string? CsvField(string? value, ResultColumn column) =>
+        forExcel && CsvFormulas.AppliesTo(column.Type) ? CsvFormulas.Escape(value) : value;
 
     private string[] Cells(JsonElement row) => [.. ResultText.Fields(row, _columns).Select(field => Shown.Text(field ?? "null") is var text && text.Length > LongestCell ? text[..(LongestCell - 1)] + "…" : text)];
 
