@@ -45,6 +45,9 @@ internal sealed class TextColumn
     /// <summary>The value that makes a text of a column that had numbers or dates so far; null where there is none.</summary>
     public string? Odd { get; private set; }
 
+    /// <summary>The first date with a two-digit year; null if there is none.</summary>
+    public string? ShortYear { get; private set; }
+
     /// <summary>What stands before the fraction of its numbers; null where they do not tell.</summary>
     public DecimalMark? Mark => Only(_point, _comma);
 
@@ -123,6 +126,9 @@ internal sealed class TextColumn
         var isMonthFirst = TextValues.TryMoment(value, DateOrder.Mdy, out var other, out hasTime, out var otherOffset);
         _monthFirst.Add(isMonthFirst, hasTime);
         if (isDayFirst && isMonthFirst && time != other) _twoDays ??= value.ToString();
+        // ISO dates, the common case, are not parsed a third time.
+        if (ShortYear is null && value is not [_, _, >= '0' and <= '9', >= '0' and <= '9', '-', ..] && TextValues.HasShortYear(value))
+            ShortYear = value.ToString();
         var isZoned = (offset ?? otherOffset) is not null;
         _hasOffset |= isZoned;
         _lacksOffset |= !isZoned;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using nietras.SeparatedValues;
 
 namespace Pipeline.Storage;
@@ -13,6 +14,9 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
     /// <summary>The line with the names; 0 where there is none.</summary>
     public int HeaderLine { get; init; }
 
+    /// <summary>How quotes inside quoted values are escaped.</summary>
+    public QuoteEscape Escape { get; init; }
+
     private const int SampleCharacters = 1 << 18;
     private const int SampleRows = 300;
 
@@ -20,18 +24,31 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
     private static readonly char[] s_separators = [';', '\t', '|', ','];
     private static readonly bool[] s_withAndWithout = [true, false];
 
+    /// <summary>Detects the dialect of a file: its escapes from all of it, the rest from its beginning.</summary>
+    /// <exception cref="FormatException">It has no rows.</exception>
+    public static TextDialect Read(string file, Encoding encoding, TextOptions options, CancellationToken ct)
+    {
+        var escape = BackslashEscapes.Detect(file, encoding, options.Separator is { } only ? [only] : s_separators, ct);
+        using var text = Standard(TextEncodings.Read(file, encoding), escape);
+        return Read(text, options, escape == QuoteEscape.Backslash ? [true] : s_withAndWithout) with { Escape = escape };
+    }
+
     /// <summary>Looks at the beginning of a file.</summary>
     /// <param name="text">The file.</param>
     /// <param name="options">What is known of it.</param>
     /// <exception cref="FormatException">It has no rows.</exception>
-    public static TextDialect Read(TextReader text, TextOptions options)
+    public static TextDialect Read(TextReader text, TextOptions options) => Read(text, options, s_withAndWithout);
+
+    private static TextDialect Read(TextReader text, TextOptions options, bool[] quoting)
     {
         var buffer = new char[SampleCharacters];
         var sample = new string(buffer, 0, text.ReadBlock(buffer));
         if (sample.Length == buffer.Length) sample = sample[..(sample.LastIndexOf('\n') + 1)];
         // Spreadsheets write and read such a line.
         var told = sample.TrimStart('"') is ['s', 'e', 'p', '=', var named, ..] ? named : (char?)null;
-        var ways = from quotes in s_withAndWithout
+        if ((options.Separator ?? told) is '"' or '#' or > '~' or (< '\u001F' and not '\t'))
+            throw new FormatException("Its separator is not supported. Use a tab, or a printable ASCII character other than \" and #.");
+        var ways = from quotes in quoting
                    from s in (options.Separator ?? told) is { } only ? [only] : s_separators
                    select (Separator: s, HasQuotes: quotes, Rows: Rows(sample, s, quotes, begin: told is null ? 1 : 2));
         var (chosen, hasQuotes, rows) = ways.MaxBy(way => Regularity(way.Rows));
@@ -54,10 +71,13 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
     }
 
     /// <summary>Opens a reader of rows.</summary>
-    public SepReader Open(TextReader text) => Open(text, Separator, HasQuotes);
+    public SepReader Open(TextReader text) => Open(Standard(text, Escape), Separator, HasQuotes);
 
     /// <summary>The line that a row begins in.</summary>
     public static int LineOf(SepReader.Row row) => Math.Min(row.LineNumberFrom, row.LineNumberToExcl - 1);
+
+    private static TextReader Standard(TextReader text, QuoteEscape escape) =>
+        escape == QuoteEscape.Backslash ? BackslashEscapes.Translate(text) : text;
 
     private static SepReader Open(TextReader text, char separator, bool hasQuotes) =>
         Sep.New(separator).Reader(o => o with { HasHeader = false, Unescape = hasQuotes, DisableQuotesParsing = !hasQuotes, Trim = SepTrim.Outer, DisableColCountCheck = true }).From(text);
@@ -92,5 +112,6 @@ internal sealed record TextDialect(char Separator, bool HasQuotes, int FirstLine
 
     private static bool IsYear(string cell) => int.TryParse(cell, NumberStyles.None, CultureInfo.InvariantCulture, out var year) && year is >= 1800 and < 2200;
 
-    private static string? Name(string cell) => cell.Length == 0 ? null : string.Join(' ', cell.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
+    private static string? Name(string cell) => cell.Length == 0 ? null
+        : string.Join(' ', CsvFormulas.Unescape(cell).ToString().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
 }

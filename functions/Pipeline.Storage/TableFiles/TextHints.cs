@@ -16,6 +16,31 @@ internal static partial class TextHints
     /// <param name="layout">How it was read.</param>
     public static string? Find(string file, Encoding encoding, TextLayout layout)
     {
+        string?[] hints = [Escapes(layout.Dialect), ShortYears(layout), ColumnTypes(file, encoding, layout)];
+        return hints.Any(hint => hint is not null) ? string.Join(' ', hints.OfType<string>()) : null;
+    }
+
+    private static string? Escapes(TextDialect dialect) => dialect.Escape switch
+    {
+        QuoteEscape.Backslash => """The file uses backslash escapes: in quoted values, \" is read as " and \\ as \.""",
+        QuoteEscape.Inconsistent => """Quoted values contain \", but the file's quoting is inconsistent, so backslashes are kept. """
+            + "Check these values, or save the file with quotes escaped by doubling.",
+        _ => null,
+    };
+
+    private static string? ShortYears(TextLayout layout)
+    {
+        var dates = layout.Columns.Where(c => c is { ShortYear: not null, Form.Type: TextType.Day or TextType.Time or TextType.Moment });
+        if (dates.ToList() is not [var first, ..] columns) return null;
+        _ = TextValues.TryMoment(first.ShortYear, first.Form.Order, out var date, out _, out _);
+        var names = string.Join(", ", columns.Select(c => $"'{c.Name}'"));
+        return $"Two-digit years in {names} are read as {TextValues.FirstShortYear} to {TextValues.FirstShortYear + 99}: "
+            + $"'{first.ShortYear}' becomes {date.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}. "
+            + $"If that is wrong, save four-digit years, or keep the strings with --types {first.Name}=VARCHAR (over HTTP: types=…).";
+    }
+
+    private static string? ColumnTypes(string file, Encoding encoding, TextLayout layout)
+    {
         var columns = layout.Columns.Where(c => c.Form.Cast is null && c.Form.Type is TextType.Text or TextType.Whole or TextType.Number).ToList();
         if (columns.Count == 0) return null;
         var rows = Sample(file, encoding, layout);

@@ -17,6 +17,9 @@ internal sealed record TextLayout(TextDialect Dialect, IReadOnlyList<TextLayout.
     {
         /// <summary>The value that makes a text of it, where those before were numbers or dates.</summary>
         public string? Odd { get; init; }
+
+        /// <summary>The first date with a two-digit year; null if there is none.</summary>
+        public string? ShortYear { get; init; }
     }
 
     /// <summary>Settles how a table is read, once its values have been looked at.</summary>
@@ -38,7 +41,8 @@ internal sealed record TextLayout(TextDialect Dialect, IReadOnlyList<TextLayout.
             for (var number = 2; !names.Add(name); number++) name = $"{dialect.Names[i] ?? $"column{i + 1}"}_{number}";
             try
             {
-                columns.Add(new Column(i, name, options.TypeOf(name) is { } type ? column.Settle(type, mark, order) : column.Settle(mark, order)) { Odd = column.Odd });
+                var form = options.TypeOf(name) is { } type ? column.Settle(type, mark, order) : column.Settle(mark, order);
+                columns.Add(new Column(i, name, form) { Odd = column.Odd, ShortYear = column.ShortYear });
             }
             catch (FormatException e)
             {

@@ -28,14 +28,13 @@ internal static class TextTable
         var target = folder.File("table.parquet");
         if (await PlainText.TryConvertAsync(file, target, folder, options, ct) is { } plain) return (target, plain, Encoding.UTF8);
         var encoding = options.Encoding is { } name ? TextEncodings.Named(name) : await TextEncodings.FindAsync(file, ct);
-        using var beginning = TextEncodings.Read(file, encoding);
-        var dialect = TextDialect.Read(beginning, options);
+        var dialect = TextDialect.Read(file, encoding, options, ct);
         List<TextColumn> seen;
         try
         {
             seen = Look(file, encoding, dialect, ct);
         }
-        catch (FormatException) when (dialect.HasQuotes)
+        catch (FormatException) when (dialect is { HasQuotes: true, Escape: not QuoteEscape.Backslash })
         {
             // Far down, an inch may stand where quotes else enclose nothing.
             var inches = dialect with { HasQuotes = false };
@@ -242,8 +241,7 @@ internal static class TextTable
         public override void Add(ReadOnlySpan<char> value) => _values.Add(
             value.IsEmpty || (form.Type == TextType.Digits && TextValues.IsNothing(value)) ? null
             : form.Type == TextType.Digits ? TextValues.PlainNumber(value.Trim(), Mark(form))
-            // Before what looks like a formula, an apostrophe keeps Excel from calculating it (see the results of jobs).
-            : value is ['\'', '=' or '+' or '-' or '@' or '\t' or '\r', ..] ? value[1..].ToString() : value.ToString());
+            : CsvFormulas.Unescape(value).ToString());
 
         public override async Task WriteAsync(ParquetRowGroupWriter group, CancellationToken ct)
         {

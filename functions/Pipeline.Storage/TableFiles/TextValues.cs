@@ -8,6 +8,9 @@ internal static class TextValues
     /// <summary>Longer texts are no numbers.</summary>
     public const int LongestNumber = 60;
 
+    /// <summary>The first of the hundred years that a two-digit year can mean.</summary>
+    public const int FirstShortYear = 1950;
+
     /// <summary>The words that stand for no value in a column of numbers or dates.</summary>
     public static readonly IReadOnlyList<string> Nothing = ["NA", "N/A", "#N/A", "null", "none", "nan", "-", "--", "?"];
 
@@ -150,6 +153,29 @@ internal static class TextValues
         var minutes = 0;
         if (!text.IsEmpty && (!TryDigits(ref text, 2, 2, out minutes) || !text.IsEmpty)) return false;
         offset = sign * new TimeSpan(hours, minutes, 0);
+        // In UTC it must still lie within the years 1 to 9999.
+        return (ulong)(time.Ticks - offset.Value.Ticks) <= (ulong)DateTime.MaxValue.Ticks;
+    }
+
+    /// <summary>Whether a value is a date with a two-digit year, whose century is a guess.</summary>
+    public static bool HasShortYear(ReadOnlySpan<char> value)
+    {
+        value = AsTyped(value);
+        var rest = value;
+        if (!TryDay(ref rest, DateOrder.Dmy, out _))
+        {
+            rest = value;
+            if (!TryDay(ref rest, DateOrder.Mdy, out _)) return false;
+        }
+
+        // Only a year has more than two digits.
+        var digits = 0;
+        foreach (var c in value[..^rest.Length])
+        {
+            digits = char.IsAsciiDigit(c) ? digits + 1 : 0;
+            if (digits > 2) return false;
+        }
+
         return true;
     }
 
@@ -251,7 +277,7 @@ internal static class TextValues
         var length = text.Length;
         if (!TryDigits(ref text, digits, 4, out year) || length - text.Length == 3) return false;
         // As spreadsheets have it.
-        if (length - text.Length == 2) year += year < 50 ? 2000 : 1900;
+        if (length - text.Length == 2) year += year < FirstShortYear % 100 ? 2000 : 1900;
         return true;
     }
 

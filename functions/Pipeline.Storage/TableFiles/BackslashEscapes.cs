@@ -1,0 +1,123 @@
+using System.Text;
+
+namespace Pipeline.Storage;
+
+/// <summary>How a text file escapes a quote inside a quoted value.</summary>
+internal enum QuoteEscape
+{
+    /// <summary>By doubling it, as in RFC 4180.</summary>
+    Doubled,
+
+    /// <summary>With a backslash, as Spark and MySQL do.</summary>
+    Backslash,
+
+    /// <summary>A quoted value contains <c>\"</c>, but the file follows neither convention. It is read as <see cref="Doubled"/>.</summary>
+    Inconsistent,
+}
+
+/// <summary>Detects and reads CSV in which a backslash escapes quotes.</summary>
+internal static class BackslashEscapes
+{
+    private enum State
+    {
+        FieldStart,
+        Unquoted,
+        Quoted,
+        Escaped,
+        Closed,
+    }
+
+    /// <summary>Finds the convention that the whole file follows. RFC 4180 wins if it fits: <c>"C:\dir\"</c> is a path.</summary>
+    public static QuoteEscape Detect(string file, Encoding encoding, ReadOnlySpan<char> separators, CancellationToken ct)
+    {
+        if (!HasCandidate(file, encoding, ct) || Validate(file, encoding, separators, backslash: false, ct).IsValid)
+            return QuoteEscape.Doubled;
+        return Validate(file, encoding, separators, backslash: true, ct) switch
+        {
+            (_, HasEscapedQuote: false) => QuoteEscape.Doubled,
+            (IsValid: true, _) => QuoteEscape.Backslash,
+            _ => QuoteEscape.Inconsistent,
+        };
+    }
+
+    /// <summary>Translates to RFC 4180 while reading. The result owns <paramref name="text"/>.</summary>
+    public static TextReader Translate(TextReader text) => new Translator(text);
+
+    private static bool HasCandidate(string file, Encoding encoding, CancellationToken ct)
+    {
+        using var text = TextEncodings.Read(file, encoding);
+        // The first character is the last one of the previous block.
+        var buffer = new char[1 << 15];
+        for (int read; (read = text.Read(buffer.AsSpan(1))) > 0; buffer[0] = buffer[read])
+        {
+            ct.ThrowIfCancellationRequested();
+            if (buffer.AsSpan(0, read + 1).IndexOf("\\\"") >= 0) return true;
+        }
+
+        return false;
+    }
+
+    // Valid means that every quote opens a field, closes one or is escaped.
+    private static (bool IsValid, bool HasEscapedQuote) Validate(
+        string file, Encoding encoding, ReadOnlySpan<char> separators, bool backslash, CancellationToken ct)
+    {
+        using var text = TextEncodings.Read(file, encoding);
+        var (buffer, state, isValid, hasEscapedQuote) = (new char[1 << 15], State.FieldStart, true, false);
+        for (int read; (read = text.Read(buffer)) > 0;)
+        {
+            ct.ThrowIfCancellationRequested();
+            foreach (var next in buffer.AsSpan(0, read))
+            {
+                hasEscapedQuote |= state == State.Escaped && next == '"';
+                (state, var isAllowed) = (state, next) switch
+                {
+                    (State.Quoted, '"') => (State.Closed, true),
+                    (State.Quoted, '\\') when backslash => (State.Escaped, true),
+                    (State.Quoted or State.Escaped, _) or (State.FieldStart, '"') => (State.Quoted, true),
+                    (State.Closed, '"') => (State.Quoted, !backslash),
+                    _ when next is '\r' or '\n' || separators.Contains(next) => (State.FieldStart, true),
+                    (_, ' ') => (state, true),
+                    _ => (State.Unquoted, state != State.Closed && next != '"'),
+                };
+                isValid &= isAllowed;
+            }
+        }
+
+        return (isValid && state is not (State.Quoted or State.Escaped), hasEscapedQuote);
+    }
+
+    // Other sequences, such as \n, stay as they are: writers disagree on what they mean.
+    private sealed class Translator(TextReader text) : TextReader
+    {
+        private bool _isQuoted;
+        private bool _hasPendingQuote;
+
+        public override int Read()
+        {
+            if (_hasPendingQuote)
+            {
+                _hasPendingQuote = false;
+                return '"';
+            }
+
+            var next = text.Read();
+            if (_isQuoted && next == '\\' && text.Peek() is '"' or '\\')
+            {
+                next = text.Read();
+                _hasPendingQuote = next == '"';
+            }
+            else if (next == '"')
+            {
+                _isQuoted = !_isQuoted;
+            }
+
+            return next;
+        }
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing) text.Dispose();
+            base.Dispose(disposing);
+        }
+    }
+}
