@@ -33,6 +33,7 @@ internal static class TablePreviews
 
             var (parquet, facts) = isParquet ? (file, new TableFacts("Parquet")) : await TableFile.ConvertAsync(file, name, options, folder, cancellationToken);
             var footer = await FooterReader.ReadAsync(parquet, name, cancellationToken);
+            await VariantGuard.CheckAsync(parquet, name, footer, cancellationToken);
             var columns = footer.Columns.Select(c => new ResultColumn(c.Name, c.Type)).ToList();
             using var table = OpenResult.Open(folder, columns, [new ParquetFile(parquet)]);
             return new TablePreview(facts, columns, await table.ReadAsync(0, top, cancellationToken), isPart ? null : footer.Rows);

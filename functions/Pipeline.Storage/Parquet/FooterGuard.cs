@@ -20,17 +20,16 @@ internal ref struct FooterGuard
     // A real footer of this many is about as long as the longest that is read; in memory each takes many times its bytes.
     private const int MostElements = 1_000_000;
 
-    private const int DeepestSchema = 64;
-
     private readonly ReadOnlySpan<byte> _footer;
     private readonly MemoryStream _copy;
 
-    // Of each element that encloses the next one in the schema, how many children are yet to come.
-    private readonly Stack<int> _enclosing = new();
+    // Of each element that encloses the next one in the schema, how many children are yet to come, and its depth.
+    private readonly Stack<(int ToCome, int Depth, int ListDepth, bool MayBeList)> _enclosing = new();
 
     private ThriftCompactReader _reader;
     private int _elements;
     private int _children;
+    private bool _isRepeated;
 
     private FooterGuard(ReadOnlySpan<byte> footer, MemoryStream copy)
     {
@@ -119,6 +118,7 @@ internal ref struct FooterGuard
     {
         if (field.Last is { } last && (value < 0 || value > last)) throw _reader.Malformed($"unknown {field.Name} {value}");
         if (ReferenceEquals(field, FooterStructure.NumChildren)) _children = value;
+        if (ReferenceEquals(field, FooterStructure.Repetition)) _isRepeated = value == (int)Parquet.Meta.FieldRepetitionType.REPEATED;
     }
 
     private void CopyList(FooterField field)
@@ -131,7 +131,7 @@ internal ref struct FooterGuard
         _copy.WriteListHead(count);
         for (var i = 0; i < count; i++)
         {
-            _children = 0;
+            (_children, _isRepeated) = (0, false);
             CopyStruct(field.Structure!);
             if (isSchema) AddToSchema(isRoot: i == 0);
         }
@@ -145,16 +145,19 @@ internal ref struct FooterGuard
         if (!isRoot && _enclosing.Count == 0) throw new InvalidDataException("its schema has elements that belong to no column");
         if (_children > 0)
         {
-            _enclosing.Push(_children);
-            if (_enclosing.Count > DeepestSchema) throw new InvalidDataException("its schema is nested too deeply");
+            // A list or map is one level, though it is stored as a group around a repeated group.
+            var depth = _enclosing.TryPeek(out var parent) ? parent.Depth + (parent.MayBeList && _isRepeated ? 0 : 1) : 0;
+            var listDepth = parent.ListDepth + (_isRepeated && !isRoot ? 1 : 0);
+            if (Nesting.Violation(depth, listDepth) is { } cause) throw new InvalidDataException($"its schema is {cause}");
+            _enclosing.Push((_children, depth, listDepth, MayBeList: !isRoot && !_isRepeated && _children == 1));
             return;
         }
 
         // A leaf, and with it each group that it completes, is a child less to come.
-        while (_enclosing.TryPop(out var toCome))
+        while (_enclosing.TryPop(out var group))
         {
-            if (toCome == 1) continue;
-            _enclosing.Push(toCome - 1);
+            if (group.ToCome == 1) continue;
+            _enclosing.Push(group with { ToCome = group.ToCome - 1 });
             break;
         }
     }

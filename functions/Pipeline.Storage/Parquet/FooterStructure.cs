@@ -9,6 +9,9 @@ internal static class FooterStructure
     /// <summary>How many children an element of the schema has. It stands before what refers to it, as these are initialized in their order.</summary>
     public static readonly FooterField NumChildren = Int32(5, "num_children");
 
+    /// <summary>Whether a schema element is required, optional or repeated.</summary>
+    public static readonly FooterField Repetition = Enum<Parquet.Meta.FieldRepetitionType>(3, "repetition_type");
+
     private static readonly FooterStruct s_marker = new("marker");
 
     private static readonly FooterStruct s_timeUnit = FooterStruct.Union(
@@ -38,7 +41,7 @@ internal static class FooterStructure
         "SchemaElement",
         Enum<Parquet.Meta.Type>(1, "type"),
         Int32(2, "type_length"),
-        Enum<Parquet.Meta.FieldRepetitionType>(3, "repetition_type"),
+        Repetition,
         Text(4, "name") with { IsRequired = true },
         NumChildren,
         Enum<Parquet.Meta.ConvertedType>(6, "converted_type"),

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using Apache.Arrow;
 using Apache.Arrow.Arrays;
@@ -26,17 +28,27 @@ internal static class ArrowTable
         {
             await using var content = File.OpenRead(file);
             var isFile = content.ReadByte() == 'A';
-            content.Position = 0;
+            ArrowSchemaGuard.Check(content, isFile);
             using var reader = isFile ? new ArrowFileReader(content, new CompressionCodecFactory()) : new ArrowStreamReader(content, new CompressionCodecFactory());
             var lines = folder.File("arrow.jsonl");
             var schema = await WriteAsync(reader, lines, ct);
             return await ReadAsync(lines, schema, folder, ct);
         }
-        catch (Exception e) when (e is InvalidDataException or InvalidOperationException or IndexOutOfRangeException or ArgumentException or OverflowException or NotSupportedException or NotImplementedException or SqlExecutionException or EndOfStreamException or NullReferenceException)
+        catch (SqlException e)
+        {
+            throw new FormatException($"Its schema is not supported: {e.Message}", e);
+        }
+        catch (Exception e) when (IsCorruption(e))
         {
             throw new FormatException($"It is not a readable Arrow file: {e.Message}", e);
         }
     }
+
+    // Apache.Arrow has no exception type for corrupt input, and sometimes throws Exception itself.
+    private static bool IsCorruption(Exception e) => e.GetType() == typeof(Exception)
+        || e is InvalidDataException or InvalidOperationException or IndexOutOfRangeException or ArgumentException or OverflowException
+            or NotSupportedException or NotImplementedException or SqlExecutionException or EndOfStreamException or NullReferenceException
+            or KeyNotFoundException or InvalidCastException;
 
     private static async Task<Schema> WriteAsync(ArrowStreamReader reader, string lines, CancellationToken ct)
     {
@@ -190,13 +202,30 @@ internal static class ArrowTable
         Time32Array values => values.GetTime(i),
         Time64Array values => values.GetTime(i),
         // Texts are binary arrays, too, and decimals arrays of bytes.
-        StringArray values => values.GetString(i),
-        LargeStringArray values => values.GetString(i),
-        StringViewArray values => values.GetString(i),
+        StringArray or LargeStringArray or StringViewArray => Encoding.UTF8.GetString(Bytes(array, i)),
         Decimal128Array values => values.GetString(i),
-        BinaryArray values => values.GetBytes(i).ToArray(),
-        LargeBinaryArray values => values.GetBytes(i).ToArray(),
+        BinaryArray or LargeBinaryArray => Bytes(array, i).ToArray(),
         FixedSizeBinaryArray values => values.GetBytes(i).ToArray(),
         _ => throw new NotSupportedException($"A column has the unsupported type {array.Data.DataType.Name}. Save the table as Parquet."),
     };
+
+    // Apache.Arrow trusts the offsets in a file, and reads outside its buffers if they are corrupt. Slicing checks them.
+    private static ReadOnlySpan<byte> Bytes(IArrowArray array, int i)
+    {
+        var (buffers, at) = (array.Data.Buffers, array.Offset + i);
+        switch (array)
+        {
+            case BinaryArray:
+                var offsets = MemoryMarshal.Cast<byte, int>(buffers[1].Span);
+                return buffers[2].Span[offsets[at]..offsets[at + 1]];
+            case LargeBinaryArray:
+                var large = MemoryMarshal.Cast<byte, long>(buffers[1].Span);
+                return buffers[2].Span[checked((int)large[at])..checked((int)large[at + 1])];
+            default:
+                // A view is a length, then up to 12 bytes, or a prefix, a buffer index and an offset.
+                var view = buffers[1].Span.Slice(checked(16 * at), 16);
+                var fields = MemoryMarshal.Cast<byte, int>(view);
+                return fields[0] <= 12 ? view.Slice(4, fields[0]) : buffers[2 + fields[2]].Span.Slice(fields[3], fields[0]);
+        }
+    }
 }

@@ -17,6 +17,7 @@ internal static partial class JsonTable
     public static async Task<(string Parquet, string? Hint)> ConvertAsync(string file, TextOptions options, TaskFolder folder, CancellationToken ct)
     {
         file = await ToUtf8Async(file, options, folder, ct);
+        await CheckDepthAsync(file, ct);
         using var session = DuckDbSession.Open(new DuckDbSessionOptions
         {
             Threads = Environment.ProcessorCount,
@@ -24,7 +25,8 @@ internal static partial class JsonTable
         });
         try
         {
-            var sql = $"SELECT * FROM read_json({SqlText.File(file)}, sample_size = -1)";
+            // DuckDB would guess the order and century of other dates silently. They stay strings for JsonTexts.
+            var sql = $"SELECT * FROM read_json({SqlText.File(file)}, sample_size = -1, compression = 'uncompressed', dateformat = 'iso')";
             var columns = await session.DescribeAsync(sql, ct);
             if (columns.Where(c => DuckDbType.Parse(c.Type) is { Name: "LIST", Children: [{ Type.Name: "STRUCT" }] }).ToList() is [var list] && await IsOneRowAsync(session, sql, ct))
             {
@@ -50,6 +52,15 @@ internal static partial class JsonTable
             // What follows is advice for those who call DuckDB.
             throw new FormatException(Advice().Replace(InFile().Replace(e.Message, ""), "").Trim(), e);
         }
+    }
+
+    /// <summary>Checks the nesting of UTF-8 JSON. DuckDB's type detection recurses without a limit.</summary>
+    /// <exception cref="FormatException">It is nested too deeply.</exception>
+    public static async Task CheckDepthAsync(string file, CancellationToken ct)
+    {
+        await using var content = File.OpenRead(file);
+        if (await JsonDepthScanner.FindAsync(content, ct) is { } offset)
+            throw new FormatException($"It is {Nesting.TooDeep} at byte {offset + 1}. Flatten the data, or check for unclosed brackets.");
     }
 
     private static async Task<bool> IsOneRowAsync(DuckDbSession session, string sql, CancellationToken ct) =>

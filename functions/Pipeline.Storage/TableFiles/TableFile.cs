@@ -8,6 +8,7 @@ internal static class TableFile
     private static readonly string[] s_text = [".csv", ".tsv", ".tab", ".psv"];
     private static readonly string[] s_json = [".json", ".jsonl", ".ndjson"];
     private static readonly string[] s_arrow = [".arrow", ".feather", ".ipc"];
+    private static readonly string s_tooDeep = string.Concat(Enumerable.Repeat("[]", Nesting.MaxDepth + 1));
 
     /// <summary>What a person may save a table as, in words.</summary>
     public const string Formats = "Parquet, CSV, TSV, JSON, Excel or Arrow";
@@ -27,6 +28,8 @@ internal static class TableFile
     {
         try
         {
+            if (options.Types.FirstOrDefault(t => t.Value.EndsWith(s_tooDeep, StringComparison.Ordinal)) is { Key: { } column })
+                throw new FormatException($"The type for column '{column}' is {Nesting.TooDeep}. Choose a flatter type.");
             (file, var name) = await Packed.OpenAsync(file, path, folder, ct);
             if (IsJson(name))
             {

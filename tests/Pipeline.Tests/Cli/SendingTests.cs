@@ -17,6 +17,16 @@ public sealed class SendingTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    public async Task Query_DeeplyNestedJsonFile_IsRejected()
+    {
+        await File.WriteAllTextAsync(_folder["a.json"], Nested.Objects(30_000));
+
+        var events = EventQuery.ReadAsync([_folder["a.json"]], "a.json", "from input", new EventFields(null, null), default);
+
+        Assert.Contains(Nested.Error, (await Assert.ThrowsAsync<CliException>(async () => await events.ToListAsync())).Message);
+    }
+
+    [Fact]
     public void Trades_TheSameSeed_AreTheSameToTheByte()
     {
         var first = new TradeGenerator(7, s_start, 1_000).Trades().Take(5_000).Select(Text).ToList();

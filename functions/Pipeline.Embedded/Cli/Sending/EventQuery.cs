@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using DuckDB.NET.Data;
+using Pipeline.Storage;
 
 namespace Pipeline.Embedded.Cli.Sending;
 
@@ -16,6 +17,7 @@ internal static class EventQuery
     public static async IAsyncEnumerable<EventToSend> ReadAsync(
         IReadOnlyList<string> files, string name, string? query, EventFields fields, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        foreach (var file in files) await CheckNestingAsync(file, name, cancellationToken);
         using var connection = new DuckDBConnection("DataSource=:memory:");
         connection.Open();
         var list = $"[{string.Join(", ", files.Select(f => $"'{f.Replace("'", "''", StringComparison.Ordinal)}'"))}]";
@@ -31,6 +33,38 @@ internal static class EventQuery
         {
             cancellationToken.ThrowIfCancellationRequested();
             yield return fields.OfJson(Encoding.UTF8.GetBytes(rows.GetString(0)), $"Row {number} of {name}");
+        }
+    }
+
+    private static async Task CheckNestingAsync(string file, string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            switch (Path.GetExtension(file).ToUpperInvariant())
+            {
+                case ".CSV":
+                    break;
+                case ".PARQUET":
+                    await VariantGuard.CheckAsync(file, name, cancellationToken);
+                    break;
+                default:
+                    using (var folder = TaskFolder.Create())
+                    {
+                        var (json, _) = await Packed.OpenAsync(file, file, folder, cancellationToken);
+                        await JsonTable.CheckDepthAsync(json, cancellationToken);
+                    }
+
+                    break;
+            }
+        }
+        catch (CorruptParquetException e) when (e.InnerException is NotSupportedException)
+        {
+            // DuckDB reads some files that cannot be part of a dataset, and reports the others.
+        }
+        catch (Exception e) when (e is CorruptParquetException or FormatException or InvalidDataException or IOException
+            or UnauthorizedAccessException)
+        {
+            throw new CliException(CliFault.InvalidInput($"Cannot read {name}: {e.Message}"), e);
         }
     }
 
