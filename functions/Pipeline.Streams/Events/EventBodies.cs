@@ -10,6 +10,9 @@ internal static class EventBodies
     // An event may unpack to so much, however small it is.
     private const int MaxUnpackedBytes = 64 * 1024 * 1024;
 
+    // Each level of JSON inside a string is a copy of nearly the whole event.
+    private const int MaxEncodings = 4;
+
     private static readonly JsonReaderState s_severalValues = new(new JsonReaderOptions { AllowMultipleValues = true });
 
     /// <summary>The records of an event; null where it is one as it stands, or cannot be taken apart.</summary>
@@ -18,13 +21,24 @@ internal static class EventBodies
         var text = Unpack(body) ?? body;
         try
         {
-            var records = format.IsCsv ? CsvRecords(text, format.Header) : JsonRecords(text);
+            var records = format.IsCsv ? CsvRecords(text, format.Header) : JsonRecords(text, encodings: 0);
             return records is [var only] && only.Equals(body) ? null : records;
         }
-        catch (JsonException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            return null;
+            return null; // The reader throws the latter for a string that is not valid Unicode.
         }
+    }
+
+    /// <summary>The JSON inside the string at which a reader stands; null if the current token is anything else.</summary>
+    /// <param name="reader">The reader.</param>
+    /// <param name="encodings">How many strings enclose the reader's text.</param>
+    /// <exception cref="JsonException">There are too many.</exception>
+    public static byte[]? EmbeddedJson(ref Utf8JsonReader reader, int encodings)
+    {
+        if (reader.TokenType != JsonTokenType.String || reader.GetString()!.TrimStart() is not (['{' or '[', ..] and var inner))
+            return null;
+        return encodings < MaxEncodings ? Encoding.UTF8.GetBytes(inner) : throw new JsonException("JSON is encoded too many times.");
     }
 
     /// <summary>The records of an event that is not one itself, each with the reason if it is known to be of no use.</summary>
@@ -56,7 +70,7 @@ internal static class EventBodies
         }
     }
 
-    private static List<ReadOnlyMemory<byte>> JsonRecords(ReadOnlyMemory<byte> text)
+    private static List<ReadOnlyMemory<byte>> JsonRecords(ReadOnlyMemory<byte> text, int encodings)
     {
         if (text.Span.StartsWith(Encoding.UTF8.Preamble))
             text = text[Encoding.UTF8.Preamble.Length..];
@@ -67,9 +81,9 @@ internal static class EventBodies
             // The elements of an array are records like the values of lines.
             if (reader.TokenType is JsonTokenType.StartArray or JsonTokenType.EndArray)
                 continue;
-            if (reader.TokenType == JsonTokenType.String && reader.GetString()!.TrimStart() is ['{' or '[', ..] inner)
+            if (EmbeddedJson(ref reader, encodings) is { } inner)
             {
-                records.AddRange(JsonRecords(Encoding.UTF8.GetBytes(inner)));
+                records.AddRange(JsonRecords(inner, encodings + 1));
                 continue;
             }
             var start = (int)reader.TokenStartIndex;

@@ -58,7 +58,7 @@ internal sealed class EventPseudonyms
         var output = new ArrayBufferWriter<byte>(text.Length + 64);
         try
         {
-            if (!_format.IsCsv) ReplaceJson(text.Span, output, ring);
+            if (!_format.IsCsv) ReplaceJson(text.Span, output, ring, encodings: 0);
             else if (!TryReplaceCsv(text.Span, output, ring)) return s_unreadable;
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
@@ -78,7 +78,7 @@ internal sealed class EventPseudonyms
     }
 
     // Takes events apart as EventBodies does.
-    private void ReplaceJson(ReadOnlySpan<byte> text, ArrayBufferWriter<byte> output, PseudonymRing ring)
+    private void ReplaceJson(ReadOnlySpan<byte> text, ArrayBufferWriter<byte> output, PseudonymRing ring, int encodings)
     {
         var reader = new Utf8JsonReader(text, isFinalBlock: true, s_severalValues);
         var copied = 0;
@@ -88,10 +88,10 @@ internal sealed class EventPseudonyms
             {
                 ReplaceFields(ref reader, text, _fields, output, ref copied, ring);
             }
-            else if (reader.TokenType == JsonTokenType.String && reader.GetString()!.TrimStart() is ['{' or '[', ..] inner)
+            else if (EventBodies.EmbeddedJson(ref reader, encodings) is { } inner)
             {
                 output.Write(text[copied..(int)reader.TokenStartIndex]);
-                ReplaceJson(Encoding.UTF8.GetBytes(inner), output, ring);
+                ReplaceJson(inner, output, ring, encodings + 1);
                 copied = (int)reader.BytesConsumed;
             }
         }

@@ -10,7 +10,8 @@ namespace Pipeline.Streams;
 /// no text, as its JSON. Nothing else is converted: a value of another type is a fault.</remarks>
 internal sealed class JsonEventDecoder : EventDecoder
 {
-    private static readonly JsonReaderState s_severalValues = new(new JsonReaderOptions { AllowMultipleValues = true });
+    private static readonly JsonReaderState s_severalValues =
+        new(new JsonReaderOptions { AllowMultipleValues = true, MaxDepth = Nesting.MaxDepth });
 
     private readonly JsonFieldTree _fields;
 
@@ -34,6 +35,10 @@ internal sealed class JsonEventDecoder : EventDecoder
             if (ReadObject(ref reader, body, _fields, batch) is { } reason)
                 return reason;
             return reader.Read() ? "there is extra data after the JSON object" : null;
+        }
+        catch (JsonException) when (JsonDepthScanner.IsTooDeep(body))
+        {
+            return $"the event is {Nesting.TooDeep}";
         }
         catch (JsonException e)
         {
