@@ -5,6 +5,9 @@ namespace Pipeline.Sql;
 /// <summary>Which functions a query may not call, and why.</summary>
 internal static class ForbiddenFunctions
 {
+    /// <summary>Why queries cannot have values of type VARIANT: the cast from JSON recurses, and no macro can shadow a cast.</summary>
+    public const string Variant = "DuckDB does not limit the nesting of VARIANT values. Use JSON";
+
     private const string Settings = "it exposes the machine's settings";
     private const string State = "it exposes or changes the state of the database that runs the task";
     private const string RunsSql = "it runs or plans SQL from a string, which cannot be checked";
@@ -30,6 +33,9 @@ internal static class ForbiddenFunctions
         ["parse_duckdb_log_message"] = State,
         ["sleep_ms"] = "it only sleeps",
         ["json_serialize_plan"] = RunsSql,
+        ["json_serialize_sql"] = RunsSql,
+        ["json_deserialize_sql"] = RunsSql,
+        ["make_type"] = "it builds a type from a string, which cannot be checked",
         ["query"] = RunsSql,
         ["query_table"] = RunsSql,
     }.ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
@@ -41,6 +47,7 @@ internal static class ForbiddenFunctions
     public static string? WhyNotInExpression(string name) =>
         Scalars.TryGetValue(name, out var reason) ? reason
         : name.StartsWith("__internal_", StringComparison.OrdinalIgnoreCase) ? "it is internal to DuckDB"
+        : name.StartsWith("variant_", StringComparison.OrdinalIgnoreCase) ? Variant
         : FunctionCatalogue.Instance.Internals.Contains(name) ? State
         : null;
 

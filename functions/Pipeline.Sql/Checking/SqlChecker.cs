@@ -42,6 +42,10 @@ internal sealed class SqlChecker(string sql, IReadOnlyList<TableSchema> tables)
         }
 
         CheckQuery(query, Scope.None);
+        if (NestedTypes.WhyNot(query) is { } reason)
+        {
+            throw Forbidden(reason, null);
+        }
     }
 
     private void CheckQuery(JsonObject query, Scope scope)

@@ -54,6 +54,7 @@ public class ResourceBombTests
     [InlineData("select * from range(1000000000) order by hash(range) desc limit 5000000 offset 5000000")]
     [InlineData("select count(*) from (select hash(range) h from range(300000000)) a join (select hash(range) h from range(300000000)) b using (h)")]
     // Work without end.
+    [InlineData("select count(*) from json_tree(repeat('[', 100000) || repeat(']', 100000))")]
     [InlineData("select count(*) from range(1000000000000) a, range(1000000000000) b where a.range * b.range % 7 = 3")]
     [InlineData("with recursive r as (select 1 as n union all select n + 1 from r) select count(*) from r where n < 0")]
     [InlineData("with recursive r as (select 1 as n union all select n from r) select count(*) from r")]
