@@ -20,6 +20,7 @@ public static class Responses
     {
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        MaxDepth = Nesting.MaxDocumentDepth,
     };
 
     /// <summary>A value as JSON.</summary>

@@ -11,7 +11,7 @@ namespace Pipeline.Client;
 
 /// <summary>How the documents of the HTTP API are read and written. Generated at compile time, so that a short program does not spend its time on
 /// reflection.</summary>
-[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, MaxDepth = 256)]
 [JsonSerializable(typeof(JobAccepted))]
 [JsonSerializable(typeof(JobPage))]
 [JsonSerializable(typeof(JobView))]

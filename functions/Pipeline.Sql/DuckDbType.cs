@@ -8,15 +8,22 @@ namespace Pipeline.Sql;
 /// <param name="Children">What it is made of: the fields of a STRUCT or UNION with their names (a row, <c>(1, 2)</c>, is a STRUCT whose fields have none), the element of a LIST or ARRAY, key and value of a MAP.</param>
 internal sealed record DuckDbType(string Name, string Text, IReadOnlyList<(string? Field, DuckDbType Type)> Children)
 {
+    private (int All, int Lists) Depth { get; } = Children.Count == 0 ? default : CheckDepth(
+        Children.Max(c => c.Type.Depth.All) + 1, Children.Max(c => c.Type.Depth.Lists) + (Name is "STRUCT" or "UNION" ? 0 : 1));
+
     /// <summary>Reads a type; a text that DuckDB would not print gives a type of that name without children.</summary>
+    /// <exception cref="SqlException">It is nested too deeply.</exception>
     public static DuckDbType Parse(string text)
     {
         var position = 0;
-        var type = Read(text, ref position);
+        var type = Read(text, ref position, depth: 0);
         return position == text.Length ? type : new DuckDbType(text.ToUpperInvariant(), text, []);
     }
 
-    private static DuckDbType Read(string text, ref int position)
+    private static (int All, int Lists) CheckDepth(int all, int lists) => Nesting.Violation(all, lists) is not { } cause ? (all, lists)
+        : throw new SqlException(SqlErrorKind.TooLarge, $"A column's type is {cause}. Flatten the column.");
+
+    private static DuckDbType Read(string text, ref int position, int depth)
     {
         var start = position;
         while (position < text.Length && (char.IsAsciiLetterOrDigit(text[position]) || text[position] is '_' or ' '))
@@ -35,7 +42,7 @@ internal sealed record DuckDbType(string Name, string Text, IReadOnlyList<(strin
                     position++;
                     SkipSpaces(text, ref position);
                     var field = name == "MAP" ? null : ReadFieldName(text, ref position);
-                    children.Add((field, Read(text, ref position)));
+                    children.Add((field, Read(text, ref position, CheckDepth(depth + 1, 0).All)));
                 }
                 while (position < text.Length && text[position] == ',');
                 position = Math.Min(position + 1, text.Length);

@@ -15,7 +15,8 @@ namespace Pipeline.Embedded.Cli;
 
 /// <summary>How the documents of the HTTP API are read and written here. Generated at compile time, so that a short command does
 /// not spend its time on reflection.</summary>
-[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, WriteIndented = true)]
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, WriteIndented = true,
+    MaxDepth = Nesting.MaxDocumentDepth)]
 [JsonSerializable(typeof(JobAccepted))]
 [JsonSerializable(typeof(JobPage))]
 [JsonSerializable(typeof(JobView))]

@@ -142,9 +142,10 @@ public sealed partial class DuckDbSession : IDisposable
         }
     }
 
-    /// <summary>Sets <see cref="SizeGuards"/> up before the first statement that they concern.</summary>
+    /// <summary>Sets <see cref="SizeGuards"/> and <see cref="JsonGuards"/> up before the first statement that they concern.</summary>
     internal void Guard(string sql)
     {
+        GuardJson(sql);
         if (_isGuarded || !SizeGuards.Concern(sql)) return;
         _isGuarded = true;
         try

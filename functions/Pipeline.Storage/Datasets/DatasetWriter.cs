@@ -73,6 +73,7 @@ public sealed class DatasetWriter(
             : (null, null);
         if (facts?.Hint is { } hint) options.OnHint?.Invoke(hint);
         if (parquet is null) await CheckIsParquetAsync(dataset, path, received, ct);
+        await VariantGuard.CheckAsync(parquet ?? received.Name, DatasetFolders.DataName(target), ct);
         if (hidden.Count > 0)
         {
             if (DatasetPseudonyms.HiddenIn(await FooterReader.ReadAsync(parquet ?? received.Name, target, ct), hidden) is { Count: > 0 } before)

@@ -47,7 +47,7 @@ public sealed record DeletionVector
             return rows.Count == Cardinality ? rows
                 : throw new InvalidDataException($"it has {rows.Count} rows but the log specifies {Cardinality}");
         }
-        catch (Exception e) when (e is InvalidDataException or ArgumentException or IndexOutOfRangeException)
+        catch (Exception e) when (e is InvalidDataException or ArgumentException or IndexOutOfRangeException or OverflowException)
         {
             throw DeltaException.Damaged(dataset, Id, $"invalid deletion vector: {e.Message}", e);
         }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Pipeline.Sql;
 
@@ -38,15 +39,25 @@ internal sealed record DeltaColumn(string Name, JsonNode Type, bool Nullable, Js
 /// <summary>The schema of a Delta table, and how its data files become its columns.</summary>
 internal static class DeltaSchema
 {
+    private static readonly System.Text.Json.JsonSerializerOptions s_deep = new() { MaxDepth = Nesting.MaxDocumentDepth };
+
     /// <summary>Reads a schema.</summary>
     /// <exception cref="DeltaException">It is damaged, or has a type that cannot be read.</exception>
     public static IReadOnlyList<DeltaColumn> Parse(string dataset, string schema)
     {
         try
         {
-            IReadOnlyList<DeltaColumn> columns = [.. Fields(JsonNode.Parse(schema)!)];
-            foreach (var column in columns) _ = column.SqlType;
+            IReadOnlyList<DeltaColumn> columns = [.. Fields(JsonNode.Parse(schema, null, new() { MaxDepth = Nesting.MaxDocumentDepth })!)];
+            foreach (var column in columns) _ = DuckDbType.Parse(column.SqlType);
             return columns;
+        }
+        catch (SqlException e)
+        {
+            throw new DeltaException(dataset, "its schema is not supported", e.Message, e);
+        }
+        catch (System.Text.Json.JsonException e) when (JsonDepthScanner.IsTooDeep(Encoding.UTF8.GetBytes(schema), Nesting.MaxDocumentDepth))
+        {
+            throw new DeltaException(dataset, $"its schema is {Nesting.TooDeep}", "Write the table with flatter columns.", e);
         }
         catch (NotSupportedException e)
         {
@@ -60,7 +71,7 @@ internal static class DeltaSchema
 
     /// <summary>Writes a schema.</summary>
     public static string Write(IEnumerable<DeltaColumn> columns) =>
-        new JsonObject { ["type"] = "struct", ["fields"] = new JsonArray([.. columns.Select(c => c.ToJson())]) }.ToJsonString();
+        new JsonObject { ["type"] = "struct", ["fields"] = new JsonArray([.. columns.Select(c => c.ToJson())]) }.ToJsonString(s_deep);
 
     /// <summary>SQL that gives a column's value from a data file, where its name there, or that of a field in it, is another; otherwise null.</summary>
     public static string? Source(DeltaColumn column) =>

@@ -29,7 +29,8 @@ public sealed class ImportActivities(
     {
         var plan = await plans.ReadAsync<ImportPlan>(new JobRun(part.JobId, part.Run), cancellationToken);
         var file = plan.Files[part.File];
-        var report = await JobTask.GuardAsync(store, time, part.JobId, file.Path, token => ReadAsync(plan, file, part, token),
+        var report = await JobTask.GuardAsync(store, time, part.JobId, file.Path,
+            token => ImportAttempts.Shared.RunAsync(store, part, file.Path, () => ReadAsync(plan, file, part, token), token),
             JobFaults.Describe, error => new ImportReport(Error: error), cancellationToken);
         // It no longer waits, so that it does not stop the next upload.
         if (report.Error is not { IsCancellation: false } refused) return report;
