@@ -19,13 +19,22 @@ internal static class VariantGuard
 
     /// <summary>Checks a local file. One without VARIANT columns is not read.</summary>
     /// <exception cref="CorruptParquetException">A value is corrupt or nested too deeply.</exception>
-    public static async Task CheckAsync(string file, string name, ParquetFooter footer, CancellationToken ct)
+    public static Task CheckAsync(string file, string name, ParquetFooter footer, CancellationToken ct) =>
+        CheckAsync(() => Task.FromResult<Stream>(File.OpenRead(file)), name, footer, ct);
+
+    /// <summary>Checks a stored file. One without VARIANT columns is not read.</summary>
+    /// <exception cref="CorruptParquetException">A value is corrupt or nested too deeply.</exception>
+    public static Task CheckAsync(IObjectStore store, DatasetFile file, CancellationToken ct) => CheckAsync(
+        () => store.OpenReadAsync(file.Object.Container, file.Object.Path, ct),
+        DatasetUploads.ShownName(file.Object.Path), file.Footer, ct);
+
+    private static async Task CheckAsync(Func<Task<Stream>> open, string name, ParquetFooter footer, CancellationToken ct)
     {
         var columns = footer.Columns.Where(c => c.Type.Contains("JSON", StringComparison.Ordinal)).ToList();
         if (columns.Count == 0 || WithoutVariants(footer.Bytes.Span) is not { } plainFooter) return;
         using var folder = TaskFolder.Create();
         var copy = folder.File("plain.parquet");
-        await using (var original = File.OpenRead(file))
+        await using (var original = await open())
         await using (var target = File.Create(copy))
         {
             await original.CopyToAsync(target, ct);

@@ -137,6 +137,18 @@ public sealed class DailyUploadTests : IDisposable
     }
 
     [Fact]
+    public async Task CopiedBlob_WithADeepVariant_IsRejected()
+    {
+        await _t.UploadAsync("a.csv", "id\n1\n");
+        _t.Bed.Add("t/deep.parquet", $"select 2::BIGINT as id, '{Nested.Text("[", "1", "]", 65)}'::JSON::VARIANT as v");
+
+        var error = Assert.Single(await _t.Writer.Completer.CommitUnattendedAsync("t", default));
+
+        Assert.Contains(Nested.Error, error, StringComparison.Ordinal);
+        Assert.Equal("1", await _t.ReadAsync("id"));
+    }
+
+    [Fact]
     public async Task Put_AfterAJobHasWritten_WaitsForCompleteSoThatItCanReplace()
     {
         await _t.UploadAsync("a.csv", "id\n1\n");

@@ -115,15 +115,15 @@ public sealed class DeltaLogTests : IDisposable
     private async Task WriteAsVersionOneAsync(bool own)
     {
         _t.Bed.Add("t/a.parquet", "select 10 as \"Order ID\"");
-        var settings = new Dictionary<string,
-            string?> { ["delta.columnMapping.mode"] = "name", [own ? TableRules.OfPipeline : "owner"] = "true" };
+        var settings = new Dictionary<string, string?> { ["delta.columnMapping.mode"] = "name" };
+        settings[own ? TableRules.OfPipeline : "owner"] = "true";
         var schema = DeltaSchema.Write(ColumnMapping.AssignIds([DeltaColumn.Of("Order ID", "DOUBLE")], settings));
+        var file = await _t.Store.FindAsync(DatasetFolders.Container, "t/a.parquet", default);
         await _t.Bed.Get<DatasetListing>().Log.TryCommitAsync("t", null, "WRITE",
         [
             new DeltaAction { Protocol = new DeltaProtocol { MinReaderVersion = 2, MinWriterVersion = 5 } },
             new DeltaAction { MetaData = new DeltaMetadata { Id = "1", SchemaString = schema, Configuration = settings } },
-            new DeltaAction { Add = TableCommitter.Describe(
-                "t", (await _t.Store.FindAsync(DatasetFolders.Container, "t/a.parquet", default))!) },
+            new DeltaAction { Add = TableCommitter.Describe("t", file!) },
         ], default);
     }
 }
