@@ -151,7 +151,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
 
     private async Task AddTableAsync(TaskInput input, BatchTable table, IReadOnlyList<BatchFile> files, TaskPart part, CancellationToken cancellationToken)
     {
-        var read = table.Columns.Where(c => table.Read.Contains(c.Name, StringComparer.OrdinalIgnoreCase)).ToList();
+        var read = table.Columns.IntersectBy(table.Read, c => c.Name, StringComparer.OrdinalIgnoreCase).ToList();
         var stored = read.Where(c => !table.PartitionColumns.Contains(c.Name, StringComparer.OrdinalIgnoreCase)).Select(c => c.StoredName).ToList();
         var local = new ParquetFile[files.Count];
         await ParallelAsync(files.Count, async i =>

@@ -26,7 +26,8 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
         // A plan in several tasks is made first, and then one in a single task, where that is faster.
         var filter = (read.Filter?.Partitions, read.Filter?.Statistics);
         if (_kept is not { } kept || kept.Filter != filter) _kept = kept = (filter, await KeepAsync(read, cancellationToken));
-        return [.. kept.Groups.GroupBy(g => g.File).Select(g => Slice(g.Key, [.. g.Select(x => x.Index)], read.Columns))];
+        var stored = StoredNames(read.Columns);
+        return [.. kept.Groups.GroupBy(g => g.File).Select(g => Slice(g.Key, [.. g.Select(x => x.Index)], stored))];
     }
 
     private async Task<IReadOnlyList<(DatasetFile File, int Index)>> KeepAsync(TableRead read, CancellationToken cancellationToken)
@@ -44,18 +45,26 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
 
         var opened = await LoadAsync(files, cancellationToken);
         var groups = opened.SelectMany(f => f.Footer.RowGroups.Select((g, i) => (File: f, Group: g, Index: i))).ToList();
-        var matches = await ScanPruner.KeepRowGroupsAsync(read.Filter, [.. groups.Select(g => Statistics(g.File, g.Group))], cancellationToken);
+        var filtered = StoredNames(read.Filter?.StatisticsColumns.Select(c => c.Name) ?? []);
+        var statistics = groups.Select(g => Statistics(g.File, g.Group, filtered)).ToList();
+        var matches = await ScanPruner.KeepRowGroupsAsync(read.Filter, statistics, cancellationToken);
         return [.. groups.Where((_, i) => matches[i]).Select(g => (g.File, g.Index))];
     }
 
-    /// <summary>Rows of a row group, and the bytes that some of its columns take.</summary>
-    public (long Rows, long Bytes) Measure(BatchFile file, int group, IReadOnlyList<string> columns) => Measure(_footers[file.Path], group, columns);
-
-    /// <summary>Whether a column of a row group has too many different values for a dictionary, or its writer makes none.</summary>
-    public bool IsPlain(BatchFile file, int group, string column)
+    /// <summary>Returns a function that gives the rows of a row group and the bytes of these columns in it.</summary>
+    public Func<BatchFile, int, (long Rows, long Bytes)> SizeOf(IReadOnlyList<string> columns)
     {
-        var (footer, stored) = (_footers[file.Path], Schema.Columns.First(c => Same(c.Name, column)).StoredName);
-        return footer.Columns.Zip(footer.RowGroups[group].Chunks).Any(c => Same(c.First.Name, stored) && !c.Second.HasDictionary);
+        var stored = StoredNames(columns);
+        return (file, group) => Measure(_footers[file.Path], group, stored);
+    }
+
+    /// <summary>The column chunks of a row group, by the table's column names.</summary>
+    public IEnumerable<(string Column, ParquetChunk Chunk)> Chunks(BatchFile file, int group)
+    {
+        var footer = _footers[file.Path];
+        return footer.Columns.Zip(footer.RowGroups[group].Chunks)
+            .Where(c => ByStoredName.ContainsKey(c.First.Name))
+            .Select(c => (ByStoredName[c.First.Name].Name, c.Second));
     }
 
     /// <summary>The columns that a task reads: those that are needed, and at least one, as a table without columns has no rows. A
@@ -87,26 +96,39 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     private Dictionary<string, string?> PartitionOf(SnapshotFile file) =>
         Schema.PartitionColumns.Zip(file.Partition).ToDictionary(p => p.First, p => p.Second, StringComparer.OrdinalIgnoreCase);
 
-    private ColumnSchema Stored(ColumnSchema column) => Schema.Columns.FirstOrDefault(c => Same(c.Name, column.Name)) ?? column;
+    private Dictionary<string, ColumnSchema> ByName => field ??= Index(c => c.Name);
+
+    private Dictionary<string, ColumnSchema> ByStoredName => field ??= Index(c => c.StoredName);
+
+    private Dictionary<string, ColumnSchema> Index(Func<ColumnSchema, string> key) =>
+        Schema.Columns.DistinctBy(key, StringComparer.OrdinalIgnoreCase).ToDictionary(key, StringComparer.OrdinalIgnoreCase);
+
+    private ColumnSchema Stored(ColumnSchema column) => ByName.GetValueOrDefault(column.Name, column);
+
+    private HashSet<string> StoredNames(IEnumerable<string> columns) =>
+        columns.Where(ByName.ContainsKey).Select(name => ByName[name].StoredName).ToHashSet(StringComparer.OrdinalIgnoreCase);
 
     // By the table's names. A file that has the column in another type orders its values in another way.
-    private RowGroupStatistics Statistics(DatasetFile file, ParquetRowGroup group) => new(
+    private RowGroupStatistics Statistics(DatasetFile file, ParquetRowGroup group, HashSet<string> stored) => new(
         group.Rows,
         file.Footer.Columns.Zip(group.Chunks)
-            .Select(c => (Column: Schema.Columns.FirstOrDefault(s => Same(s.StoredName, c.First.Name)), c.First.Type, c.Second.Statistics))
-            .Where(c => c.Column is not null && (c.Column.Type == c.Type || c.Column.Type != "VARCHAR"))
-            .ToDictionary(c => c.Column!.Name, c => new ColumnStatistics(c.Statistics.Min, c.Statistics.Max, c.Statistics.NullCount), StringComparer.OrdinalIgnoreCase));
+            .Where(c => stored.Contains(c.First.Name))
+            .Select(c => (Column: ByStoredName[c.First.Name], c.First.Type, c.Second.Statistics))
+            .Where(c => c.Column.Type == c.Type || c.Column.Type != "VARCHAR")
+            .ToDictionary(
+                c => c.Column.Name,
+                c => new ColumnStatistics(c.Statistics.Min, c.Statistics.Max, c.Statistics.NullCount),
+                StringComparer.OrdinalIgnoreCase));
 
-    private BatchFile Slice(DatasetFile file, IReadOnlyList<int> groups, IReadOnlyList<string> columns)
+    private static BatchFile Slice(DatasetFile file, IReadOnlyList<int> groups, HashSet<string> stored)
     {
-        var sizes = groups.Select(g => Measure(file.Footer, g, columns)).ToList();
+        var sizes = groups.Select(g => Measure(file.Footer, g, stored)).ToList();
         return new BatchFile(file.Object.Path, file.Object.ETag, groups, sizes.Sum(s => s.Rows), sizes.Sum(s => s.Bytes), file.Partition) { Deletes = file.Deletes };
     }
 
-    private (long Rows, long Bytes) Measure(ParquetFooter footer, int group, IReadOnlyList<string> columns)
+    private static (long Rows, long Bytes) Measure(ParquetFooter footer, int group, HashSet<string> stored)
     {
         var rowGroup = footer.RowGroups[group];
-        var stored = Schema.Columns.Where(c => columns.Contains(c.Name, StringComparer.OrdinalIgnoreCase)).Select(c => c.StoredName).ToHashSet(StringComparer.OrdinalIgnoreCase);
         return (rowGroup.Rows, footer.Columns.Zip(rowGroup.Chunks).Where(c => stored.Contains(c.First.Name)).Sum(c => c.Second.CompressedBytes));
     }
 

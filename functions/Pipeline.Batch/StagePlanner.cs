@@ -34,10 +34,14 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
         {
             var (needed, tasks) = await PackAsync(read, TaskPacking.SmallestShare, cancellationToken);
             var groups = tasks.SelectMany(t => t.Files).SelectMany(f => f.RowGroups.Select(g => (File: f, Group: g))).Take(SampledGroups).ToList();
-            var columns = needed.Columns.ToDictionary(c => c, c => groups.Sum(g => Table(read).Measure(g.File, g.Group, [c]).Bytes), StringComparer.OrdinalIgnoreCase);
-            sizes[read.Table] = new TableSize(tasks.Sum(t => t.Bytes), tasks.Count, columns, groups.Sum(g => Table(read).Measure(g.File, g.Group, []).Rows))
+            var chunks = groups.SelectMany(g => Table(read).Chunks(g.File, g.Group))
+                .ToLookup(c => c.Column, c => c.Chunk, StringComparer.OrdinalIgnoreCase);
+            var columns = needed.Columns.ToDictionary(c => c, c => chunks[c].Sum(x => x.CompressedBytes), StringComparer.OrdinalIgnoreCase);
+            var size = Table(read).SizeOf([]);
+            sizes[read.Table] = new TableSize(tasks.Sum(t => t.Bytes), tasks.Count, columns, groups.Sum(g => size(g.File, g.Group).Rows))
             {
-                Plain = needed.Columns.Where(c => groups.Exists(g => Table(read).IsPlain(g.File, g.Group, c))).ToHashSet(StringComparer.OrdinalIgnoreCase),
+                // Without a dictionary, a column has too many distinct values for one, or its writer makes none.
+                Plain = needed.Columns.Where(c => chunks[c].Any(x => !x.HasDictionary)).ToHashSet(StringComparer.OrdinalIgnoreCase),
             };
         }
 
@@ -133,7 +137,7 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
         var table = Table(read);
         read = read with { Columns = await table.NeverNoneAsync(read.Columns, cancellationToken) };
         var files = await table.PruneAsync(read, cancellationToken);
-        return (read, TaskPacking.Pack(files, (file, group) => table.Measure(file, group, read.Columns), options.TaskSize, options.ParallelTasks, smallest));
+        return (read, TaskPacking.Pack(files, table.SizeOf(read.Columns), options.TaskSize, options.ParallelTasks, smallest));
     }
 
     private string Title(string kind) => $"{kind} {_stages.Count + 1}";

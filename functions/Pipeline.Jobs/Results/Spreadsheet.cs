@@ -30,7 +30,7 @@ internal static class Spreadsheet
     {
         if (columns.Count > MostColumns) throw TooLarge($"{MostColumns:N0} columns", $"{columns.Count:N0}");
         var types = columns.Select(c => DuckDbType.Parse(c.Type).Name).ToList();
-        var texts = columns.Where((_, i) => !IsTyped(types[i])).ToList();
+        var texts = columns.Where((_, i) => !IsTyped(types[i])).ToHashSet();
         var select = columns.Select(c => texts.Contains(c) ? ResultValues.ForText([c]) : SqlText.Name(c.Name));
         // Files are written at once where they lie, so that nothing here waits for another thread.
         return session.RunAsync($"SELECT {string.Join(", ", select)} FROM {table}", reader =>

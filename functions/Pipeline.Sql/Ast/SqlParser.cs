@@ -14,6 +14,9 @@ internal sealed class SqlParser(DuckDbSession session)
     /// <summary>The deepest tree, in levels of JSON: about two a level of SQL.</summary>
     public const int MaxDepth = 800;
 
+    // The stages of a plan spell out what a star stands for, and name each column several times.
+    private const int MaxGeneratedBytes = 16 * MaxBytes;
+
     private static readonly JsonDocumentOptions ReadOptions = new() { MaxDepth = MaxDepth };
     private static readonly JsonSerializerOptions WriteOptions = new() { MaxDepth = 2 * MaxDepth, Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -22,9 +25,16 @@ internal sealed class SqlParser(DuckDbSession session)
 
     /// <summary>The tree of one SELECT.</summary>
     /// <exception cref="SqlException">Not one SELECT, not SQL, or too much of it.</exception>
-    public async Task<JsonObject> ParseAsync(string sql, CancellationToken cancellationToken)
+    public Task<JsonObject> ParseAsync(string sql, CancellationToken cancellationToken) => ParseAsync(sql, MaxBytes, cancellationToken);
+
+    /// <summary>The tree of a SELECT that the planner wrote, which may be longer than a user's.</summary>
+    /// <exception cref="SqlException">Not one SELECT, not SQL, or too much of it.</exception>
+    public Task<JsonObject> ParseGeneratedAsync(string sql, CancellationToken cancellationToken) =>
+        ParseAsync(sql, MaxGeneratedBytes, cancellationToken);
+
+    private async Task<JsonObject> ParseAsync(string sql, int maxBytes, CancellationToken cancellationToken)
     {
-        var statement = await ReadAsync(sql, cancellationToken);
+        var statement = await ReadAsync(sql, maxBytes, cancellationToken);
         return Parameters(statement) is [var first, ..] ? throw SqlParameters.WithoutValue(first) : Detach(statement["node"]!.AsObject());
     }
 
@@ -35,7 +45,7 @@ internal sealed class SqlParser(DuckDbSession session)
     /// <exception cref="SqlException">It is not one SELECT, a parameter has no value, or a value no parameter.</exception>
     public async Task<JsonObject> ParseAsync(string sql, IReadOnlyList<KeyValuePair<string, string>> values, CancellationToken cancellationToken)
     {
-        var statement = await ReadAsync(sql, cancellationToken);
+        var statement = await ReadAsync(sql, MaxBytes, cancellationToken);
         var names = Parameters(statement);
         SqlParameters.Check(names, [.. values.Select(v => v.Key)]);
         var constants = new Dictionary<string, JsonObject>(StringComparer.OrdinalIgnoreCase);
@@ -48,11 +58,12 @@ internal sealed class SqlParser(DuckDbSession session)
 
     private static List<string> Parameters(JsonObject statement) => [.. statement.Objects("named_param_map").Select(p => p.Text("key"))];
 
-    private async Task<JsonObject> ReadAsync(string sql, CancellationToken cancellationToken)
+    private async Task<JsonObject> ReadAsync(string sql, int maxBytes, CancellationToken cancellationToken)
     {
-        if (Encoding.UTF8.GetByteCount(sql) is var bytes && bytes > MaxBytes)
+        if (Encoding.UTF8.GetByteCount(sql) is var bytes && bytes > maxBytes)
         {
-            throw new SqlException(SqlErrorKind.TooLarge, $"The query is {bytes:N0} bytes long; the maximum is {MaxBytes:N0}. Move long value lists into a table.");
+            throw new SqlException(SqlErrorKind.TooLarge,
+                $"The query is {bytes:N0} bytes long; the maximum is {maxBytes:N0}. Move long value lists into a table.");
         }
 
         if (sql.Contains('\0', StringComparison.Ordinal))

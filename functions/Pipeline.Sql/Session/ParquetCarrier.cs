@@ -18,12 +18,13 @@ internal static class ParquetCarrier
     public static IReadOnlyList<ColumnSchema> WithStoredNames(IReadOnlyList<ColumnSchema> columns)
     {
         var taken = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+        var suffixes = new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase);
         return [.. columns.Select(c =>
         {
             var name = c.Name;
-            for (var i = 1; !taken.Add(name); i++)
+            while (!taken.Add(name))
             {
-                name = $"{c.Name}_{i}";
+                name = $"{c.Name}_{suffixes[c.Name] = suffixes.GetValueOrDefault(c.Name) + 1}";
             }
 
             return new ColumnSchema(name, Exact(c.Type) is null ? "VARCHAR" : c.Type);

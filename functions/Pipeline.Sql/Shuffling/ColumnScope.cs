@@ -12,6 +12,7 @@ internal sealed class ColumnScope
     private readonly HashSet<string> _merged = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, JsonObject> _aliases;
     private readonly Dictionary<JsonObject, (KeyColumn Column, string Type)> _computed = [];
+    private readonly Dictionary<IReadOnlyList<ColumnSchema>, ILookup<string, ColumnSchema>> _byName = [];
     private bool _hidesColumns;
     private readonly ColumnScope? _outer;
 
@@ -61,7 +62,8 @@ internal sealed class ColumnScope
         var relations = _relations.Where(r => names.Count == 1 || Same(r.Alias, names[0])).ToList();
         if (relations.Exists(r => r.Columns is null))
             return null;
-        var found = relations.SelectMany(r => r.Columns!.Where(c => Same(c.Name, names[^1])).Select(c => (new KeyColumn(r.Relation, c.Name), c.Type))).ToList();
+        var found = relations.SelectMany(r => Named(r.Columns!, names[^1]).Select(c => (new KeyColumn(r.Relation, c.Name), c.Type)))
+            .ToList();
         return found.Count == 1 || (found.Count > 1 && names.Count == 1 && _merged.Contains(names[0])) ? found[0]
             : found.Count > 0 || relations.Count > 0 && names.Count == 2 || names.Count == 1 && _aliases.ContainsKey(names[0]) ? null
             : _outer?.Find(expression);
@@ -69,13 +71,15 @@ internal sealed class ColumnScope
 
     /// <summary>The item of the SELECT whose alias a group or window names; null for a column of FROM, which comes first.</summary>
     public JsonObject? Aliased(JsonObject expression) =>
-        expression.Texts("column_names") is [var name] && _relations.TrueForAll(r => r.Columns?.Any(c => Same(c.Name, name)) == false) ? _aliases.GetValueOrDefault(name) : null;
+        expression.Texts("column_names") is [var name] && _relations.TrueForAll(r => r.Columns is { } all && !Named(all, name).Any())
+            ? _aliases.GetValueOrDefault(name) : null;
 
     /// <summary>The column of that name that a part of FROM has.</summary>
     public (KeyColumn Column, string Type)? Find(string name, JsonObject from)
     {
         var relations = _relations.Where(r => from.Everything().Contains(r.Relation)).ToList();
-        var found = relations.SelectMany(r => (r.Columns ?? []).Where(c => Same(c.Name, name)).Select(c => (new KeyColumn(r.Relation, c.Name), c.Type))).ToList();
+        var found = relations.SelectMany(r => Named(r.Columns ?? [], name).Select(c => (new KeyColumn(r.Relation, c.Name), c.Type)))
+            .ToList();
         return relations.Exists(r => r.Columns is null) || found.Count == 0 || (found.Count > 1 && !_merged.Contains(name)) ? null : found[0];
     }
 
@@ -150,6 +154,13 @@ internal sealed class ColumnScope
                 _relations.Add((from, from.Text("alias"), null));
                 break;
         }
+    }
+
+    private IEnumerable<ColumnSchema> Named(IReadOnlyList<ColumnSchema> columns, string name)
+    {
+        if (!_byName.TryGetValue(columns, out var lookup))
+            _byName[columns] = lookup = columns.ToLookup(c => c.Name, StringComparer.OrdinalIgnoreCase);
+        return lookup[name];
     }
 
     private static IReadOnlyList<ColumnSchema>? Renamed(JsonObject from, IReadOnlyList<ColumnSchema>? columns) =>

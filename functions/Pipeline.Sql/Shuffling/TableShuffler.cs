@@ -103,15 +103,17 @@ internal sealed class TableShuffler(SplitContext context)
         if (all.Exists(n => n.IsExpression("STAR") || n.Text("ref_type") is "NATURAL" or "POSITIONAL"))
             return columns;
         var named = all.Where(n => n.IsExpression("COLUMN_REF")).Select(n => n.Texts("column_names")).ToList();
-        var merged = all.SelectMany(n => n.Texts("using_columns")).ToList();
-        return [.. columns.Where(c => merged.Contains(c, StringComparer.OrdinalIgnoreCase) || !named.Exists(n => n.Contains(c, StringComparer.OrdinalIgnoreCase))
-            || named.Exists(n => n.Contains(c, StringComparer.OrdinalIgnoreCase) && !(n.Count > 1 && others.Contains(n[0]))))];
+        var own = named.Where(n => !(n.Count > 1 && others.Contains(n[0]))).Concat(all.Select(n => n.Texts("using_columns")));
+        var onlyOfOthers = named.SelectMany(n => n).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        onlyOfOthers.ExceptWith(own.SelectMany(n => n));
+        return [.. columns.Where(c => !onlyOfOthers.Contains(c))];
     }
 
     private ShuffledTable Shuffle(List<Use> uses, string conditions)
     {
         var (table, key) = (uses[0].Table, uses[0].Key.Name);
-        var columns = context.ColumnsOf(table)!.Where(c => c.Name == key || uses.Exists(u => u.Columns.Contains(c.Name))).Select(c => new ColumnSchema(c.Name, c.Type)).ToList();
+        var used = uses.SelectMany(u => u.Columns).Append(key).ToHashSet();
+        var columns = context.ColumnsOf(table)!.Where(c => used.Contains(c.Name)).Select(c => new ColumnSchema(c.Name, c.Type)).ToList();
         SplitContext.EnsureCarried(columns);
         // A row for which the key cannot be computed fails where the query itself comes to it, if it does.
         var computed = uses[0].Key is { Sql: { } expression, Type: { } type } ? KeyColumn.Hash($"TRY({expression})", type) : null;

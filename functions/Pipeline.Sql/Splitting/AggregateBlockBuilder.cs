@@ -14,9 +14,9 @@ internal sealed class AggregateBlockBuilder
     private readonly JsonObject _select;
     private readonly NameResolver _names;
     private readonly List<JsonObject> _items;
-    private readonly List<JsonObject> _groups = [];
-    private readonly List<JsonObject> _calls = [];
-    private readonly List<JsonObject> _groupings = [];
+    private readonly ExpressionList _groups = [];
+    private readonly ExpressionList _calls = [];
+    private readonly ExpressionList _groupings = [];
     private readonly List<List<int>> _sets = [];
 
     private AggregateBlockBuilder(SplitContext context, JsonObject select, NameResolver names)
@@ -104,7 +104,7 @@ internal sealed class AggregateBlockBuilder
 
             // DuckDB groups by the columns that HAVING names as well.
             var having = _select.Object("having") is { } condition ? RowWise.WithoutSubqueries(_names.Resolve(condition)) : [];
-            foreach (var column in having.Where(n => n.IsExpression("COLUMN_REF") && !IsWithinAggregate(n)).Where(n => !_groups.Exists(g => TreeComparer.SameExpression(g, n))))
+            foreach (var column in having.Where(n => n.IsExpression("COLUMN_REF") && !IsWithinAggregate(n) && _groups.IndexOf(n) < 0))
             {
                 _groups.Add(column.Copy());
             }
@@ -181,7 +181,7 @@ internal sealed class AggregateBlockBuilder
             return null;
         }
 
-        if (_groups.FindIndex(g => TreeComparer.SameExpression(g, node)) is var group and >= 0)
+        if (_groups.IndexOf(node) is var group and >= 0)
         {
             return Column(SplitNames.Group(group)).WithAlias(node.Text("alias"));
         }
@@ -234,9 +234,9 @@ internal sealed class AggregateBlockBuilder
         return false;
     }
 
-    private static int IndexOf(List<JsonObject> known, JsonObject node)
+    private static int IndexOf(ExpressionList known, JsonObject node)
     {
-        var index = known.FindIndex(k => TreeComparer.SameExpression(k, node));
+        var index = known.IndexOf(node);
         if (index < 0)
         {
             index = known.Count;
@@ -273,7 +273,7 @@ internal sealed class AggregateBlockBuilder
         var groupings = new List<string>();
         foreach (var grouping in _groupings)
         {
-            var arguments = grouping.Objects("children").Select(c => _groups.FindIndex(g => TreeComparer.SameExpression(g, c))).ToList();
+            var arguments = grouping.Objects("children").Select(_groups.IndexOf).ToList();
             if (arguments.Contains(-1))
             {
                 throw new CannotSplitException("an argument of GROUPING() is not a grouping key");
@@ -301,16 +301,12 @@ internal sealed class AggregateBlockBuilder
     /// <summary>Puts the final form of each aggregate where the rewritten tree has a stand-in.</summary>
     private static async Task FillInAsync(JsonObject final, AggregatePlan plan, CancellationToken cancellationToken)
     {
-        var finals = await plan.FinalsAsync(cancellationToken);
+        var finals = (await plan.FinalsAsync(cancellationToken)).Index().ToDictionary(f => SplitNames.Whole(f.Index), f => f.Item);
         foreach (var node in final.Everything().Where(n => n.IsExpression("COLUMN_REF") && n.Texts("column_names") is [SplitNames.Groups, _]).ToList())
         {
-            var name = node.Texts("column_names")[1];
-            for (var i = 0; i < finals.Count; i++)
+            if (finals.GetValueOrDefault(node.Texts("column_names")[1]) is { } expression)
             {
-                if (name == SplitNames.Whole(i) && finals[i] is { } expression)
-                {
-                    node.Become(expression.Copy().WithAlias(node.Text("alias")));
-                }
+                node.Become(expression.Copy().WithAlias(node.Text("alias")));
             }
         }
     }

@@ -21,7 +21,7 @@ internal sealed record GroupedStep(IReadOnlyList<(ScanBlock Groups, ScanBlock Pa
             return null;
         List<TableSchema> tables = [.. blocks.Select(b => new TableSchema(b.Name, [.. b.Columns, new ColumnSchema(SplitNames.Order, "UBIGINT")])), .. others];
         using var binder = new QueryBinder(tables);
-        var step = await binder.Parser.ParseAsync(sql, cancellationToken);
+        var step = await binder.Parser.ParseGeneratedAsync(sql, cancellationToken);
         var context = new SplitContext(binder, tables, tables[0], CteInliner.Run(step)) { FirstBlock = firstBlock };
         List<JsonObject> queries = [.. context.Ctes.Select(c => c.Body), step];
         var parts = new List<(ScanBlock, ScanBlock)>();

@@ -72,7 +72,7 @@ internal sealed class SplitContext(QueryBinder binder, IReadOnlyList<TableSchema
     {
         try
         {
-            return await binder.Parser.ParseAsync(sql, cancellationToken);
+            return await binder.Parser.ParseGeneratedAsync(sql, cancellationToken);
         }
         catch (SqlException e)
         {
@@ -112,7 +112,7 @@ internal sealed class SplitContext(QueryBinder binder, IReadOnlyList<TableSchema
         JsonObject again;
         try
         {
-            again = await binder.Parser.ParseAsync(sql, cancellationToken);
+            again = await binder.Parser.ParseGeneratedAsync(sql, cancellationToken);
         }
         catch (SqlException)
         {

@@ -101,7 +101,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
 
     private static HashSet<int> Columns(ParquetSlice slice, ParquetFooter footer) =>
     [
-        .. footer.Columns.Index().Where(c => slice.Columns.Contains(c.Item.Name, StringComparer.OrdinalIgnoreCase)).Select(c => c.Index),
+        .. footer.Columns.Index().IntersectBy(slice.Columns, c => c.Item.Name, StringComparer.OrdinalIgnoreCase).Select(c => c.Index),
     ];
 
     // A copy has the chosen row groups alone, and counts its rows from the first of them.

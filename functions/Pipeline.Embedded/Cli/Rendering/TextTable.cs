@@ -30,8 +30,11 @@ internal sealed record TextTable(IReadOnlyList<TextTable.Column> Columns, IReadO
         hidden = 0;
         if (width is { } limit)
         {
-            while (Total(columns, hidden > 0) > limit && columns.Count > 2)
+            // A border on the left of every cell and one at the end, and a space on either side of the text.
+            var total = columns.Sum(c => c.Width + 3) + 1;
+            while (total + (hidden > 0 ? Cut.Length + 3 : 0) > limit && columns.Count > 2)
             {
+                total -= columns[columns.Count / 2].Width + 3;
                 columns.RemoveAt(columns.Count / 2);
                 hidden++;
             }
@@ -53,9 +56,6 @@ internal sealed record TextTable(IReadOnlyList<TextTable.Column> Columns, IReadO
         }
         return table;
     }
-
-    // A border on the left of every cell and one at the end, and a space on either side of the text.
-    private static int Total(List<Laid> columns, bool cut) => columns.Sum(c => c.Width + 3) + 1 + (cut ? Cut.Length + 3 : 0);
 
     private sealed class Laid
     {
