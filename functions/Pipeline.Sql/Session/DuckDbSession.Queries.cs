@@ -12,6 +12,11 @@ public sealed partial class DuckDbSession
     /// <summary>For many files of a few thousand rows.</summary>
     private const string SmallFiles = ShortLived + ", USE_TMP_FILE false";
 
+    // DuckDB buffers a whole row group, and sizes each column's dictionary by it: its 122,880 rows of 2,000 columns would take gigabytes.
+    private const int DefaultRowGroupRows = 122_880;
+    private const int MaxRowGroupCells = 16 << 20;
+    private const int VectorRows = 2_048;
+
     private Task? _running;
 
     /// <summary>The names and types of a query's result, without running it.</summary>
@@ -137,6 +142,8 @@ public sealed partial class DuckDbSession
     {
         var names = columns.Select((_, i) => $"c{i}").ToList();
         var select = columns.Zip(types, names).Select(x => $"CAST({x.Third} AS {x.Second}) AS {SqlText.Name(x.First.Name)}");
+        var groupRows = Math.Max(1, MaxRowGroupCells / VectorRows / Math.Max(1, columns.Count)) * VectorRows;
+        if (groupRows < DefaultRowGroupRows) options += $", ROW_GROUP_SIZE {SqlText.Number(groupRows)}";
         return $"COPY (SELECT {string.Join(", ", select)} FROM (\n{sql}\n) AS r({string.Join(", ", names)})) TO {SqlText.Literal(Path.TrimEndingDirectorySeparator(path))} (FORMAT parquet, {options})";
     }
 

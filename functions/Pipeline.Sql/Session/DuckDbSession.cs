@@ -219,34 +219,21 @@ public sealed partial class DuckDbSession : IDisposable
     private string TableSql(TableSchema schema, IReadOnlyList<ParquetFile> files)
     {
         var partitions = schema.PartitionColumns.ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var stored = schema.Columns.Where(c => !partitions.Contains(c.Name)).ToList();
-        var selects = Runs(files, KeyOf).SelectMany(run =>
+        var selects = ParquetScan.Of(schema, files).SelectMany(scan =>
         {
-            var (file, columns) = (run[0], string.Join(", ", schema.Columns.Select(c => Typed(Value(run[0], c), c))));
+            var (file, columns) = (scan.Files[0], string.Join(", ", schema.Columns.Select(c => Typed(Value(scan, c), c))));
             return file switch
             {
                 { Rows: { } rows } => rows.Select(range => $"SELECT {columns} FROM {ReadRows(file, range)}"),
                 { Deleted: not null } => [$"SELECT {columns} FROM {ReadRows(file, null)}"],
-                _ => [$"SELECT {columns} FROM {ReadParquet(run.Select(f => f.Path), file.HasPartitionFolders)}"],
+                _ => [$"SELECT {columns} FROM {ReadParquet(scan.Files.Select(f => f.Path), file.HasPartitionFolders, scan.UnionByName)}"],
             };
         }).ToList();
         return selects.Count == 0 ? SqlText.EmptySelect(schema.Columns) : string.Join(" UNION ALL ", selects);
 
-        // Files that are read by one SELECT: DuckDB takes the types of the first for all of them.
-        string KeyOf(ParquetFile file) => string.Join('\0', schema.PartitionColumns.Select(c => file.HasPartitionFolders ? "" : SqlText.LiteralOrNull(Partition(file, c)))
-            .Concat(file.Columns is null ? [] : stored.Select(c => Find(file, c) is { } own ? own.Type + own.Source?.Sql : "")));
-
-        string Value(ParquetFile file, ColumnSchema column) =>
-            partitions.Contains(column.Name) ? file is { HasPartitionFolders: true, Rows: null, Deleted: null } ? SqlText.Name(column.Name) : SqlText.LiteralOrNull(Partition(file, column.Name))
-            : file.Columns is not null && Find(file, column) is null ? "NULL"
-            : file.Columns is not null && Find(file, column)!.Source is { } own ? own.Sql
-            : column.Source?.Sql ?? SqlText.Name(column.Name);
-
-        static ColumnSchema? Find(ParquetFile file, ColumnSchema column) =>
-            file.Columns!.FirstOrDefault(c => string.Equals(c.Name, column.StoredName, StringComparison.OrdinalIgnoreCase));
-
-        static string? Partition(ParquetFile file, string column) => file.PartitionValues?
-            .FirstOrDefault(p => string.Equals(p.Key, column, StringComparison.OrdinalIgnoreCase)).Value;
+        string Value(ParquetScan scan, ColumnSchema column) => !partitions.Contains(column.Name) ? scan.StoredValue(column)
+            : scan.Files[0] is { HasPartitionFolders: true, Rows: null, Deleted: null } ? SqlText.Name(column.Name)
+            : scan.PartitionValue(column.Name);
     }
 
     private string ExactSql(IReadOnlyList<ColumnSchema> columns, IReadOnlyList<string> files, bool withOrder, string? condition = null)
@@ -269,25 +256,12 @@ public sealed partial class DuckDbSession : IDisposable
     private static string Typed(string value, ColumnSchema column) =>
         $"CAST({(column.Type == "BLOB" ? $"{value} || ''::BLOB" : value)} AS {column.Type}) AS {SqlText.Name(column.Name)}";
 
-    // Neighbours of one kind that are read whole share a scan; the order of files stays.
-    private static List<List<ParquetFile>> Runs(IReadOnlyList<ParquetFile> files, Func<ParquetFile, string> kind)
-    {
-        var runs = new List<(string? Kind, List<ParquetFile> Files)>();
-        foreach (var file in files)
-        {
-            var own = file is { Rows: null, Deleted: null } ? kind(file) : null;
-            if (own is not null && runs.Count > 0 && runs[^1].Kind == own) runs[^1].Files.Add(file);
-            else runs.Add((own, [file]));
-        }
-
-        return [.. runs.Select(r => r.Files)];
-    }
-
-    private string ReadParquet(IEnumerable<string> paths, bool withFolders = false)
+    private string ReadParquet(IEnumerable<string> paths, bool withFolders = false, bool unionByName = false)
     {
         var list = paths.ToList();
         _readable.AddRange(list);
-        return $"read_parquet([{string.Join(", ", list.Select(SqlText.File))}], hive_partitioning = {(withFolders ? "true, hive_types_autocast = false" : "false")})";
+        return $"read_parquet([{string.Join(", ", list.Select(SqlText.File))}], {(unionByName ? "union_by_name = true, " : "")}"
+            + $"hive_partitioning = {(withFolders ? "true, hive_types_autocast = false" : "false")})";
     }
 
     // A SELECT for each range: DuckDB skips row groups by this condition, but not where conditions are joined by OR.
