@@ -4,10 +4,18 @@ namespace Pipeline.Batch;
 
 /// <summary>What the final task tells its orchestration.</summary>
 /// <param name="Report">Its figures.</param>
-/// <param name="Columns">The columns of the result.</param>
-/// <param name="Files">Paths of the result's files.</param>
+/// <param name="Columns">The columns of the result; none if they are passed by reference.</param>
+/// <param name="Files">Paths of the result's files; at most the first 100.</param>
 /// <param name="Container">Their container; null for <c>results</c>.</param>
 /// <param name="ModelVersion">The version of the model that scored the rows; null where none did.</param>
 /// <param name="IsWrittenBefore">Whether earlier tasks wrote the result, so that its rows and bytes are in their figures.</param>
 public sealed record BatchOutcome(
-    TaskReport Report, IReadOnlyList<ResultColumn> Columns, IReadOnlyList<string> Files, string? Container = null, int? ModelVersion = null, bool IsWrittenBefore = false);
+    TaskReport Report, IReadOnlyList<ResultColumn> Columns, IReadOnlyList<string> Files, string? Container = null,
+    int? ModelVersion = null, bool IsWrittenBefore = false)
+{
+    /// <summary>How many paths a job's output lists.</summary>
+    internal const int MaxFiles = 100;
+
+    /// <summary>The number of files; null in histories where <see cref="Files"/> lists all of them.</summary>
+    public int? FileCount { get; init; }
+}

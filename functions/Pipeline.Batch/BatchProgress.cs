@@ -88,7 +88,9 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
             statistics["bytesShuffled"] = _bytesShuffled;
         if (final.ModelVersion is { } version)
             statistics["version"] = version;
-        return new JobOutput(final.Columns, final.Container ?? JobFiles.Results, [.. final.Files.Take(100)], final.Files.Count, final.Report.Rows, final.Report.Bytes, statistics);
+        return new JobOutput(
+            final.Columns, final.Container ?? JobFiles.Results, [.. final.Files.Take(BatchOutcome.MaxFiles)],
+            final.FileCount ?? final.Files.Count, final.Report.Rows, final.Report.Bytes, statistics);
     }
 
     private void Show() => context.SetCustomStatus(new JobState(_progress, Tasks: Tasks()));

@@ -68,11 +68,18 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
 
         var files = Enumerable.Range(0, parts).Select(i => plan.Part(run, i)).ToList();
         var (rows, bytes) = await inputs.MeasureAsync(plan.Container(), files, cancellationToken);
+        var columns = await ResultSchemas.OffloadAsync(
+            store, run.JobId, [.. plan.Written().Select(c => new ResultColumn(c.Name, c.Type))], cancellationToken);
         if (plan.Output is { } output)
             await publisher.PublishAsync(plan, run, output, files, cancellationToken);
         if (plan.LeavesFiles)
             await RemoveAsync(JobFiles.Container, run.Folder, cancellationToken);
-        return new BatchOutcome(report with { Rows = rows, Bytes = bytes }, [.. plan.Written().Select(c => new ResultColumn(c.Name, c.Type))], files, plan.Container(), plan.Score?.Model.Version, plan.StatesAreResult);
+        return new BatchOutcome(
+            report with { Rows = rows, Bytes = bytes }, columns, [.. files.Take(BatchOutcome.MaxFiles)], plan.Container(),
+            plan.Score?.Model.Version, plan.StatesAreResult)
+        {
+            FileCount = files.Count,
+        };
     }
 
     /// <summary>Removes what the tasks of a job that failed have left for each other, of its result, and in its output dataset.</summary>

@@ -23,7 +23,7 @@ internal static partial class ConfidentialErrors
     {
         var shown = await KeepAsync(store, jobId, exception);
         if (describe(exception, task) is { } error)
-            return shown is null ? error : error with { Message = shown };
+            return shown is null ? JobOrchestration.Truncate(error) : error with { Message = shown };
         return shown is null ? null : throw new InvalidOperationException(shown);
     }
 

@@ -29,6 +29,9 @@ public static class JobFiles
     /// <summary>Why the job failed, in <see cref="Container"/>, where that may quote data with a policy.</summary>
     internal static string Error(string jobId) => $"{jobId}/error.txt";
 
+    /// <summary>The columns of a wide result, in <see cref="Container"/>: see <see cref="ResultSchemas"/>.</summary>
+    internal static string Columns(string jobId) => $"{jobId}/columns.json";
+
     /// <summary>Names the job's last run, in <see cref="Container"/>: see <see cref="Jobs.LastRun"/>.</summary>
     public static string LastRun(string jobId) => $"{jobId}/last-run";
 

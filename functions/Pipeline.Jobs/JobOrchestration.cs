@@ -15,10 +15,14 @@ internal static class JobOrchestration
     /// <summary>Shows why a job fails, and gives the exception to end it with.</summary>
     public static JobFailedException Fail(this TaskOrchestrationContext context, JobProgress progress, JobError error, JobTasks? tasks = null)
     {
-        var shown = error.Message.Length <= LongestMessage ? error : error with { Message = error.Message[..LongestMessage] + " …" };
+        var shown = Truncate(error);
         context.SetCustomStatus(new JobState(progress, shown, tasks));
         return new JobFailedException(shown);
     }
+
+    /// <summary>Truncates an error's message to what the task hub can carry.</summary>
+    public static JobError Truncate(JobError error) =>
+        error.Message.Length <= LongestMessage ? error : error with { Message = error.Message[..LongestMessage] + " …" };
 
     /// <summary>Why a task failed each time that it was tried.</summary>
     /// <param name="failure">The last failure.</param>

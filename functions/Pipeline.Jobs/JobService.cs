@@ -115,7 +115,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>One job.</summary>
     /// <exception cref="NotFoundException">There is none with that id.</exception>
     public async Task<JobView> GetAsync(DurableTaskClient client, string id, CancellationToken cancellationToken) =>
-        await FindAsync(client, id, cancellationToken) is { } job ? await ConfidentialErrors.ShowAsync(store, job, cancellationToken) : throw Unknown(id);
+        await FindAsync(client, id, cancellationToken) is { } job
+            ? await ResultSchemas.RestoreAsync(store, await ConfidentialErrors.ShowAsync(store, job, cancellationToken), cancellationToken)
+            : throw Unknown(id);
 
     /// <summary>One job when its status or progress has changed, or the time is over; at once if it has ended.</summary>
     /// <exception cref="NotFoundException">There is none with that id.</exception>
@@ -145,7 +147,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
                 continue;
             if (jobs.Count == top)
                 return new JobPage(jobs, JobCursor.Of(jobs[^1]).ToString());
-            jobs.Add(job with { Tasks = null });
+            jobs.Add(await ResultSchemas.RestoreAsync(store, job with { Tasks = null }, cancellationToken));
         }
         return new JobPage(jobs, null);
     }

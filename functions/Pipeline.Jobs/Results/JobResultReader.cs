@@ -77,7 +77,8 @@ public sealed class JobResultReader(IObjectStore store, FooterReader footers, Pa
                 var (file, footer) = await OpenAsync(output, output.Files[0], cancellationToken);
                 files.Add(await FetchAsync(file, footer, [], folder, cancellationToken));
             }
-            return (files, skipped);
+            return output.Columns.Count > 0 ? (files, skipped)
+                : throw new StorageException("The list of the result's columns no longer exists, or is damaged. Submit the job again.");
         }
         catch
         {

@@ -245,6 +245,19 @@ public class BatchOrchestratorTests
         Assert.All(options, o => Assert.Equal(5, o?.Retry?.Policy?.MaxNumberOfAttempts));
     }
 
+    [Theory]
+    [InlineData(100, 5_000, 5_000)]
+    [InlineData(300, null, 300)] // a history of version 1.0
+    public async Task Run_ResultOfManyFiles_CountsAllAndListsTheFirst(int listed, int? counted, int files)
+    {
+        Plan(new BatchShape([], 8, 1));
+        Activity(_ => new BatchOutcome(new TaskReport(), [], [.. Enumerable.Repeat("part", listed)]) { FileCount = counted }, false, null);
+
+        var output = await RunAsync();
+
+        Assert.Equal((100, files), (output.Files.Count, output.FileCount));
+    }
+
     private Task<JobOutput> RunAsync()
     {
         _context.Setup(c => c.InstanceId).Returns("job1");

@@ -219,6 +219,37 @@ public sealed class JobServiceTests
         Assert.Equal(kind, (await _jobs.GetAsync(_client.Object, "a", s_ct)).Kind);
     }
 
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(2_000, true)]
+    [InlineData(600, false)] // as version 1.0 stored it
+    public async Task GetAndList_CompletedJob_HaveAllColumns(int width, bool mayOffload)
+    {
+        List<ResultColumn> columns = [.. Enumerable.Range(0, width).Select(i => new ResultColumn($"größe {i}", "DOUBLE"))];
+        AddCompleted(mayOffload ? await ResultSchemas.OffloadAsync(_store, "a", columns, s_ct) : columns);
+
+        Assert.Equal(columns, (await _jobs.GetAsync(_client.Object, "a", s_ct)).Output!.Columns);
+        Assert.Equal(columns, (await _jobs.ListAsync(_client.Object, null, null, 10, null, s_ct)).Jobs.Single().Output!.Columns);
+        Assert.Equal(width == 2_000, await _store.FindAsync(JobFiles.Container, JobFiles.Columns("a"), s_ct) is not null);
+    }
+
+    [Fact]
+    public async Task Get_WideJobWhoseFilesHaveExpired_StillShows()
+    {
+        AddCompleted([]);
+
+        Assert.Equal(7, (await _jobs.GetAsync(_client.Object, "a", s_ct)).Output!.Rows);
+    }
+
+    private void AddCompleted(IReadOnlyList<ResultColumn> columns) => _instances.Add(new OrchestrationMetadata("BatchJob", "a")
+    {
+        DataConverter = PayloadCodec.Converter,
+        RuntimeStatus = OrchestrationRuntimeStatus.Completed,
+        CreatedAt = s_now,
+        SerializedOutput = JsonSerializer.Serialize(
+            new JobOutput(columns, "results", ["a/0.parquet"], 1, 7, 9, new Dictionary<string, long>())),
+    });
+
     private void Add(
         string name, string id, DateTimeOffset createdAt, OrchestrationRuntimeStatus status = OrchestrationRuntimeStatus.Running, JobError? error = null, DateTimeOffset? submitted = null, string? kind = null) =>
         _instances.Add(new OrchestrationMetadata(name, id)
