@@ -33,6 +33,11 @@ internal sealed class BlobListener(
     private static readonly TimeSpan s_settleTime = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_directoryPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_blobPause = TimeSpan.FromSeconds(2);
+
+    // Every file of an upload signals a change, and every look lists them all. So changes are debounced, the longer the more there is.
+    private const int ObjectsPerDebounce = 1_000;
+    private static readonly TimeSpan s_debounce = TimeSpan.FromMilliseconds(200);
+
     private static readonly JsonSerializerOptions s_json = new() { WriteIndented = true };
 
     private readonly BlobPathPattern _pattern = ((BlobTriggerBinding)function.Trigger).Pattern;
@@ -41,6 +46,7 @@ internal sealed class BlobListener(
     private readonly ConcurrentDictionary<string, Task> _running = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, BlobReceipt> _receipts = new(StringComparer.Ordinal);
     private DirectoryWatch? _watch;
+    private int _listed;
     private Task _loop = Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken)
@@ -105,8 +111,14 @@ internal sealed class BlobListener(
         using var done = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         // A file's age is told by the system's clock, and so is the pause until it is old enough.
         var delay = Task.Delay(pause, settled ? time : TimeProvider.System, done.Token);
-        await (settled && _watch is not null ? Task.WhenAny(delay, _watch.ChangedAsync(done.Token)) : Task.WhenAny(delay));
+        await (settled && _watch is not null ? Task.WhenAny(delay, ChangedAsync(_watch)) : Task.WhenAny(delay));
         await done.CancelAsync();
+
+        async Task ChangedAsync(DirectoryWatch watch)
+        {
+            await Task.Delay(_listed / ObjectsPerDebounce * s_debounce, time, done.Token);
+            await watch.ChangedAsync(done.Token);
+        }
     }
 
     /// <summary>Lists the objects and starts what is due.</summary>
@@ -114,9 +126,11 @@ internal sealed class BlobListener(
     private async Task<bool> LookAsync()
     {
         var settled = true;
+        _listed = 0;
         var seen = new HashSet<string>(StringComparer.Ordinal);
         await foreach (var found in store.ListAsync(_pattern.Container, _pattern.Prefix, _stopping.Token))
         {
+            _listed++;
             if (_pattern.Match(found.Path) is not { } values) continue;
             seen.Add(found.Path);
             var receipt = _receipts.GetValueOrDefault(found.Path);

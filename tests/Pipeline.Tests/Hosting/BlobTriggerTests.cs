@@ -38,6 +38,22 @@ public sealed class BlobTriggerTests : IDisposable
     }
 
     [Fact]
+    public async Task Blob_AmongThousands_IsLookedForAfterADebounceAndNotAtEveryChange()
+    {
+        var inbox = Directory.CreateDirectory(Path.Combine(_root, "store", "things", "inbox")).FullName;
+        for (var i = 0; i < 2_000; i++) await File.WriteAllBytesAsync(Path.Combine(inbox, $"{i}.bin"), []);
+        var time = new TimerWatch(TimeSpan.FromMilliseconds(400));
+        await using var host = await StartAsync(typeof(Inbox), time: time);
+        await time.Started.Task.WaitAsync(TimeSpan.FromSeconds(30));
+
+        await WriteAsync(host, "inbox/a.json", "one");
+        Assert.False(_runs.Reader.TryPeek(out _));
+        time.Advance(TimeSpan.FromMilliseconds(400));
+
+        Assert.StartsWith("a one", await _runs.Reader.ReadAsync());
+    }
+
+    [Fact]
     public async Task Blob_EachVersion_RunsOnceAlsoOverRestarts()
     {
         await using (var first = await StartAsync(typeof(Inbox)))
@@ -168,6 +184,18 @@ public sealed class BlobTriggerTests : IDisposable
         host.Host.Services.GetRequiredService<IObjectStore>().WriteAsync("things", path, Text(content), WriteCondition.None, default);
 
     private static MemoryStream Text(string content) => new(Encoding.UTF8.GetBytes(content));
+
+    private sealed class TimerWatch(TimeSpan expected) : FakeTimeProvider
+    {
+        public TaskCompletionSource Started { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var timer = base.CreateTimer(callback, state, dueTime, period);
+            if (dueTime == expected) Started.TrySetResult();
+            return timer;
+        }
+    }
 
     public sealed record Named(string Name);
 
