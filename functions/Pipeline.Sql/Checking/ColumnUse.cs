@@ -5,6 +5,9 @@ namespace Pipeline.Sql;
 /// <summary>Finds the columns of a table without which a query would still mean the same.</summary>
 internal static class ColumnUse
 {
+    // Each probe binds the whole query. Columns that are not settled by then are read.
+    private const int MaxProbes = 24;
+
     /// <summary>The columns that must be read, in the table's order.</summary>
     /// <remarks>
     /// A column is read if its name occurs anywhere in the query. Of one with a star, those are read, too, without which its result changes or no
@@ -31,13 +34,15 @@ internal static class ColumnUse
         }
 
         // Halve until the columns that matter are alone: few queries need more than the first try.
+        // A result with room for all candidates has them by its star, so there is nothing to find.
         var droppable = new List<string>();
+        var probes = result.Count >= candidates.Count ? 0 : MaxProbes;
         await DropAsync(candidates);
         return Except(droppable);
 
         async Task DropAsync(List<string> some)
         {
-            if (some.Count == 0)
+            if (some.Count == 0 || probes-- <= 0)
             {
                 return;
             }

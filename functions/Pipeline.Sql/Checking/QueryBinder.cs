@@ -83,7 +83,7 @@ internal sealed class QueryBinder : IDisposable
     /// <summary>What <paramref name="sql"/> gives when a table lacks some columns; null if it does not bind then.</summary>
     public async Task<IReadOnlyList<ColumnSchema>?> DescribeWithoutAsync(string sql, TableSchema table, IReadOnlyList<string> columns, CancellationToken cancellationToken)
     {
-        AddTable(table.Name, [.. table.Columns.Where(c => !columns.Contains(c.Name))]);
+        AddTable(table.Name, [.. table.Columns.ExceptBy(columns, c => c.Name)]);
         try
         {
             return await TryDescribeAsync(sql, cancellationToken);

@@ -181,6 +181,7 @@ public sealed class ImportActivities(
         }
 
         await manifests.WriteAsync(plan.Dataset, ct);
-        return new ImportOutcome([.. columns.Select(c => new ResultColumn(c.Name, c.Type))], [.. made.Select(m => m.Path)], rows, made.Sum(m => m.Length));
+        var inline = await ResultSchemas.OffloadAsync(store, commit.JobId, [.. columns.Select(c => new ResultColumn(c.Name, c.Type))], ct);
+        return new ImportOutcome(inline, [.. made.Take(100).Select(m => m.Path)], rows, made.Sum(m => m.Length)) { FileCount = made.Count };
     }
 }

@@ -36,7 +36,8 @@ public static class ImportOrchestrator
         progress = progress with { Stage = "commit", StageNumber = 2 };
         context.SetCustomStatus(new JobState(progress));
         var outcome = await CallAsync<ImportOutcome>(nameof(ImportActivities.CommitImport), new ImportCommit(job.Id, run, whole), o => o.Error);
-        return new JobOutput(outcome.Columns, Storage.DatasetFolders.Container, [.. outcome.Files.Take(100)], outcome.Files.Count, outcome.Rows, outcome.Bytes,
+        return new JobOutput(outcome.Columns, Storage.DatasetFolders.Container, [.. outcome.Files.Take(100)],
+            outcome.FileCount ?? outcome.Files.Count, outcome.Rows, outcome.Bytes,
             new Dictionary<string, long> { ["tasks"] = parts.Count, ["bytesRead"] = progress.BytesRead });
 
         async Task<ImportReport> ReadAsync(ImportPart part)

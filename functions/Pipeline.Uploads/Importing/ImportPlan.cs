@@ -54,7 +54,12 @@ public sealed record ImportReport(long Rows = 0, long Bytes = 0, long Start = 0,
 /// <param name="Rows">Their rows.</param>
 /// <param name="Bytes">Their bytes.</param>
 /// <param name="Error">Why they did not join.</param>
-public sealed record ImportOutcome(IReadOnlyList<ResultColumn> Columns, IReadOnlyList<string> Files, long Rows = 0, long Bytes = 0, JobError? Error = null);
+public sealed record ImportOutcome(
+    IReadOnlyList<ResultColumn> Columns, IReadOnlyList<string> Files, long Rows = 0, long Bytes = 0, JobError? Error = null)
+{
+    /// <summary>The number of files; null in histories where <see cref="Files"/> lists all of them.</summary>
+    public int? FileCount { get; init; }
+}
 
 /// <summary>Which parts of which files are to join the dataset.</summary>
 /// <param name="JobId">The job.</param>

@@ -101,6 +101,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
     {
         var filesDone = 0;
         long bytesDone = 0;
+        var total = local.Bytes;
         var gate = new Lock();
         await Parallel.ForEachAsync(local.Files.Where(f => !f.IsLog), new ParallelOptions { MaxDegreeOfParallelism = FilesAtOnce, CancellationToken = cancellationToken }, async (file, token) => await OneAsync(file, token));
         // The log of a table comes last, and in its order: no version may name files that are not there yet.
@@ -128,8 +129,9 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
                 filesDone += files;
                 progress.Report(new ProgressStep(
                     Label(upload.Dataset),
-                    string.Create(CultureInfo.InvariantCulture, $"{filesDone} of {local.Files.Count} files, {ByteSize.Format(bytesDone)} of {ByteSize.Format(local.Bytes)}"),
-                    local.Bytes == 0 ? null : Math.Min(1, (double)bytesDone / local.Bytes)));
+                    string.Create(CultureInfo.InvariantCulture,
+                        $"{filesDone} of {local.Files.Count} files, {ByteSize.Format(bytesDone)} of {ByteSize.Format(total)}"),
+                    total == 0 ? null : Math.Min(1, (double)bytesDone / total)));
             }
         }
     }
