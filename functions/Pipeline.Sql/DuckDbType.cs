@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Pipeline.Sql;
 
@@ -8,8 +9,15 @@ namespace Pipeline.Sql;
 /// <param name="Children">What it is made of: the fields of a STRUCT or UNION with their names (a row, <c>(1, 2)</c>, is a STRUCT whose fields have none), the element of a LIST or ARRAY, key and value of a MAP.</param>
 internal sealed record DuckDbType(string Name, string Text, IReadOnlyList<(string? Field, DuckDbType Type)> Children)
 {
+    // Words, quoted names and the quoted values of an ENUM; no comments, operators or escapes.
+    private static readonly Regex s_wellFormed = new(
+        """\A(?:[\w ,()\[\]]|"[^"]*"|(?<=[(' ])'[^']*')+\z""", RegexOptions.None, TimeSpan.FromSeconds(5));
+
     private (int All, int Lists) Depth { get; } = Children.Count == 0 ? default : CheckDepth(
         Children.Max(c => c.Type.Depth.All) + 1, Children.Max(c => c.Type.Depth.Lists) + (Name is "STRUCT" or "UNION" ? 0 : 1));
+
+    /// <summary>Whether the text is one type and nothing else, so that it is safe in a statement.</summary>
+    public bool IsWellFormed => Name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or ' ') && s_wellFormed.IsMatch(Text);
 
     /// <summary>Reads a type; a text that DuckDB would not print gives a type of that name without children.</summary>
     /// <exception cref="SqlException">It is nested too deeply.</exception>

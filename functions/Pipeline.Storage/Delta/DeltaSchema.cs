@@ -48,8 +48,9 @@ internal static class DeltaSchema
         try
         {
             IReadOnlyList<DeltaColumn> columns = [.. Fields(JsonNode.Parse(schema, null, new() { MaxDepth = Nesting.MaxDocumentDepth })!)];
-            foreach (var column in columns) _ = DuckDbType.Parse(column.SqlType);
-            return columns;
+            return columns.FirstOrDefault(column => !DuckDbType.Parse(column.SqlType).IsWellFormed) is { } invalid
+                ? throw new NotSupportedException($"column '{invalid.Name}' has an invalid type in its metadata")
+                : columns;
         }
         catch (SqlException e)
         {

@@ -29,6 +29,23 @@ public sealed class MalformedLogTests
     public void Parse_DeepTypeInMetadata_IsRejected(string open, string close) =>
         AssertTooDeep($"{Struct}\"long\",\"metadata\":{{\"pipeline.type\":\"{Nested.Text(open, "INT", close, 100_000)}\"}}}}]}}");
 
+    [Theory]
+    [InlineData("INT) AS a, CAST((SELECT 1) AS INT")]
+    [InlineData("INT; SELECT 1")]
+    [InlineData("DECIMAL(9 -- ")]
+    public void Parse_SqlInTypeMetadata_IsRejected(string type)
+    {
+        var schema = $"{Struct}\"long\",\"metadata\":{{\"pipeline.type\":\"{type}\"}}}}]}}";
+
+        Assert.Contains("column 'a' has an invalid type", Assert.Throws<DeltaException>(() => DeltaSchema.Parse("t", schema)).Message);
+    }
+
+    [Theory]
+    [InlineData("ENUM('it''s', 'a;b')")]
+    [InlineData("STRUCT(\"größe (m)\" UUID, b MAP(VARCHAR, UBIGINT[]))")]
+    public void Parse_TypeWithQuotedParts_IsAccepted(string type) =>
+        Assert.Single(DeltaSchema.Parse("t", DeltaSchema.Write([DeltaColumn.Of("a", type)])));
+
     [Fact]
     public Task Parse_MutatedSchema_IsReadOrRejected()
     {
