@@ -112,8 +112,9 @@ public sealed class ImportActivities(
         await CopyAsync(file, from, Math.Min(to + Slack, file.Length), local, ct);
         if (part.Part < 0 || file.Layout is null)
         {
-            var (parquet, _) = await conversion.ConvertAsync(local, file.Path, file.Options, folder, ct);
-            return new ImportReport(await WriteAsync(await HideAsync(parquet), part.Target(file.Path), ct), file.Length, 0, file.Length);
+            var (parquet, facts) = await conversion.ConvertAsync(local, file.Path, file.Options, folder, ct);
+            var written = await WriteAsync(await HideAsync(parquet), part.Target(file.Path), ct);
+            return new ImportReport(written, file.Length, 0, file.Length) { HasHint = facts.Hint is not null };
         }
 
         var target = folder.File("part.parquet");

@@ -10,6 +10,9 @@ public static class ImportOrchestrator
     /// <summary>The orchestrator's function name.</summary>
     public const string Name = "ImportJob";
 
+    /// <summary>The metric that counts the files whose preview has a hint, such as the century of two-digit years.</summary>
+    internal const string FilesWithHints = "filesWithHints";
+
     private const int ParallelParts = 64;
 
     /// <summary>Runs the job.</summary>
@@ -17,7 +20,7 @@ public static class ImportOrchestrator
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
         var run = context.NewGuid().ToString("n")[..12];
-        var progress = new JobProgress("plan");
+        var (progress, filesWithHints) = (new JobProgress("plan"), 0);
         context.SetCustomStatus(new JobState(progress));
         var shape = await CallAsync<ImportShape>(nameof(ImportActivities.PlanImport), new JobRun(job.Id, run, context.CurrentUtcDateTime), s => s.Error);
 
@@ -38,7 +41,12 @@ public static class ImportOrchestrator
         var outcome = await CallAsync<ImportOutcome>(nameof(ImportActivities.CommitImport), new ImportCommit(job.Id, run, whole), o => o.Error);
         return new JobOutput(outcome.Columns, Storage.DatasetFolders.Container, [.. outcome.Files.Take(100)],
             outcome.FileCount ?? outcome.Files.Count, outcome.Rows, outcome.Bytes,
-            new Dictionary<string, long> { ["tasks"] = parts.Count, ["bytesRead"] = progress.BytesRead });
+            new Dictionary<string, long>
+            {
+                ["tasks"] = parts.Count,
+                ["bytesRead"] = progress.BytesRead,
+                [FilesWithHints] = filesWithHints,
+            });
 
         async Task<ImportReport> ReadAsync(ImportPart part)
         {
@@ -52,6 +60,7 @@ public static class ImportOrchestrator
                 report = new ImportReport(Error: JobOrchestration.ErrorOf(e, "read"));
             }
 
+            filesWithHints += report.HasHint ? 1 : 0;
             progress = progress with { TasksDone = progress.TasksDone + 1, RowsRead = progress.RowsRead + report.Rows, BytesRead = progress.BytesRead + report.Bytes };
             context.SetCustomStatus(new JobState(progress));
             return report;

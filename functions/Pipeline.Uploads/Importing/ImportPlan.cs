@@ -46,7 +46,11 @@ public sealed record ImportPart(string JobId, string Run, int File, int Part)
 /// <param name="End">Where the first row of the next part begins.</param>
 /// <param name="IsOdd">Whether it has values without a plain spelling, so that the file has to be read as a whole.</param>
 /// <param name="Error">Why it cannot be read.</param>
-public sealed record ImportReport(long Rows = 0, long Bytes = 0, long Start = 0, long End = 0, bool IsOdd = false, JobError? Error = null);
+public sealed record ImportReport(long Rows = 0, long Bytes = 0, long Start = 0, long End = 0, bool IsOdd = false, JobError? Error = null)
+{
+    /// <summary>Whether a preview of the file has a hint. The hint itself quotes values, which must not be in the task hub.</summary>
+    public bool HasHint { get; init; }
+}
 
 /// <summary>What an import has done.</summary>
 /// <param name="Columns">The dataset's columns.</param>

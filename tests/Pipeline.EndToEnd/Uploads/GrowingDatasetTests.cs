@@ -1,6 +1,8 @@
 using System.Net;
+using System.Net.Http.Json;
 using Pipeline.Client;
 using Pipeline.EndToEnd.Fixtures;
+using Pipeline.Jobs;
 
 namespace Pipeline.EndToEnd.Uploads;
 
@@ -54,6 +56,20 @@ public sealed class GrowingDatasetTests(OneApp one) : IClassFixture<OneApp>
         }
 
         Assert.Equal(32, Assert.Single(await client.GetDatasetFilesAsync("small")).Sources!.Count);
+    }
+
+    [Fact]
+    public async Task Import_OfACopiedFileWithTwoDigitYears_CountsItsHint()
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(_app.Root, "store", "datasets", "years")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "a.csv"), "id,built\n1,17.06.47\n");
+
+        using var response = await _app.Http.PostAsync("api/datasets/years/complete", null);
+
+        var client = new PipelineClient(_app.Http);
+        var id = (await response.Content.ReadFromJsonAsync<JobAccepted>())!.Id;
+        var job = await RunningApp.UntilAsync(() => client.GetJobAsync(id), seen => seen.Output is not null);
+        Assert.Equal(1, job.Output!.Statistics["filesWithHints"]);
     }
 
     private async Task SendAsync(HttpMethod method, string path)

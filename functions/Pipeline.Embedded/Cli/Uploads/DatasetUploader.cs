@@ -23,7 +23,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         var upload = new DatasetUpload(dataset, text ?? TextOptions.None, replace);
         if (local.Files.Any(file => file.IsLog))
             upload = upload with { Id = null };
-        return UploadAsync(local, upload, context, progress => CloseAsync(upload, progress, context.Interrupted));
+        return UploadAsync(local, upload, context, (progress, hints) => CloseAsync(upload, progress, hints, context.Interrupted));
     }
 
     /// <summary>Uploads files that programs read by name, and shows how far it is.</summary>
@@ -31,10 +31,10 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
     /// <exception cref="CliException">The file is too large, cannot be read, or was refused.</exception>
     public Task<string> UploadFileAsync(LocalDataset local, string dataset, CliContext context) =>
         UploadAsync(local, new DatasetUpload(dataset, TextOptions.None) { Id = null }, context,
-            _ => Task.FromResult(string.Join('\n', local.Files.Select(file => $"{dataset}/{file.Path}"))));
+            (_, _) => Task.FromResult(string.Join('\n', local.Files.Select(file => $"{dataset}/{file.Path}"))));
 
     private async Task<T> UploadAsync<T>(
-        LocalDataset local, DatasetUpload upload, CliContext context, Func<IProgress<ProgressStep>, Task<T>> close)
+        LocalDataset local, DatasetUpload upload, CliContext context, Func<IProgress<ProgressStep>, ConcurrentQueue<string>, Task<T>> close)
     {
         var (dataset, hints) = (upload.Dataset, new ConcurrentQueue<string>());
         // Before the first byte goes out: half a dataset helps nobody.
@@ -54,7 +54,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
                 async progress =>
                 {
                     await SendOrAbortAsync(local, upload, progress, hints, context.Interrupted);
-                    return await close(progress);
+                    return await close(progress, hints);
                 });
         }
         catch (OperationCanceledException e) when (context.Interrupted.IsCancellationRequested)
@@ -87,11 +87,18 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
     }
 
     // Of large texts, the app makes rows in a job.
-    private async Task<DatasetView> CloseAsync(DatasetUpload upload, IProgress<ProgressStep> progress, CancellationToken cancellationToken)
+    private async Task<DatasetView> CloseAsync(
+        DatasetUpload upload, IProgress<ProgressStep> progress, ConcurrentQueue<string> hints, CancellationToken cancellationToken)
     {
         var (view, job) = await client.CompleteUploadAsync(upload, cancellationToken);
         if (job is null) return view!;
         var ended = await client.Watcher(TimeProvider.System).WatchAsync(job.Id, seen => progress.Report(ProgressStep.Of(seen)), cancellationToken);
+        if (ended.Output?.Statistics.GetValueOrDefault(Pipeline.Uploads.ImportOrchestrator.FilesWithHints) is > 0 and var files)
+        {
+            hints.Enqueue($"{Shown.Count(files, "large file")} had two-digit years, backslash escapes or mixed types. "
+                + "Run 'preview FILE' to check how they were read.");
+        }
+
         return ended.Status == JobStatus.Completed ? await client.GetDatasetAsync(upload.Dataset, cancellationToken)
             : throw new CliException(CliFault.JobFailed(ended));
     }
