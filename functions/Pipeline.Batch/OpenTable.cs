@@ -16,8 +16,15 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     /// <summary>Whether it lies on this machine.</summary>
     public bool IsLocal => dataset.Files is [var file, ..] && datasets.IsLocal(file);
 
-    /// <summary>How many row groups the files have that were opened; of a file that its log rules out, one is counted.</summary>
-    public int RowGroups => dataset.Files.Sum(f => Footer(f)?.RowGroups.Count ?? 1);
+    /// <summary>The number of row groups. A file that the log ruled out is assumed to have row groups like the opened ones.</summary>
+    public int RowGroups
+    {
+        get
+        {
+            var size = _footers.Values.Where(f => f.RowGroups.Count > 1).Max(f => (double?)f.RowGroups[0].Rows) ?? double.MaxValue;
+            return dataset.Files.Sum(f => Footer(f)?.RowGroups.Count ?? (int)Math.Max(1, Math.Ceiling((f.Rows ?? 0) / Math.Max(1, size))));
+        }
+    }
 
     /// <summary>The files and row groups that a read cannot do without: what partitions, the log's statistics and footers rule out is left out, in this order,
     /// so that a large table costs no more than what is read of it.</summary>

@@ -49,7 +49,7 @@ public sealed record PlanStage(
 /// <param name="Files">Files read.</param>
 /// <param name="FilesTotal">Total files in the dataset.</param>
 /// <param name="RowGroups">Row groups read.</param>
-/// <param name="RowGroupsTotal">Total row groups in the dataset.</param>
+/// <param name="RowGroupsTotal">Total row groups in the dataset; estimated for files that were skipped unopened.</param>
 /// <param name="Bytes">Bytes read, counted once.</param>
 /// <param name="BytesTotal">Total size of the dataset in bytes.</param>
 public sealed record PlanTable(

@@ -99,6 +99,9 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
     [SkippableFact]
     public async Task Plan_FilterOnPartitionAndStatistics_ReadsOnlyWhatCanMatch()
     {
+        // As a table, its skipped files are never opened.
+        (await App.Http.PostAsync("api/datasets/sales/complete", null)).EnsureSuccessStatusCode().Dispose();
+
         using var response = await App.PostAsync(Spec("select sum(price) as total from sales where month in (2, 3) and id < 22000"), "api/jobs/plan");
 
         var plan = JsonSerializer.Deserialize<JobPlan>(await response.Content.ReadAsStringAsync(), Responses.Json)!;
