@@ -140,7 +140,9 @@ public sealed class DailyUploadTests : IDisposable
     public async Task CopiedBlob_WithADeepVariant_IsRejected()
     {
         await _t.UploadAsync("a.csv", "id\n1\n");
-        _t.Bed.Add("t/deep.parquet", $"select 2::BIGINT as id, '{Nested.Text("[", "1", "]", 65)}'::JSON::VARIANT as v");
+        // Most values are numbers, so DuckDB does not shred the deep one into the schema.
+        var values = $"['1', '2', '3', '{Nested.Text("[", "1", "]", 65)}']";
+        _t.Bed.Add("t/deep.parquet", $"select 2::BIGINT as id, unnest({values})::JSON::VARIANT as v");
 
         var error = Assert.Single(await _t.Writer.Completer.CommitUnattendedAsync("t", default));
 
