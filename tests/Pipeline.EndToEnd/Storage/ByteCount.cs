@@ -22,7 +22,8 @@ internal sealed class ByteCount : HttpPipelineSynchronousPolicy
     public override void OnReceivedResponse(HttpMessage message)
     {
         Interlocked.Increment(ref _requests);
-        // Listings come in chunks of no announced length; they hold no data.
+        // Listings and errors come in chunks of no announced length; they hold no data.
+        if (message.Response.Status == 404) return;
         if (message.Request.Method == RequestMethod.Get && !message.Request.Uri.Query.Contains("comp=list", StringComparison.Ordinal))
             Interlocked.Add(ref _bytes, message.Response.Headers.ContentLength ?? throw new InvalidOperationException("A response of unknown length."));
     }
