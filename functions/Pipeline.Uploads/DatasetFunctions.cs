@@ -210,6 +210,8 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     {
         var replace = Responses.Number(request.Query, "replace", 0, 1) == 1;
         var upload = UploadId.Read(request.Query);
+        // The blob trigger may not have noticed copied files yet.
+        if (upload is null) await receipts.NoteNewAsync(name, cancellationToken);
         await receipts.ReleaseAsync(name, cancellationToken);
         if (client is not null && (await receipts.FindAsync(name, cancellationToken)).Count > 0)
         {
