@@ -45,8 +45,15 @@ internal sealed class ParquetScan
     }
 
     /// <summary>The SQL for a column that is stored in files; NULL if none of these has it.</summary>
-    public string StoredValue(ColumnSchema column) => _columns?.ContainsKey(column.StoredName) == false ? "NULL"
-        : Find(column)?.Source?.Sql ?? column.Source?.Sql ?? SqlText.Name(column.Name);
+    public string StoredValue(ColumnSchema column)
+    {
+        if (_columns?.ContainsKey(column.StoredName) == false) return "NULL";
+        var value = Find(column)?.Source?.Sql ?? column.Source?.Sql ?? SqlText.Name(column.Name);
+        // Delta tables store TIMESTAMP as UTC. DuckDB's cast uses a calendar for every value, which takes ten times as long as the scan.
+        return column.Type == "TIMESTAMP" && Find(column)?.Type == "TIMESTAMP WITH TIME ZONE"
+            ? $"CASE WHEN isfinite({value}) THEN make_timestamp(epoch_us({value})) ELSE CAST({value} AS TIMESTAMP) END"
+            : value;
+    }
 
     /// <summary>The SQL literal for a partition column's value in the first file.</summary>
     public string PartitionValue(string column) => SqlText.LiteralOrNull(

@@ -136,6 +136,18 @@ public sealed class DailyUploadTests : IDisposable
         Assert.Equal(("1.10 B9", 1), (await _t.ReadAsync("v"), (await _t.TableAsync()).Version));
     }
 
+    [Theory]
+    [InlineData("2026-03-29 02:30:00.123456")]
+    [InlineData("1500-01-01 00:00:00")]
+    [InlineData("infinity")]
+    [InlineData("-infinity")]
+    public async Task Upload_OfATimestamp_ReadsBackUnchanged(string value)
+    {
+        await _t.UploadAsync("a.parquet", $"select TIMESTAMP '{value}' as v");
+
+        Assert.Equal(value, await _t.ReadAsync("v"));
+    }
+
     [Fact]
     public async Task CopiedBlob_WithADeepVariant_IsRejected()
     {
