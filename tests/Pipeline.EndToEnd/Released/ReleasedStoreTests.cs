@@ -32,7 +32,6 @@ public sealed class ReleasedStoreTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Quick")]
     public async Task Open_AStoreOfVersionOne_HasAllOfItAndGoesOn()
     {
         Assert.Equal("dc888fb103c24b70", await DigestAsync("batch-1"));

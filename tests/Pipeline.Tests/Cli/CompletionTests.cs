@@ -124,6 +124,7 @@ public sealed class CompletionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Completion_InPowerShell_AsksTheProgramAndOffersWhatFits()
     {
         using var space = RunspaceFactory.CreateRunspace(InitialSessionState.CreateDefault2());

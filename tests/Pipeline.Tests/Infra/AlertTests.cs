@@ -5,6 +5,7 @@ using Pipeline.Tests.Architecture;
 namespace Pipeline.Tests.Infra;
 
 /// <summary>Alerts look at figures that the app really sends, and somebody who is woken finds what to do.</summary>
+[Trait("Tier", "Full")]
 public partial class AlertTests
 {
     [SkippableTheory]

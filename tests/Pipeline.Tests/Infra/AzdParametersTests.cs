@@ -3,6 +3,7 @@ using Pipeline.Tests.Architecture;
 namespace Pipeline.Tests.Infra;
 
 /// <summary>Variables become parameters by azd's own rules, and the template needs no answer that nobody gave.</summary>
+[Trait("Tier", "Full")]
 public class AzdParametersTests
 {
     [Theory]

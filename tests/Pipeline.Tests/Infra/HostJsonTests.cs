@@ -9,6 +9,7 @@ using Pipeline.Tests.Hosting;
 namespace Pipeline.Tests.Infra;
 
 /// <summary>host.json fits the functions, the plan, and the embedded host that reads the same file.</summary>
+[Trait("Tier", "Full")]
 public class HostJsonTests
 {
     private static readonly Dictionary<string, string> SectionOf = new(StringComparer.Ordinal)

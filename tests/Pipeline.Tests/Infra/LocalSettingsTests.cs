@@ -8,6 +8,7 @@ using YamlDotNet.RepresentationModel;
 namespace Pipeline.Tests.Infra;
 
 /// <summary>local.settings.sample.json has what <c>func start</c> needs, with the emulators of samples/local.</summary>
+[Trait("Tier", "Full")]
 public partial class LocalSettingsTests
 {
     private static readonly Dictionary<string, string> s_values = JsonDocument.Parse(Repository.Read("local.settings.sample.json")).RootElement.GetProperty("Values")

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Tests.Infra;
 
 /// <summary>No keys, nothing public that need not be, and no role wider than its use.</summary>
+[Trait("Tier", "Full")]
 public partial class SecurityTests
 {
     private const string BlobDataContributor = "ba92f5b4-2d11-453d-a403-e96b0029c9fe";

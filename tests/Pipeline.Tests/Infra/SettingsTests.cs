@@ -9,6 +9,7 @@ using Pipeline.Uploads;
 namespace Pipeline.Tests.Infra;
 
 /// <summary>What the app reads, listens to and writes is there in every deployment: found in its code, and not in a list that grows old.</summary>
+[Trait("Tier", "Full")]
 public partial class SettingsTests
 {
     // What the platform itself sets.

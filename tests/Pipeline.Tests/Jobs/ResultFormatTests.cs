@@ -90,6 +90,7 @@ public sealed class ResultFormatTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Write_MoreRowsThanASheetHas_SaysWhichFormatTakesThem() =>
         Assert.Contains("at most 1,048,575 rows", (await Assert.ThrowsAsync<ConflictException>(() => WriteAsync("select 1 as a from range(1048576)", ResultFormat.Xlsx))).Message, StringComparison.Ordinal);
 

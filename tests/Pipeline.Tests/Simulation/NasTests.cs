@@ -3,6 +3,7 @@ using Pipeline.Simulation.Programs;
 namespace Pipeline.Tests.Simulation;
 
 /// <summary>The NAS kernels against their official results, and Monte Carlo against the exact price.</summary>
+[Trait("Tier", "Full")]
 public class NasTests
 {
     [Fact]

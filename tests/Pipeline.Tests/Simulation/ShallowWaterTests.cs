@@ -34,6 +34,7 @@ public class ShallowWaterTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Case2_AcrossThePolesOnFinerGrids_ConvergesInSecondOrder()
     {
         var errors = new List<double>();

@@ -115,6 +115,7 @@ public class ScanPrunerTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task KeepRowGroups_ByRandomConditions_NeverLosesARow()
     {
         using var session = DuckDbSession.Open();

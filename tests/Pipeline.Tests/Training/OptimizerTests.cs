@@ -10,6 +10,7 @@ public sealed class OptimizerTests
     [Theory]
     [InlineData("sgd")]
     [InlineData("adamw")]
+    [Trait("Tier", "Full")]
     public async Task Step_WhileMemoryIsCollected_GivesTheSameWeights(string type)
     {
         var spec = new OptimizerSpec(type, 0.01);

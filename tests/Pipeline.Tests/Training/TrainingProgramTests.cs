@@ -38,6 +38,7 @@ public sealed class TrainingProgramTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Publish_ATrainedProgram_AnswersWhereItIsRegistered()
     {
         var (job, published) = await _training.PublishAsync(Spec(""", "strategy": "federated", "workers": 2 """));

@@ -23,6 +23,7 @@ public sealed class GridProgramTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Trait("Tier", "Full")]
     public async Task Job_OfAnOwnApplication_IsComputedByVolunteersWhoHaveIt()
     {
         var app = new EmbeddedHostOptions

@@ -26,6 +26,7 @@ public sealed class KeptEventsTests : IDisposable
     [InlineData($"with steps as (select symbol, size, size - lag(size) {Over} as step from trades) select sector, size from steps join symbols using (symbol) where step > 3")]
     [InlineData("select a.size, b.price from trades a asof join trades b on a.symbol = b.symbol and a.time > b.time and b.price > 0 and a.size % 2 = 0")]
     [InlineData("select size from (select a.size, b.size as next from trades a left join trades b on a.symbol = b.symbol and b.time > a.time and b.time < a.time + interval 3 seconds) where next is null")]
+    [Trait("Tier", "Full")]
     public async Task Query_AfterOldEventsAreForgotten_IsThatOfDuckDb(string sql)
     {
         var symbols = Path.Combine(_folder.Path, "symbols.parquet");

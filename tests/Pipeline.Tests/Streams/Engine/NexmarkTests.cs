@@ -8,6 +8,7 @@ using Pipeline.Tests.Sql;
 namespace Pipeline.Tests.Streams.Engine;
 
 /// <summary>The joins of the Nexmark benchmark give what plain SQL gives over the same events.</summary>
+[Trait("Tier", "Full")]
 public sealed class NexmarkTests : IDisposable
 {
     private const int Events = 6_000;
