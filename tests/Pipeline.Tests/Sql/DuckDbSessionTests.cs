@@ -275,7 +275,7 @@ public sealed class DuckDbSessionTests : IDisposable
     [Theory]
     [InlineData("SELECT count(*) FROM range(1000000000000) a, range(1000000000000) b WHERE a.range * b.range % 7 = 3")]
     [InlineData("WITH RECURSIVE r AS (SELECT 1 AS n UNION ALL SELECT n + 1 FROM r) SELECT count(*) FROM r WHERE n < 0")]
-    [InlineData("SELECT list_reduce(range(1, 100000), lambda a, b: (a * b) % 1000003) + count(*) FROM range(1000000000)")]
+    [InlineData("SELECT list_reduce(range(1, 100000), lambda a, b: (a * b) % 1000003) + count(*) FROM range(1000000000000)")]
     public async Task Query_ThatRunsTooLong_IsStopped(string sql)
     {
         var time = new FakeTimeProvider();
