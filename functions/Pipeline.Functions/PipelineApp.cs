@@ -41,6 +41,7 @@ public static class PipelineApp
     {
         SpillLimit.Configure(configuration);
         services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton(Topology.Distributed);
         // The worker has a web server of its own behind the host's, and that one would refuse uploads above 30 MB.
         services.Configure<KestrelServerOptions>(kestrel => kestrel.Limits.MaxRequestBodySize = MaxBodyBytes);
         services.AddPipelineStorage(configuration);

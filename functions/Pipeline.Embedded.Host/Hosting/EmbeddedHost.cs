@@ -15,6 +15,7 @@ using Pipeline.Embedded.Http.Durable;
 using Pipeline.Embedded.PyTorch;
 using Pipeline.Embedded.Triggers;
 using Pipeline.Embedded.Worker;
+using Pipeline.Jobs;
 using Pipeline.Streams;
 using Pipeline.Training;
 
@@ -56,6 +57,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         _settings = new HostSettings(builder.Configuration);
         HostLogging.Add(builder.Logging, options, _settings);
         builder.Services.AddSingleton(options.TimeProvider);
+        builder.Services.AddSingleton(Topology.SingleProcess);
         builder.Services.AddSingleton<IConfiguration>(builder.Configuration);
         // The official worker's code runs entities with it.
         builder.Services.AddSingleton(services => new DurableTaskShimFactory(
