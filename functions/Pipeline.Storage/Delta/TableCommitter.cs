@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
@@ -208,7 +209,17 @@ public sealed class TableCommitter(
     {
         change = await _pseudonyms.ReplaceAsync(dataset, change, ct);
         var columns = TableRules.ColumnsAfter(dataset, before, change);
-        change = await new TableConformer(store, catalog, Rewriter).ApplyAsync(dataset, before, change, columns, ct);
+        try
+        {
+            change = await new TableConformer(store, catalog, Rewriter).ApplyAsync(dataset, before, change, columns, ct);
+        }
+        catch (Exception e) when (e is ObjectNotFoundException or ConditionFailedException or SqlExecutionException { MayHeal: true })
+        {
+            // An erasure or a deletion removes files right after its commit: that is a write conflict like any other.
+            if (await IsOutdatedAsync(dataset, before, ct)) return null;
+            throw;
+        }
+
         // To make up the change may have taken longer than a deletion waits for.
         if (before?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true && !await listing.Log.HasAsync(before, ct)) return null;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -228,6 +239,10 @@ public sealed class TableCommitter(
 
         return after;
     }
+
+    private async Task<bool> IsOutdatedAsync(string dataset, DeltaSnapshot? seen, CancellationToken ct) =>
+        (await listing.Log.FindLastAsync(dataset, ct))?.Version != seen?.Version
+        || (seen is not null && !await listing.Log.HasAsync(seen, ct));
 
     private static IEnumerable<DeltaAction> FileActions(TableChange change, long now)
     {
