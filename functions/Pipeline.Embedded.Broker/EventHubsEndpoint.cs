@@ -71,9 +71,10 @@ internal sealed class EventHubsEndpoint : IAsyncDisposable
                 return ValueTask.CompletedTask;
             });
             var hubs = new Dictionary<string, EventHub>(opened, StringComparer.OrdinalIgnoreCase);
-            var id = LoadOrCreateId(folder);
+            var id = IdOf(root);
             var tokens = new SharedAccessTokens(EventHubsKey.Name, key, options.TimeProvider);
-            server = Listen(options.Port, options.PreferredPort, port => AmqpServer.Start(port, hubs, tokens, options.TimeProvider, options.Logger));
+            server = Listen(options.Port, options.PreferredPort, port =>
+                AmqpServer.Start(port, options.Address, hubs, tokens, options.TimeProvider, options.Logger));
             var kafka = Listen(options.KafkaPort, options.PreferredKafkaPort, port => KafkaServer.Start(port, hubs, key, options.TimeProvider, options.Logger));
             return new EventHubsEndpoint(id, hubs, claim, server, kafka, key);
         }
@@ -105,6 +106,19 @@ internal sealed class EventHubsEndpoint : IAsyncDisposable
             && (uri.IsDefaultPort || uri.Port < 0 ? EventHubsOptions.UsualPort : uri.Port) == Port;
     }
 
+    /// <summary>The <see cref="Id"/> of the endpoint in a directory, which the caller must have to itself.</summary>
+    public static string IdOf(string root)
+    {
+        var path = Path.Combine(Directory.CreateDirectory(Path.Combine(root, "eventhubs")).FullName, "id");
+        if (!File.Exists(path) || File.ReadAllText(path) is not { Length: > 0 })
+        {
+            File.WriteAllText(path + ".tmp", $"{Environment.MachineName}-{Guid.NewGuid():n}");
+            File.Move(path + ".tmp", path, overwrite: true);
+        }
+
+        return File.ReadAllText(path);
+    }
+
     private static T Listen<T>(int? port, int preferred, Func<int, T> start)
     {
         if (port is { } given) return start(given);
@@ -116,19 +130,6 @@ internal sealed class EventHubsEndpoint : IAsyncDisposable
         {
             return start(0);
         }
-    }
-
-    private static string LoadOrCreateId(string folder)
-    {
-        var path = Path.Combine(folder, "id");
-        if (!File.Exists(path) || File.ReadAllText(path) is not { Length: > 0 })
-        {
-            // Nobody else writes here: the folder is claimed.
-            File.WriteAllText(path + ".tmp", $"{Environment.MachineName}-{Guid.NewGuid():n}");
-            File.Move(path + ".tmp", path, overwrite: true);
-        }
-
-        return File.ReadAllText(path);
     }
 
     private static FileStream Claim(string folder)

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -14,6 +15,9 @@ internal sealed record EventHubsOptions
 
     /// <summary>The TCP port on 127.0.0.1 and ::1; 0 takes any free one. Null: <see cref="PreferredPort"/> or, where that is in use, any free one.</summary>
     public int? Port { get; init; }
+
+    /// <summary>Another address at which AMQP clients may connect, besides loopback; null for none.</summary>
+    public IPAddress? Address { get; init; }
 
     /// <summary>The port to take where none is given and this one is free. Default 0: any free one.</summary>
     public int PreferredPort { get; init; }

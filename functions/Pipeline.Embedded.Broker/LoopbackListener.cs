@@ -21,10 +21,11 @@ internal sealed class LoopbackListener : IAsyncDisposable
     /// <param name="port">The port; 0 for any that is free on both.</param>
     /// <param name="who">Who listens, for messages.</param>
     /// <param name="logger">Where is said that a client was refused.</param>
+    /// <param name="also">Another address to listen on, which may be 0.0.0.0 or [::].</param>
     /// <exception cref="BrokerException">The port is in use.</exception>
-    public LoopbackListener(int port, string who, ILogger logger)
+    public LoopbackListener(int port, string who, ILogger logger, IPAddress? also = null)
     {
-        (_sockets, _who, _logger) = (Listen(port, who), who, logger);
+        (_sockets, _who, _logger) = (Listen(port, who, also), who, logger);
         Port = ((IPEndPoint)_sockets[0].LocalEndPoint!).Port;
     }
 
@@ -72,18 +73,23 @@ internal sealed class LoopbackListener : IAsyncDisposable
         }
     }
 
-    private static Socket[] Listen(int port, string who)
+    private static Socket[] Listen(int port, string who, IPAddress? also)
     {
+        // A wildcard includes the loopback address of its family.
+        var (v4, v6) = (IPAddress.Any.Equals(also) ? also : IPAddress.Loopback, IPAddress.IPv6Any.Equals(also) ? also : IPAddress.IPv6Loopback);
         for (var attempt = 1; ; attempt++)
         {
-            var sockets = new List<Socket>();
+            var (sockets, isLast) = (new List<Socket>(), false);
             try
             {
-                sockets.Add(Listen(IPAddress.Loopback, port));
-                if (Socket.OSSupportsIPv6) sockets.Add(Listen(IPAddress.IPv6Loopback, ((IPEndPoint)sockets[0].LocalEndPoint!).Port));
+                sockets.Add(Listen(v4, port));
+                var taken = ((IPEndPoint)sockets[0].LocalEndPoint!).Port;
+                if (also is not null && !also.Equals(v4) && !also.Equals(v6)) sockets.Add(Listen(also, taken));
+                isLast = true;
+                if (Socket.OSSupportsIPv6) sockets.Add(Listen(v6, taken));
                 return [.. sockets];
             }
-            catch (SocketException e) when (sockets.Count == 1 && e.SocketErrorCode is SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported)
+            catch (SocketException e) when (isLast && e.SocketErrorCode is SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported)
             {
                 // The machine knows IPv6 but has no such loopback address.
                 return [.. sockets];

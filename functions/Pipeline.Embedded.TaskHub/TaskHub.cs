@@ -7,7 +7,7 @@ namespace Pipeline.Embedded.Durable;
 /// Runs orchestrations, activities and entities over one database file. Whatever was acknowledged survives the death of the process:
 /// the next start goes on from there.
 /// </summary>
-internal sealed class TaskHub : IAsyncDisposable
+internal sealed class TaskHub : ITaskHub, IAsyncDisposable
 {
     private readonly TaskHubServices services;
     private readonly EmbeddedDurableTaskClient client;
@@ -27,6 +27,9 @@ internal sealed class TaskHub : IAsyncDisposable
 
     /// <summary>The history of an instance's newest execution, or null if there is no such instance.</summary>
     public IReadOnlyList<HistoryEntry>? GetHistory(string instanceId) => client.GetHistory(instanceId);
+
+    Task<IReadOnlyList<HistoryEntry>?> ITaskHub.GetHistoryAsync(string instanceId, CancellationToken cancellationToken) =>
+        Task.FromResult(GetHistory(instanceId));
 
     /// <summary>Terminates an instance with an output as it is, which need not be JSON.</summary>
     /// <exception cref="InstanceNotFoundException">There is no such instance.</exception>
@@ -53,7 +56,7 @@ internal sealed class TaskHub : IAsyncDisposable
             throw;
         }
 
-        ReserveThreads();
+        services.Options.ReserveThreads();
         services.Writer.Start();
         try
         {
@@ -111,18 +114,6 @@ internal sealed class TaskHub : IAsyncDisposable
         services.Activities.Dispose();
         ownership?.Dispose();
         ownership = null;
-    }
-
-    /// <summary>
-    /// Activities that compute without awaiting occupy a thread each. The pool grows slowly beyond its minimum, and orchestrators and
-    /// requests would wait behind them.
-    /// </summary>
-    private void ReserveThreads()
-    {
-        ThreadPool.GetMinThreads(out var workers, out var ports);
-        var needed = services.Options.MaxConcurrentActivities + (2 * Environment.ProcessorCount);
-        if (workers < needed)
-            ThreadPool.SetMinThreads(needed, ports);
     }
 
     private static FileStream Own(string path)

@@ -46,4 +46,16 @@ internal sealed record TaskHubOptions
 
     /// <summary>The clock of timers and timestamps.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+
+    /// <summary>
+    /// Activities that compute without awaiting occupy a thread each. The pool grows slowly beyond its minimum, and orchestrators and
+    /// requests would wait behind them.
+    /// </summary>
+    public void ReserveThreads()
+    {
+        ThreadPool.GetMinThreads(out var workers, out var ports);
+        var needed = MaxConcurrentActivities + (2 * Environment.ProcessorCount);
+        if (workers < needed)
+            ThreadPool.SetMinThreads(needed, ports);
+    }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 
@@ -29,8 +30,8 @@ internal sealed class AmqpServer : IAsyncDisposable
     /// <summary>Listens.</summary>
     /// <exception cref="BrokerException">The port is in use.</exception>
     public static AmqpServer Start(
-        int port, IReadOnlyDictionary<string, EventHub> hubs, SharedAccessTokens tokens, TimeProvider time, ILogger logger) =>
-        new(new LoopbackListener(port, "Event Hubs endpoint", logger), new AmqpServices(hubs, tokens, time, logger));
+        int port, IPAddress? address, IReadOnlyDictionary<string, EventHub> hubs, SharedAccessTokens tokens, TimeProvider time, ILogger logger) =>
+        new(new LoopbackListener(port, "Event Hubs endpoint", logger, address), new AmqpServices(hubs, tokens, time, logger));
 
     /// <summary>Takes no more clients, and lets those that are there go.</summary>
     public async ValueTask DisposeAsync()

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Data.Sqlite;
@@ -6,6 +7,7 @@ using Microsoft.DurableTask.Worker.Shims;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Pipeline.Embedded.Cluster;
 using Pipeline.Embedded.Durable;
 using Pipeline.Embedded.EventHubs;
 using Pipeline.Embedded.EventHubs.Log;
@@ -22,8 +24,8 @@ using Pipeline.Training;
 namespace Pipeline.Embedded.Hosting;
 
 /// <summary>
-/// Runs a Function App in this process: its HTTP functions on Kestrel, its orchestrations on a task hub of its own, and its
-/// triggers.
+/// Runs a Function App in this process: its HTTP functions on Kestrel, its orchestrations on a task hub of its own or of a
+/// cluster, and its triggers.
 /// </summary>
 public sealed class EmbeddedHost : IAsyncDisposable
 {
@@ -38,17 +40,19 @@ public sealed class EmbeddedHost : IAsyncDisposable
     private readonly WebApplication _app;
     private readonly ILoggerFactory _loggers;
     private readonly FunctionInvoker _invoker;
-    private readonly TaskHub _hub;
+    private readonly ITaskHub _hub;
+    private readonly MemberRuntime? _member;
     private readonly WorkerApp? _worker;
     private readonly EventHubSenders _senders;
     private readonly CancellationTokenSource _abort = new();
     private readonly Lock _stopLock = new();
     private TriggerListeners? _triggers;
+    private TriggerState? _triggerState;
     private EventHubsEndpoint? _eventHubs;
     private bool _hubRuns;
     private Task? _stopping;
 
-    private EmbeddedHost(EmbeddedHostOptions options)
+    private EmbeddedHost(EmbeddedHostOptions options, Membership? membership)
     {
         _options = options;
         BaseAddress = options.Url;
@@ -57,7 +61,8 @@ public sealed class EmbeddedHost : IAsyncDisposable
         _settings = new HostSettings(builder.Configuration);
         HostLogging.Add(builder.Logging, options, _settings);
         builder.Services.AddSingleton(options.TimeProvider);
-        builder.Services.AddSingleton(Topology.SingleProcess);
+        builder.Services.AddSingleton(membership is null ? Topology.SingleProcess : Topology.Distributed);
+        if (membership is not null) builder.Services.AddSingleton<IClusterDirectory>(membership.Directory);
         builder.Services.AddSingleton<IConfiguration>(builder.Configuration);
         // The official worker's code runs entities with it.
         builder.Services.AddSingleton(services => new DurableTaskShimFactory(
@@ -68,6 +73,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         _senders = new EventHubSenders(builder.Configuration);
         _catalog = FunctionCatalog.Load(Types(options), new TriggerBindings(_settings), new OutputBindings(_settings, _senders), () => Urls().Client);
         (_keys, _keysAreNew) = HostKeys.LoadOrCreate(KeysPath);
+        _keysAreNew |= membership?.KeysAreNew == true;
         SignIn = new SignIn(_keys);
         RoleKeys.Add(builder.Configuration, Role.Submitter, _keys.Submitter);
         RoleKeys.Add(builder.Configuration, Role.Reader, _keys.Reader);
@@ -79,7 +85,9 @@ public sealed class EmbeddedHost : IAsyncDisposable
         TorchLibrary.Source ??= TorchPackage.OfMachine(_loggers.CreateLogger<TorchPackage>());
         if (options.Worker is not null) _worker = new WorkerApp(options.Worker, Services, _settings.HubName, () => _hub!.Client, Urls);
         _invoker = new FunctionInvoker(Services.GetRequiredService<IServiceScopeFactory>(), _loggers, app.Middleware, _worker is null ? null : _worker.RunAsync);
-        _hub = new TaskHub(HubOptions(), _worker?.Durable(_catalog) ?? new DurableFunctions(_catalog, _invoker), _loggers);
+        var durable = _worker?.Durable(_catalog) ?? new DurableFunctions(_catalog, _invoker);
+        if (membership is not null) _member = new MemberRuntime(membership, HubOptions(), durable, _loggers);
+        _hub = _member?.Hub ?? new TaskHub(HubOptions(), durable, _loggers);
     }
 
     /// <summary>The address of the app, with the port that was taken.</summary>
@@ -105,7 +113,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
 
     /// <summary>What Event Hubs clients connect with; null where no function uses one and the settings declare none
     /// below <c>Pipeline:EventHubs:Hubs</c>.</summary>
-    public string? EventHubsConnectionString => _eventHubs?.ConnectionString;
+    public string? EventHubsConnectionString => _eventHubs?.ConnectionString ?? _member?.RelayConnectionString;
 
     /// <summary>What is hosted, by trigger and name.</summary>
     public IReadOnlyList<FunctionInfo> Functions =>
@@ -120,6 +128,12 @@ public sealed class EmbeddedHost : IAsyncDisposable
     /// <summary>The host's own event hubs; null where it has none.</summary>
     internal EventHubsEndpoint? EventHubs => _eventHubs;
 
+    /// <summary>The loopback port of its own event hubs or those of its cluster; null if there are none.</summary>
+    internal int? EventHubsPort => _eventHubs?.Port ?? _member?.RelayPort;
+
+    /// <summary>Its part in a cluster; null on one machine.</summary>
+    internal MemberRuntime? Member => _member;
+
     private string Root => Path.GetFullPath(_options.Root);
 
     private string KeysPath => Path.Combine(Root, HostKeys.FileName);
@@ -130,7 +144,9 @@ public sealed class EmbeddedHost : IAsyncDisposable
     /// <exception cref="EmbeddedHostException">It cannot start; the message says why and what to do.</exception>
     public static async Task<EmbeddedHost> StartAsync(EmbeddedHostOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var host = new EmbeddedHost(options ?? new EmbeddedHostOptions());
+        options ??= new EmbeddedHostOptions();
+        var membership = options.Member is { } member ? await Membership.JoinAsync(options, member, cancellationToken) : null;
+        var host = new EmbeddedHost(options, membership);
         try
         {
             await host.RunAsync(cancellationToken);
@@ -188,7 +204,9 @@ public sealed class EmbeddedHost : IAsyncDisposable
     {
         await StopAsync();
         _triggers?.Dispose();
+        _triggerState?.Dispose();
         await _senders.DisposeAsync();
+        if (_member is not null) await _member.DisposeAsync();
         if (_eventHubs is not null) await _eventHubs.DisposeAsync();
         if (_worker is not null) await _worker.DisposeAsync();
         await _app.DisposeAsync();
@@ -198,9 +216,14 @@ public sealed class EmbeddedHost : IAsyncDisposable
     private async Task RunAsync(CancellationToken cancellationToken)
     {
         if (_worker is null) _catalog.CheckServices(Services.GetRequiredService<IServiceProviderIsService>());
+        if (_member is not null && _catalog.Enabled.FirstOrDefault(function => function.Trigger.Kind == TriggerKind.Entity) is { } entity)
+            throw FunctionCatalog.Fault(entity.EntryPoint, "a cluster does not run entities. Disable it, or serve without --cluster.");
         var functions = new FunctionEndpoints(_invoker, _keys, Services.GetService<KnownKeys>(), AccessSettings.Read(_app.Configuration).AppSignsIn, _loggers);
         // From what others depend on to what depends on others: a request or a blob may start an orchestration at once.
-        await Task.WhenAll(StartHubAsync(cancellationToken), Task.Run(() => StartEventHubsAsync(cancellationToken), cancellationToken));
+        var eventHubs = Task.Run(() => StartEventHubsAsync(cancellationToken), cancellationToken);
+        // A member receives activities at once, and they may send events.
+        if (_member is not null) await eventHubs;
+        await Task.WhenAll(StartHubAsync(cancellationToken), eventHubs);
         if (_worker is not null) await _worker.StartAsync(_catalog, cancellationToken);
 
         var instances = new DurableInstances(_hub, Urls, _options.TimeProvider);
@@ -212,10 +235,26 @@ public sealed class EmbeddedHost : IAsyncDisposable
             SignIn.Map(routes);
         });
         var hidden = Task.Run(() => functions.WarnOfHidden(_catalog.Enabled, Services.GetRequiredService<ParameterPolicyFactory>()), cancellationToken);
-        _triggers = new TriggerListeners(_catalog, _invoker, Services, Root, _abort.Token);
         BaseAddress = await WebServer.StartAsync(_app, _options.Url, cancellationToken);
-        await _triggers.StartAsync(_eventHubs, cancellationToken);
+        await StartTriggersAsync(cancellationToken);
         await hidden;
+    }
+
+    private async Task StartTriggersAsync(CancellationToken cancellationToken)
+    {
+        var abort = _abort.Token;
+        _triggers = new TriggerListeners(_catalog, _invoker, Services, abort);
+        if (_member is not null)
+        {
+            await _member.StartAsync(BaseAddress, _eventHubs, lost => new(_catalog, _invoker, Services, abort, lost), cancellationToken);
+        }
+        else if (_catalog.Enabled.Any(function => function.Trigger.Kind is TriggerKind.Blob or TriggerKind.Timer))
+        {
+            _triggerState = new TriggerState(Path.Combine(Root, "triggers.db"));
+            await _triggers.StartTimersAndBlobsAsync(_triggerState, cancellationToken);
+        }
+
+        if (_member?.Has(MemberRoles.Streams) != false) await _triggers.StartEventHubsAsync(_eventHubs, cancellationToken);
     }
 
     private async Task StartHubAsync(CancellationToken cancellationToken)
@@ -234,6 +273,12 @@ public sealed class EmbeddedHost : IAsyncDisposable
     private async Task StartEventHubsAsync(CancellationToken cancellationToken)
     {
         var configuration = Services.GetRequiredService<IConfiguration>();
+        if (_member is { NeedsRelay: true })
+        {
+            configuration[EventHubServices.ConnectionName] = _member.StartRelay(EventHubsKey.LoadOrCreate(Root));
+            return;
+        }
+
         var usesOwn = !EventHubsSettings.HasConnection(configuration, EventHubServices.ConnectionName);
         if (EventHubsSettings.Read(configuration, usesOwn ? _catalog.EventHubs : []) is not { } declared) return;
         try
@@ -242,6 +287,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
                 declared with
                 {
                     Root = Root,
+                    Address = _member is not null && IPAddress.TryParse(_options.Url.IdnHost, out var address) ? address : null,
                     PreferredPort = _options.EventHubsPort,
                     PreferredKafkaPort = _options.KafkaPort,
                     TimeProvider = _options.TimeProvider,
@@ -273,10 +319,18 @@ public sealed class EmbeddedHost : IAsyncDisposable
 
     private async Task StopPartsAsync(CancellationToken timeout)
     {
+        var triggers = _triggers?.StopAsync() ?? Task.CompletedTask;
+        if (_member is not null)
+        {
+            // Other members run the orchestrations that requests wait for, so this one stops taking tasks at once.
+            await Task.WhenAll(triggers, _member.StopAsync(), _app.StopAsync(timeout), _hub.StopAsync(timeout));
+            return;
+        }
+
         try
         {
             // Requests may wait for orchestrations, so that the task hub outlives them.
-            await Task.WhenAll(_triggers?.StopAsync() ?? Task.CompletedTask, _app.StopAsync(timeout));
+            await Task.WhenAll(triggers, _app.StopAsync(timeout));
         }
         finally
         {
@@ -303,7 +357,8 @@ public sealed class EmbeddedHost : IAsyncDisposable
             VerifyReplay = _options.VerifyReplay,
             TimeProvider = _options.TimeProvider,
         };
-        return _settings.MaxConcurrentActivities is { } activities ? hub with { MaxConcurrentActivities = activities } : hub;
+        var slots = _settings.MaxConcurrentActivities ?? (_options.Member is null ? hub.MaxConcurrentActivities : MemberRuntime.DefaultSlots);
+        return hub with { MaxConcurrentActivities = slots };
     }
 
     // The app's assembly stands for all of its modules.

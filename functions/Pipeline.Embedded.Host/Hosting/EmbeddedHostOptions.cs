@@ -2,6 +2,7 @@ using System.Reflection;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
+using Pipeline.Embedded.Cluster;
 
 namespace Pipeline.Embedded.Hosting;
 
@@ -66,4 +67,7 @@ public sealed record EmbeddedHostOptions
 
     /// <summary>How long a stop waits for running requests and activities before it cancels them. Default 30 s.</summary>
     public TimeSpan ShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Makes the host a member of the cluster in <c>AzureWebJobsStorage</c>; null for one machine.</summary>
+    internal MemberOptions? Member { get; init; }
 }

@@ -14,6 +14,8 @@ internal static class HostLogging
         logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning).AddFilter("Microsoft.Hosting", LogLevel.Warning).AddFilter("Yarp", LogLevel.Warning);
         // Why the server cannot start comes back as an answer, without a trace.
         logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None);
+        // The engine's shims log the start and end of every activity.
+        if (options.Member is not null) logging.AddFilter("Microsoft.DurableTask", LogLevel.Warning);
         logging.AddConfiguration(settings.Logging);
         if (options.LogLevel is { } level) logging.Services.PostConfigure<LoggerFilterOptions>(filter => HoldTo(level, filter));
         if (options.Logging is not null)

@@ -10,6 +10,9 @@ internal sealed partial class HostSettings
     /// <summary>Where host.json stands in the configuration.</summary>
     public const string Section = "AzureFunctionsJobHost";
 
+    /// <summary>The setting for <see cref="MaxConcurrentActivities"/>.</summary>
+    public const string SlotsKey = $"{Section}:extensions:durableTask:maxConcurrentActivityFunctions";
+
     private readonly IConfiguration _configuration;
 
     public HostSettings(IConfiguration configuration)
@@ -27,7 +30,7 @@ internal sealed partial class HostSettings
         DefaultVersion = configuration[$"{Section}:extensions:durableTask:defaultVersion"] ?? string.Empty;
         LeavesLaterVersions = string.Equals(configuration[$"{Section}:extensions:durableTask:versionMatchStrategy"], "CurrentOrOlder", StringComparison.OrdinalIgnoreCase)
             && !string.Equals(configuration[$"{Section}:extensions:durableTask:versionFailureStrategy"], "Fail", StringComparison.OrdinalIgnoreCase);
-        MaxConcurrentActivities = PositiveInteger($"{Section}:extensions:durableTask:maxConcurrentActivityFunctions");
+        MaxConcurrentActivities = PositiveInteger(SlotsKey);
     }
 
     /// <summary>The task hub's name as it is set, right or wrong.</summary>

@@ -20,7 +20,8 @@ internal sealed record HostKeys(string Master, string Function, string Durable, 
     /// <summary>The file's name in the app's folder.</summary>
     public const string FileName = "keys.json";
 
-    private static readonly JsonSerializerOptions s_json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
+    /// <summary>The file's format.</summary>
+    public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
     /// <summary>Reads the keys, or makes them.</summary>
     /// <returns>The keys, and whether they were made now.</returns>
@@ -30,11 +31,11 @@ internal sealed record HostKeys(string Master, string Function, string Durable, 
         var made = new HostKeys(NewKey(), NewKey(), NewKey(), NewKey(), NewKey());
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
         // Of two starts at once, one reads what the other wrote.
-        if (!File.Exists(path) && AtomicFile.TryCreate(path, JsonSerializer.SerializeToUtf8Bytes(made, s_json))) return (made, true);
+        if (!File.Exists(path) && AtomicFile.TryCreate(path, JsonSerializer.SerializeToUtf8Bytes(made, Json))) return (made, true);
         var read = Read(path);
         // A file from before there were roles gets the keys that it lacks.
         var whole = read with { Submitter = read.Submitter ?? made.Submitter, Reader = read.Reader ?? made.Reader };
-        if (whole != read) AtomicFile.Write(path, JsonSerializer.SerializeToUtf8Bytes(whole, s_json));
+        if (whole != read) AtomicFile.Write(path, JsonSerializer.SerializeToUtf8Bytes(whole, Json));
         return (whole, false);
     }
 
@@ -64,7 +65,7 @@ internal sealed record HostKeys(string Master, string Function, string Durable, 
         var advice = $"Delete {path}; the next start creates new keys.";
         try
         {
-            var keys = JsonSerializer.Deserialize<HostKeys>(File.ReadAllText(path), s_json);
+            var keys = JsonSerializer.Deserialize<HostKeys>(File.ReadAllText(path), Json);
             return new[] { keys?.Master, keys?.Function, keys?.Durable }.All(key => key?.Length >= 20) && keys!.Submitter is null or { Length: >= 20 } && keys.Reader is null or { Length: >= 20 }
                 ? keys!
                 : throw new EmbeddedHostException($"{path} is missing a key, or one is shorter than 20 characters. {advice}");

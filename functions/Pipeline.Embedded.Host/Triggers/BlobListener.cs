@@ -17,7 +17,7 @@ namespace Pipeline.Embedded.Triggers;
 internal sealed class BlobListener(
     HostedFunction function,
     TriggerRunner runner,
-    TriggerState state,
+    ITriggerState state,
     IObjectStore store,
     TimeProvider time,
     ILogger<BlobListener> logger) : ITriggerListener
@@ -49,12 +49,12 @@ internal sealed class BlobListener(
     private int _listed;
     private Task _loop = Task.CompletedTask;
 
-    public Task StartAsync(CancellationToken cancellationToken)
+    public async Task StartAsync(CancellationToken cancellationToken)
     {
-        foreach (var (path, receipt) in state.Receipts(function.Name, _pattern.Container)) _receipts[path] = receipt;
+        foreach (var (path, receipt) in await state.LoadReceiptsAsync(function.Name, _pattern.Container, cancellationToken))
+            _receipts[path] = receipt;
         _watch = DirectoryWatch.Of(store, _pattern);
         _loop = Task.Run(ListenAsync, CancellationToken.None);
-        return Task.CompletedTask;
     }
 
     public async Task StopAsync()
@@ -149,7 +149,7 @@ internal sealed class BlobListener(
         foreach (var path in _receipts.Keys.Where(path => !seen.Contains(path) && !_running.ContainsKey(path)))
         {
             if (!_receipts.TryRemove(path, out _)) continue;
-            state.DeleteReceipt(function.Name, _pattern.Container, path);
+            await state.DeleteReceiptAsync(function.Name, _pattern.Container, path);
         }
 
         return settled;
@@ -208,7 +208,7 @@ internal sealed class BlobListener(
                 // Replaced or deleted since it was seen: the next look finds what is there now.
                 if ((await store.FindAsync(found.Container, found.Path, _stopping.Token))?.ETag != found.ETag) return;
                 attempts++;
-                Save(found, new BlobReceipt(found.ETag, attempts, Done: false));
+                await SaveAsync(found, new BlobReceipt(found.ETag, attempts, Done: false));
                 failure = await runner.RunAsync(function, input, $"{found.Container}/{found.Path}", _stopping.Token);
             }
             finally
@@ -219,13 +219,13 @@ internal sealed class BlobListener(
             if (runner.Abort.IsCancellationRequested && failure is not null)
             {
                 // Cut short by the stop, which is not the blob's fault.
-                Save(found, new BlobReceipt(found.ETag, attempts - 1, Done: false));
+                await SaveAsync(found, new BlobReceipt(found.ETag, attempts - 1, Done: false));
                 return;
             }
 
             if (failure is not null && attempts < MaxAttempts) continue;
             if (failure is not null) await GiveUpAsync(input, attempts, failure);
-            Save(found, new BlobReceipt(found.ETag, attempts, Done: true));
+            await SaveAsync(found, new BlobReceipt(found.ETag, attempts, Done: true));
             return;
         }
     }
@@ -253,9 +253,9 @@ internal sealed class BlobListener(
             function.Name, attempts, $"{found.Container}/{found.Path}", $"{PoisonContainer}/{path}");
     }
 
-    private void Save(ObjectInfo found, BlobReceipt receipt)
+    private async Task SaveAsync(ObjectInfo found, BlobReceipt receipt)
     {
-        state.SaveReceipt(function.Name, found.Container, found.Path, receipt);
+        await state.SaveReceiptAsync(function.Name, found.Container, found.Path, receipt);
         _receipts[found.Path] = receipt;
     }
 }

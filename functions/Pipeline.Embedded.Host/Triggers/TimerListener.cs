@@ -2,6 +2,7 @@ using Microsoft.Azure.Functions.Worker;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging;
 using Pipeline.Embedded.Hosting;
+using Pipeline.Storage;
 
 namespace Pipeline.Embedded.Triggers;
 
@@ -10,7 +11,7 @@ namespace Pipeline.Embedded.Triggers;
 /// failed run is logged, and the next occurrence comes as if it had not failed.
 /// </summary>
 internal sealed class TimerListener(
-    HostedFunction function, TriggerRunner runner, TriggerState state, TimeProvider time, ILogger<TimerListener> logger)
+    HostedFunction function, TriggerRunner runner, ITriggerState state, TimeProvider time, ILogger<TimerListener> logger)
     : ITriggerListener
 {
     // What Task.Delay takes ends at 49 days, and a clock may be set meanwhile.
@@ -20,13 +21,12 @@ internal sealed class TimerListener(
     private readonly CancellationTokenSource _stopping = new();
     private Task _loop = Task.CompletedTask;
 
-    public Task StartAsync(CancellationToken cancellationToken)
+    public async Task StartAsync(CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
-        var status = Load(now);
+        var status = await LoadAsync(now, cancellationToken);
         // The loop begins here, up to its first wait, so that a clock moved on after the start finds the timer armed.
         _loop = RunAsync(status, now);
-        return Task.CompletedTask;
     }
 
     public async Task StopAsync()
@@ -88,9 +88,9 @@ internal sealed class TimerListener(
         var next = new TimerStatus(ran, _timer.Schedule.Next(now), now);
         try
         {
-            Save(next);
+            await SaveAsync(next);
         }
-        catch (SqliteException e)
+        catch (Exception e) when (e is SqliteException or StorageException)
         {
             // A timer that ended for a disk that is full would stand still until the next start.
             logger.LogError(e, "{Function} ran, but the run could not be recorded: a restart will treat it as missed", function.Name);
@@ -99,18 +99,15 @@ internal sealed class TimerListener(
         return next;
     }
 
-    private TimerStatus Load(DateTimeOffset now)
+    private async Task<TimerStatus> LoadAsync(DateTimeOffset now, CancellationToken cancellationToken)
     {
-        var saved = _timer.UseMonitor ? state.Timer(function.Name) : null;
+        var saved = _timer.UseMonitor ? await state.LoadTimerAsync(function.Name, cancellationToken) : null;
         // A next run that the schedule would not have given from then is another schedule's.
         if (saved is not null && saved.Next == _timer.Schedule.Next(saved.LastUpdated)) return saved;
         var first = new TimerStatus(DateTimeOffset.MinValue, _timer.Schedule.Next(now), now);
-        Save(first);
+        await SaveAsync(first);
         return first;
     }
 
-    private void Save(TimerStatus status)
-    {
-        if (_timer.UseMonitor) state.SaveTimer(function.Name, status);
-    }
+    private Task SaveAsync(TimerStatus status) => _timer.UseMonitor ? state.SaveTimerAsync(function.Name, status) : Task.CompletedTask;
 }

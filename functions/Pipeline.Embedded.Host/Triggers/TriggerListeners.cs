@@ -9,38 +9,58 @@ using Pipeline.Storage;
 namespace Pipeline.Embedded.Triggers;
 
 /// <summary>The listeners of all functions that neither HTTP nor the task hub sets off.</summary>
-internal sealed class TriggerListeners(
-    FunctionCatalog catalog, FunctionInvoker invoker, IServiceProvider services, string root, CancellationToken abort) : IDisposable
+internal sealed class TriggerListeners : IDisposable
 {
     private readonly List<ITriggerListener> _listeners = [];
-    private TriggerState? _state;
+    private readonly FunctionCatalog _catalog;
+    private readonly IServiceProvider _services;
+    private readonly ILoggerFactory _loggers;
+    private readonly TimeProvider _time;
+    private readonly CancellationTokenSource _abort;
+    private readonly TriggerRunner _runner;
 
-    /// <summary>Begins to listen.</summary>
+    /// <param name="catalog">The functions.</param>
+    /// <param name="invoker">Runs them.</param>
+    /// <param name="services">The app's services.</param>
+    /// <param name="abort">Any of these cancels running functions.</param>
+    public TriggerListeners(
+        FunctionCatalog catalog, FunctionInvoker invoker, IServiceProvider services, params ReadOnlySpan<CancellationToken> abort)
+    {
+        (_catalog, _services) = (catalog, services);
+        _loggers = services.GetRequiredService<ILoggerFactory>();
+        _time = services.GetRequiredService<TimeProvider>();
+        _abort = CancellationTokenSource.CreateLinkedTokenSource(abort);
+        _runner = new TriggerRunner(invoker, _time, _loggers.CreateLogger<TriggerRunner>(), _abort.Token);
+    }
+
+    /// <summary>Starts the triggers that only one process of an app may run.</summary>
+    /// <exception cref="EmbeddedHostException">A function needs an object store that the app does not have.</exception>
+    public async Task StartTimersAndBlobsAsync(ITriggerState state, CancellationToken cancellationToken)
+    {
+        foreach (var function in Functions(TriggerKind.Blob))
+        {
+            var logger = _loggers.CreateLogger<BlobListener>();
+            await StartAsync(new BlobListener(function, _runner, state, Store(function), _time, logger), cancellationToken);
+        }
+
+        foreach (var function in Functions(TriggerKind.Timer))
+            await StartAsync(new TimerListener(function, _runner, state, _time, _loggers.CreateLogger<TimerListener>()), cancellationToken);
+    }
+
+    /// <summary>Starts the event hub triggers, which share partitions with those of other processes.</summary>
     /// <param name="eventHubs">The host's own event hubs, if it has any.</param>
     /// <param name="cancellationToken">Abandons it.</param>
-    /// <exception cref="EmbeddedHostException">A function needs a store of objects that the app has not, or a hub that there is not.</exception>
-    public async Task StartAsync(EventHubsEndpoint? eventHubs, CancellationToken cancellationToken)
+    /// <exception cref="EmbeddedHostException">A function needs an object store or a hub that the app does not have.</exception>
+    public async Task StartEventHubsAsync(EventHubsEndpoint? eventHubs, CancellationToken cancellationToken)
     {
-        var functions = catalog.Enabled.Where(function => function.Trigger.Kind is TriggerKind.Blob or TriggerKind.Timer or TriggerKind.EventHub).ToList();
-        if (functions.Count == 0) return;
-        var loggers = services.GetRequiredService<ILoggerFactory>();
-        var time = services.GetRequiredService<TimeProvider>();
-        var runner = new TriggerRunner(invoker, time, loggers.CreateLogger<TriggerRunner>(), abort);
-        var sources = new EventHubSources(services.GetRequiredService<IConfiguration>(), eventHubs);
+        var sources = new EventHubSources(_services.GetRequiredService<IConfiguration>(), eventHubs);
         // Nobody else has the endpoint's name while it runs; so what it owned when it was killed is its own again at once.
         var host = eventHubs?.Id ?? $"{Environment.MachineName}-{Guid.NewGuid():n}";
-        _state = new TriggerState(Path.Combine(root, "triggers.db"));
-        foreach (var function in functions)
+        var logger = _loggers.CreateLogger<EventHubListener>();
+        foreach (var function in Functions(TriggerKind.EventHub))
         {
-            ITriggerListener listener = function.Trigger.Kind switch
-            {
-                TriggerKind.Timer => new TimerListener(function, runner, _state, time, loggers.CreateLogger<TimerListener>()),
-                TriggerKind.EventHub => new EventHubListener(
-                    function, runner, sources.Find(function), Store(function), host, time, loggers.CreateLogger<EventHubListener>()),
-                _ => new BlobListener(function, runner, _state, Store(function), time, loggers.CreateLogger<BlobListener>()),
-            };
-            _listeners.Add(listener);
-            await listener.StartAsync(cancellationToken);
+            var listener = new EventHubListener(function, _runner, sources.Find(function), Store(function), host, _time, logger);
+            await StartAsync(listener, cancellationToken);
         }
     }
 
@@ -50,9 +70,17 @@ internal sealed class TriggerListeners(
     public void Dispose()
     {
         foreach (var listener in _listeners) listener.Dispose();
-        _state?.Dispose();
+        _abort.Dispose();
     }
 
-    private IObjectStore Store(HostedFunction function) => services.GetService<IObjectStore>()?.Innermost() ?? throw FunctionCatalog.Fault(
+    private IEnumerable<HostedFunction> Functions(TriggerKind kind) => _catalog.Enabled.Where(function => function.Trigger.Kind == kind);
+
+    private Task StartAsync(ITriggerListener listener, CancellationToken cancellationToken)
+    {
+        _listeners.Add(listener);
+        return listener.StartAsync(cancellationToken);
+    }
+
+    private IObjectStore Store(HostedFunction function) => _services.GetService<IObjectStore>()?.Innermost() ?? throw FunctionCatalog.Fault(
         function.EntryPoint, "it has a trigger that needs an object store, but the app registers no IObjectStore. Call AddPipelineStorage.");
 }

@@ -2,11 +2,8 @@ using Microsoft.Data.Sqlite;
 
 namespace Pipeline.Embedded.Triggers;
 
-/// <summary>
-/// What triggers must remember over restarts: which versions of which objects have been handled, and when timers ran. One
-/// SQLite file; all calls are short.
-/// </summary>
-internal sealed class TriggerState : IDisposable
+/// <summary>Trigger state in a SQLite file. All calls are short, so they complete synchronously.</summary>
+internal sealed class TriggerState : ITriggerState, IDisposable
 {
     private readonly Lock _lock = new();
     private readonly SqliteConnection _connection;
@@ -31,8 +28,7 @@ internal sealed class TriggerState : IDisposable
             """);
     }
 
-    /// <summary>Every receipt of a function for a container, by path.</summary>
-    public Dictionary<string, BlobReceipt> Receipts(string function, string container)
+    public Task<Dictionary<string, BlobReceipt>> LoadReceiptsAsync(string function, string container, CancellationToken cancellationToken)
     {
         lock (_lock)
         {
@@ -43,11 +39,11 @@ internal sealed class TriggerState : IDisposable
             var receipts = new Dictionary<string, BlobReceipt>(StringComparer.Ordinal);
             while (reader.Read())
                 receipts[reader.GetString(0)] = new BlobReceipt(reader.GetString(1), reader.GetInt32(2), reader.GetBoolean(3));
-            return receipts;
+            return Task.FromResult(receipts);
         }
     }
 
-    public void SaveReceipt(string function, string container, string path, BlobReceipt receipt)
+    public Task SaveReceiptAsync(string function, string container, string path, BlobReceipt receipt)
     {
         lock (_lock)
         {
@@ -59,9 +55,11 @@ internal sealed class TriggerState : IDisposable
                 ("$function", function), ("$container", container), ("$path", path),
                 ("$etag", receipt.ETag), ("$attempts", receipt.Attempts), ("$done", receipt.Done));
         }
+
+        return Task.CompletedTask;
     }
 
-    public void DeleteReceipt(string function, string container, string path)
+    public Task DeleteReceiptAsync(string function, string container, string path)
     {
         lock (_lock)
         {
@@ -69,22 +67,24 @@ internal sealed class TriggerState : IDisposable
                 "DELETE FROM receipts WHERE function = $function AND container = $container AND path = $path",
                 ("$function", function), ("$container", container), ("$path", path));
         }
+
+        return Task.CompletedTask;
     }
 
-    /// <summary>When a timer ran and is to run; null if it never has.</summary>
-    public TimerStatus? Timer(string function)
+    public Task<TimerStatus?> LoadTimerAsync(string function, CancellationToken cancellationToken)
     {
         lock (_lock)
         {
             using var command = Command("SELECT last, next, updated FROM timers WHERE function = $function", ("$function", function));
             using var reader = command.ExecuteReader();
-            return reader.Read() ? new TimerStatus(Time(reader.GetInt64(0)), Time(reader.GetInt64(1)), Time(reader.GetInt64(2))) : null;
+            return Task.FromResult(
+                reader.Read() ? new TimerStatus(Time(reader.GetInt64(0)), Time(reader.GetInt64(1)), Time(reader.GetInt64(2))) : null);
         }
 
         static DateTimeOffset Time(long ticks) => new(ticks, TimeSpan.Zero);
     }
 
-    public void SaveTimer(string function, TimerStatus status)
+    public Task SaveTimerAsync(string function, TimerStatus status)
     {
         lock (_lock)
         {
@@ -93,6 +93,8 @@ internal sealed class TriggerState : IDisposable
                 ("$function", function),
                 ("$last", status.Last.UtcTicks), ("$next", status.Next.UtcTicks), ("$updated", status.LastUpdated.UtcTicks));
         }
+
+        return Task.CompletedTask;
     }
 
     public void Dispose()

@@ -89,7 +89,7 @@ internal sealed class LocalApp : IAsyncDisposable
     }
 
     /// <summary>Tells other processes where this app answers.</summary>
-    public void Announce() => _claim.Announce(Host.BaseAddress, Host.EventHubs?.Port);
+    public void Announce() => _claim.Announce(Host.BaseAddress, Host.EventHubsPort);
 
     private static string? EventHubsOf(RootClaim.Holder served, string root) =>
         served.EventHubsPort is { } port ? EventHubsKey.ConnectionString(port, EventHubsKey.LoadOrCreate(root)) : null;

@@ -57,6 +57,10 @@ internal sealed class DurableEndpoints(DurableInstances instances, DurableEntiti
         {
             await request.WriteAsync(StatusCodes.Status413PayloadTooLarge, e.Message);
         }
+        catch (NotSupportedException e)
+        {
+            await request.WriteAsync(StatusCodes.Status501NotImplemented, e.Message);
+        }
         catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
         {
             logger.LogDebug("The client disconnected: {Method} {Path}", http.Request.Method, http.Request.Path);

@@ -7,7 +7,7 @@ using Pipeline.Embedded.Durable;
 namespace Pipeline.Embedded.Http.Durable;
 
 /// <summary>Entities over HTTP: state, signal, list.</summary>
-internal sealed class DurableEntities(TaskHub hub)
+internal sealed class DurableEntities(ITaskHub hub)
 {
     private DurableEntityClient Client => hub.Client.Entities;
 

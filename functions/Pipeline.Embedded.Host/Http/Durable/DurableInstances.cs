@@ -9,7 +9,7 @@ using Pipeline.Embedded.Durable;
 namespace Pipeline.Embedded.Http.Durable;
 
 /// <summary>Orchestrations over HTTP: start, look, list, steer, purge.</summary>
-internal sealed class DurableInstances(TaskHub hub, Func<DurableUrls> urls, TimeProvider time)
+internal sealed class DurableInstances(ITaskHub hub, Func<DurableUrls> urls, TimeProvider time)
 {
     private const int MaxTimeoutSeconds = 24 * 3600;
 
@@ -217,7 +217,7 @@ internal sealed class DurableInstances(TaskHub hub, Func<DurableUrls> urls, Time
         var body = DurableJson.Status(instance, request.Query("showInput", true));
         if (request.Query("showHistory", false))
         {
-            var history = hub.GetHistory(instance.InstanceId) ?? [];
+            var history = await hub.GetHistoryAsync(instance.InstanceId, request.Aborted) ?? [];
             body["historyEvents"] = DurableJson.History(history, request.Query("showHistoryOutput", false));
         }
 

@@ -1,5 +1,8 @@
 using System.CommandLine;
+using System.Globalization;
+using Pipeline.Embedded.Cluster;
 using Pipeline.Embedded.EventHubs;
+using Pipeline.Embedded.Hosting;
 using Pipeline.Embedded.Http;
 using Pipeline.Embedded.Worker;
 
@@ -22,17 +25,25 @@ internal sealed class ServeCommand : Verb
         Arity = ArgumentArity.ZeroOrOne,
     };
 
+    private readonly MemberArguments _member = new();
+
+    private readonly Option<int?> _slots = CommonArguments.Number(
+        "--slots", "N", "Maximum number of tasks at a time [default: 4 per core, at least 8; with --cluster 1 per core, at least 2]", 1, 1000);
+
     public ServeCommand(GlobalOptions globals)
         : base("serve", "Start the app on this machine and keep it running")
     {
         _globals = globals;
         Options.Add(_port);
         Options.Add(_listen);
+        Options.Add(_slots);
+        _member.AddTo(this);
         Options.Add(_worker);
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples => [
         ("serve --port 8080", "serve on another port"),
+        ("serve --cluster --role tasks --slots 1", "join the cluster in AzureWebJobsStorage, and run one task at a time"),
         ("serve --worker out", "run the output of 'dotnet publish functions/Pipeline.Azure --output out'"),
     ];
 
@@ -40,8 +51,16 @@ internal sealed class ServeCommand : Verb
     {
         _globals.RefuseUrl(parsed,
             "serve starts an app on this machine; --url is for commands that use a running one. Set its address with --listen and --port.");
+        var member = _member.Read(parsed);
+        if (member is not null && parsed.GetResult(_worker) is not null)
+            throw new CliException(CliFault.Usage("--worker runs the official worker on one machine only. In a cluster, use --role worker."));
+        var settings = new Dictionary<string, string?>(context.Settings.App.Settings);
+        if (parsed.GetValue(_slots) is { } slots)
+            settings[HostSettings.SlotsKey] = slots.ToString(CultureInfo.InvariantCulture);
         var options = context.Settings.App with
         {
+            Member = member,
+            Settings = settings,
             Url = Address(parsed.GetRequiredValue(_listen), parsed.GetValue(_port) ?? UsualPort),
             EventHubsPort = EventHubsOptions.UsualPort,
             KafkaPort = EventHubsOptions.UsualKafkaPort,
@@ -60,6 +79,8 @@ internal sealed class ServeCommand : Verb
             app.Host.SignIn.Used += () =>
                 context.Out.WriteLine($"A browser has signed in. Link for the next one: {app.Host.BaseAddress}{app.Host.SignIn.Fragment}");
             app.Host.WriteFunctions(context.Out.Writer);
+            if (app.Host.Member is { } joined)
+                context.Out.WriteLine($"Joined the cluster as {joined.Name}, with roles {string.Join(", ", joined.Roles.Names())}.");
             context.Out.WriteLine($"Serving {context.Settings.Root} at {app.Host.BaseAddress} (keys in {Path.Combine(context.Settings.Root, HostKeys.FileName)}; Ctrl-C stops)");
         }
         await UntilInterruptedAsync(context.Interrupted);

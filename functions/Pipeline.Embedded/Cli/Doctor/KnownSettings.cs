@@ -24,7 +24,7 @@ internal static class KnownSettings
         ["PipelineStorage"] = ["accountName", "blobServiceUri", "queueServiceUri", "clientId", "credential"],
         ["EventHubsConnection"] = ["fullyQualifiedNamespace", "clientId", "credential"],
         ["PipelineRoleKeys"] = ["reader", "submitter", "operator"],
-        ["Pipeline"] = ["StoreRoot", "EventHubs"],
+        ["Pipeline"] = ["StoreRoot", "EventHubs", "Cluster"],
         ["PipelinePrices"] = ["source", "gigabyteSecond", "millionExecutions", "tenThousandWrites", "tenThousandReads", "tenThousandHubOperations"],
         // The names below are free: regions, and those of host.json.
         ["PipelineReleaseKeys"] = [],

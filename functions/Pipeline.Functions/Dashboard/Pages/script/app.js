@@ -14,6 +14,7 @@ const views = [
   { name: "training", title: "Training", routes: { "": "training", "*": "model" } },
   { name: "simulation", title: "Simulation", routes: { "": "simulation", "*": "simulation" } },
   { name: "grid", title: "Grid", routes: { "": "grid", "*": "grid" } },
+  { name: "cluster", title: "Cluster", routes: { "": "cluster", "*": "cluster" } },
   { name: "audit", title: "Audit", routes: { "": "audit", "*": "audit" } },
 ];
 

@@ -6,6 +6,7 @@ import { ago, bytes, compact, count, duration, moment } from "../format.js";
 import { act, bar, card, confirm, empty, facts, fault, hasEnded, head, pill, table, toast } from "../parts/common.js";
 import { dag } from "../parts/dag.js";
 import { json, pretty } from "../parts/json.js";
+import { memberTasks } from "../parts/member-tasks.js";
 import { ofJob, resultBody } from "../parts/result.js";
 import { elapsed, share, tone } from "./jobs.js";
 
@@ -15,7 +16,7 @@ const panels = { training: "../parts/curves.js", simulation: "../parts/player.js
 
 export default async (root, context, { id }) => {
   const address = `api/jobs/${path(id)}`;
-  const known = { job: null, result: null, rows: null, plan: null, spec: null, failure: null, panel: null };
+  const known = { job: null, result: null, rows: null, plan: null, spec: null, failure: null, panel: null, ran: null };
   const ask = (where, options = {}) => call(where, { ...options, signal: context.signal });
 
   // The stages that a job tells, or else those of its plan with what its progress says of them.
@@ -97,14 +98,26 @@ export default async (root, context, { id }) => {
         h("div", { class: "columns", key: "outcome" },
           known.result && h("div", { key: "result", class: job.tasks?.slowest.length ? "two-thirds" : null }, card("Result", `${count(known.result.rowCount)} rows · ${known.result.columns.length} columns`, stay(known.rows))),
           job.tasks?.slowest.length ? h("div", { key: "slow", class: known.result ? "third" : "half" }, slowest(job)) : null),
+        known.ran?.tasks.length > 0 && h("details", { class: "card", key: "members" },
+          h("summary", { class: "body" }, `Tasks by member (${known.ran.truncated ? "newest " : ""}${count(known.ran.tasks.length)})`),
+          memberTasks("Tasks by member", known.ran.tasks)),
         known.spec && h("details", { class: "card", key: "spec" }, h("summary", { class: "body" }, "Submitted spec"), json(known.spec)),
       ),
     ]);
   };
 
+  // Members report their tasks once a second, so the list may still grow just after the job has ended.
+  let isCluster = null, finalLoads = 3;
+  const refreshMembers = async () => {
+    isCluster ??= (await ask("api/cluster")).members.length > 0;
+    if (!isCluster || (hasEnded(known.job.status) && finalLoads-- <= 0)) return;
+    known.ran = await ask(`${address}/tasks`);
+    draw();
+  };
+
   const refresh = context.every(1000, async () => {
     try {
-      if (known.job && hasEnded(known.job.status) && (known.result || !known.job.output)) return;
+      if (known.job && hasEnded(known.job.status) && (known.result || !known.job.output)) return await refreshMembers();
       const job = await ask(address);
       known.job = job;
       known.failure = null;
@@ -115,6 +128,7 @@ export default async (root, context, { id }) => {
       }
       draw();
       await known.panel?.refresh(job);
+      await refreshMembers();
       if (job.output && !known.result) {
         const result = await ask(`${address}/result?top=${TOP}`);
         Object.assign(known, { result, rows: resultBody(`Result of ${job.name}`, job.name || job.id, result, ofJob(address, result, context.signal)) });

@@ -1,0 +1,43 @@
+using System.Globalization;
+using Microsoft.Extensions.Configuration;
+
+namespace Pipeline.Embedded.Cluster;
+
+/// <summary>The settings below <c>Pipeline:Cluster</c>. They replace the intervals in host.json, which are tuned for Azure's prices.</summary>
+/// <param name="PollingInterval">The longest pause between two polls of an empty queue.</param>
+/// <param name="FailoverTimeout">How long a silent member keeps its messages and leases.</param>
+/// <param name="Partitions">The number of control queues, from host.json; all members must agree on it.</param>
+internal sealed record ClusterSettings(TimeSpan PollingInterval, TimeSpan FailoverTimeout, int Partitions)
+{
+    /// <summary>How often leases are renewed, and free ones acquired. The engine renews messages at this fixed interval.</summary>
+    public static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(5);
+
+    private const string Section = "Pipeline:Cluster";
+    private const string PartitionsKey = "AzureFunctionsJobHost:extensions:durableTask:storageProvider:partitionCount";
+
+    /// <exception cref="ClusterException">A setting is unknown or out of range.</exception>
+    public static ClusterSettings Read(IConfiguration configuration)
+    {
+        string[] known = [nameof(PollingInterval), nameof(FailoverTimeout)];
+        var section = configuration.GetSection(Section);
+        if (section.GetChildren().FirstOrDefault(child => !known.Contains(child.Key, StringComparer.OrdinalIgnoreCase)) is { } unknown)
+            throw new ClusterException($"There is no setting {unknown.Path}.{NearestName.Hint(unknown.Key, known)}");
+
+        var partitions = configuration[PartitionsKey] ?? "4";
+        if (!int.TryParse(partitions, NumberStyles.None, CultureInfo.InvariantCulture, out var count) || count is < 1 or > 16)
+            throw new ClusterException($"host.json: partitionCount is '{partitions}'; it must be an integer between 1 and 16.");
+
+        // A blob lease lasts 15 to 60 seconds.
+        return new ClusterSettings(
+            ReadDuration(section.GetSection(nameof(PollingInterval)), "400ms", TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(30)),
+            ReadDuration(section.GetSection(nameof(FailoverTimeout)), "30s", TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(60)),
+            count);
+    }
+
+    private static TimeSpan ReadDuration(IConfigurationSection setting, string defaultValue, TimeSpan min, TimeSpan max) =>
+        Duration.TryParse(setting.Value ?? defaultValue, out var duration) && duration >= min && duration <= max
+            ? duration
+            : throw new ClusterException(
+                $"The setting {setting.Path} is '{setting.Value}'; it must be a duration between {Duration.Format(min)} and "
+                + $"{Duration.Format(max)}, such as {defaultValue}.");
+}
