@@ -34,7 +34,7 @@ internal static class EngineModels
         SerializedOutput = payloads ? state.Output : null,
         SerializedCustomStatus = payloads ? state.Status : null,
         Tags = state.Tags?.AsReadOnly() ?? (IReadOnlyDictionary<string, string>)new Dictionary<string, string>(),
-        FailureDetails = Failure(state.FailureDetails),
+        FailureDetails = state.OrchestrationStatus == OrchestrationStatus.Failed ? Failure(state.Output) : null,
     };
 
     /// <summary>A history as the Durable HTTP API shows it: a step and its outcome are one entry.</summary>
@@ -65,9 +65,13 @@ internal static class EngineModels
         OrchestrationStatus = e.OrchestrationStatus?.ToString(),
     };
 
-    private static TaskFailureDetails? Failure(FailureDetails? failure) => failure is null
-        ? null
-        : new TaskFailureDetails(failure.ErrorType, failure.ErrorMessage, failure.StackTrace, Failure(failure.InnerFailure), null);
+    // The table of instances keeps a failure as its output: "TYPE: message".
+    private static TaskFailureDetails? Failure(string? output) => output?.Split(": ", 2) switch
+    {
+        [var type, var message] when !type.Contains(' ') => new TaskFailureDetails(type, message, null, null, null),
+        null => null,
+        _ => new TaskFailureDetails("", output, null, null, null),
+    };
 
     private sealed record StoredEvent(
         EventType EventType,

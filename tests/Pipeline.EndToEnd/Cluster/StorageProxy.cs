@@ -1,0 +1,80 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Pipeline.EndToEnd.Cluster;
+
+/// <summary>Stands between a member and its storage account, to count, delay or hold its requests.</summary>
+internal sealed partial class StorageProxy : IDisposable
+{
+    private readonly TcpListener[] _listeners;
+    private readonly CancellationTokenSource _stop = new();
+
+    public StorageProxy(IReadOnlyList<int> targets)
+    {
+        _listeners = [.. targets.Select(_ => new TcpListener(IPAddress.Loopback, 0))];
+        foreach (var (service, listener) in _listeners.Index())
+        {
+            listener.Start();
+            _ = AcceptAsync(listener, service, targets[service], _stop.Token);
+        }
+    }
+
+    public IReadOnlyList<int> Ports => [.. _listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port)];
+
+    /// <summary>The delay of each request.</summary>
+    public TimeSpan Latency { get; set; }
+
+    /// <summary>Gets the service (0 blobs, 1 queues, 2 tables) and the first line of each request.</summary>
+    public Action<int, string>? OnRequest { get; set; }
+
+    /// <summary>Gets the bytes that the member sends, as they arrive. If it returns true, they never reach the account.</summary>
+    public Func<string, bool>? Holds { get; set; }
+
+    public void Dispose()
+    {
+        _stop.Cancel();
+        foreach (var listener in _listeners)
+            listener.Dispose();
+        _stop.Dispose();
+    }
+
+    [GeneratedRegex(@"\A[A-Z]+ /[^ ]* HTTP/1\.1")]
+    private static partial Regex RequestLine();
+
+    private async Task AcceptAsync(TcpListener listener, int service, int target, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+            _ = ForwardAsync(await listener.AcceptTcpClientAsync(stop), service, target, stop);
+    }
+
+    private async Task ForwardAsync(TcpClient accepted, int service, int target, CancellationToken stop)
+    {
+        using var member = accepted;
+        using var account = new TcpClient { NoDelay = true };
+        member.NoDelay = true;
+        await account.ConnectAsync(IPAddress.Loopback, target, stop);
+        var (from, to) = (member.GetStream(), account.GetStream());
+        await Task.WhenAny(SendAsync(from, to, service, stop), to.CopyToAsync(from, stop));
+    }
+
+    // A client waits for each response, so a request always starts a read.
+    private async Task SendAsync(Stream from, Stream to, int service, CancellationToken stop)
+    {
+        var buffer = new byte[64 * 1024];
+        while (await from.ReadAsync(buffer, stop) is var length and > 0)
+        {
+            if (RequestLine().Match(Encoding.Latin1.GetString(buffer, 0, Math.Min(length, 2048))) is { Success: true } line)
+            {
+                OnRequest?.Invoke(service, line.Value);
+                await Task.Delay(Latency, stop);
+            }
+
+            if (Holds?.Invoke(Encoding.Latin1.GetString(buffer, 0, length)) == true)
+                await from.CopyToAsync(Stream.Null, stop);
+            else
+                await to.WriteAsync(buffer.AsMemory(0, length), stop);
+        }
+    }
+}
