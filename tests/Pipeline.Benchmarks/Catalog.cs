@@ -1,4 +1,5 @@
 using Pipeline.Benchmarks.Batch;
+using Pipeline.Benchmarks.Cluster;
 using Pipeline.Benchmarks.Dashboard;
 using Pipeline.Benchmarks.Durable;
 using Pipeline.Benchmarks.Governance;
@@ -13,7 +14,11 @@ namespace Pipeline.Benchmarks;
 /// <summary>The benchmarks by name, and the measurements that they run in processes of their own.</summary>
 internal static class Catalog
 {
-    public static IReadOnlyList<IBenchmark> Benchmarks { get; } = [new DurableBenchmark(), new BatchBenchmark(), new TpchBenchmark(), new StreamsBenchmark(), new TrainingBenchmark(), new SimulationBenchmark(), new GridBenchmark(), new DashboardBenchmark(), new SubjectsBenchmark()];
+    public static IReadOnlyList<IBenchmark> Benchmarks { get; } =
+    [
+        new DurableBenchmark(), new BatchBenchmark(), new TpchBenchmark(), new StreamsBenchmark(), new TrainingBenchmark(),
+        new SimulationBenchmark(), new GridBenchmark(), new DashboardBenchmark(), new SubjectsBenchmark(), new ClusterBenchmark(),
+    ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =
         DurableMeasurements.All.Concat(BatchMeasurements.All).Concat(TableMeasurements.All).Concat(UploadMeasurements.All).Concat(PseudonymMeasurements.All).Concat(ShuffleMeasurements.All).Concat(TpchMeasurements.All).Concat(AmqpMeasurements.All).Concat(NexmarkMeasurements.All).Concat(WindowLatency.All).Concat(StreamMemory.All).Concat(StreamPartitions.All)
