@@ -1,3 +1,4 @@
+using Pipeline.Embedded.Cluster;
 using Pipeline.Embedded.EventHubs;
 using Pipeline.Embedded.Hosting;
 using Pipeline.Embedded.Http;
@@ -72,6 +73,8 @@ internal sealed class LocalApp : IAsyncDisposable
         var claim = await RootClaim.TakeAsync(options.Root, onWait, cancellationToken);
         try
         {
+            if (options.Member is null)
+                await ClusterGuard.EnsureNoClusterAsync(options, cancellationToken);
             var store = HostConfiguration.StoreOf(options);
             FileTimes.Restore(store);
             return new LocalApp(claim, await EmbeddedHost.StartAsync(options, cancellationToken), store);

@@ -146,6 +146,25 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
             () => StartAsync("refused", "a", MemberRoles.Api, ("AzureWebJobsStorage", connection)))).Message;
     }
 
+    [SkippableFact]
+    public async Task Standalone_OnTheAccountOfARunningCluster_IsRefusedUntilItStops()
+    {
+        var member = await StartAsync("guarded", "a", MemberRoles.Api);
+        var standalone = new EmbeddedHostOptions
+        {
+            StorageConnectionString = (await members.AccountAsync()).ConnectionString,
+            Settings = new Dictionary<string, string?> { ["AzureFunctionsJobHost:extensions:durableTask:hubName"] = "guarded" },
+        };
+
+        // The guard lets an app start if storage is slow, as it may be here.
+        var refused = await RunningApp.UntilAsync(
+            () => Record.ExceptionAsync(() => ClusterGuard.EnsureNoClusterAsync(standalone, default)), exception => exception is not null);
+        await member.DisposeAsync();
+
+        Assert.Contains($"--url {member.Host.BaseAddress}", refused.Message);
+        await ClusterGuard.EnsureNoClusterAsync(standalone, default);
+    }
+
     private static Task<ClusterView> ViewAsync(TestHost host) => host.Host.Services.GetRequiredService<IClusterDirectory>().GetAsync(default);
 
     private static Task<bool> UntilAsync(Func<bool> condition) => RunningApp.UntilAsync(() => Task.FromResult(condition()), holds => holds);
