@@ -1,3 +1,4 @@
+using Pipeline.EndToEnd.Cluster;
 using Pipeline.EndToEnd.Dashboard;
 using Pipeline.EndToEnd.Documentation;
 using Pipeline.EndToEnd.Faults;
@@ -16,6 +17,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] s_long =
     [
+        nameof(ClusterCrashTests), nameof(ClusterJobTests),
         nameof(BatchCrashTests), nameof(CommandsTests), nameof(GridCrashTests), DashboardTests.Name, nameof(StreamCrashTests), nameof(TrainingCrashTests), nameof(FlightsLiveTests), nameof(FullDiskTests), nameof(PackageTests),
     ];
 
