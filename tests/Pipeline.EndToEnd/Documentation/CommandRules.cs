@@ -8,7 +8,8 @@ namespace Pipeline.EndToEnd.Documentation;
 internal static partial class CommandRules
 {
     // Programs of other people that commands marked 'console' may call: they want an account, or a container engine, or change the machine.
-    private static readonly string[] s_foreign = ["azd", "az", "azcopy", "func", "docker", "npx", "npm", "git", "cd", "cp", "printf", "curl", "eval", "export"];
+    private static readonly string[] s_foreign =
+        ["azd", "az", "azcopy", "func", "docker", "kubectl", "npx", "npm", "git", "cd", "cp", "printf", "curl", "eval", "export"];
 
     /// <summary>Whether a command goes on until somebody stops it.</summary>
     public static bool IsEndless(IReadOnlyList<string> words) =>
