@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Azure.Messaging.EventHubs;
 using Azure.Messaging.EventHubs.Consumer;
 using Azure.Messaging.EventHubs.Primitives;
 using Microsoft.Extensions.Configuration;
@@ -8,12 +9,15 @@ using Microsoft.Extensions.Configuration;
 namespace Pipeline.Streams;
 
 /// <summary>Reads hubs' logs over AMQP, in a consumer group of its own, so that it never takes a partition from the triggers.</summary>
-internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots) : IPartitionLog, IAsyncDisposable
+internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots, TimeProvider time) : IPartitionLog, IAsyncDisposable
 {
-    // A partition takes five readers in a group; those of other hosts are among them.
+    // The hub admits five readers of a partition in a group, across all instances. One that it rejects waits for a free slot.
     private const int ReadersOfAPartition = 2;
     private const int Prefetch = 5_000;
     private const int BatchEvents = 10_000;
+
+    private static readonly TimeSpan s_firstBackoff = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_maxBackoff = TimeSpan.FromSeconds(2);
 
     private readonly EventHubClients _hubs = new(() => EventHubConnectionSettings.Read(configuration, EventHubServices.ConnectionName));
     private readonly ConcurrentDictionary<(string Hub, int Partition), SemaphoreSlim> _readers = new();
@@ -38,7 +42,7 @@ internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots) 
             return range.Last + 1;
         // Hubs count enqueued times in milliseconds, and leave out the one that is given.
         await using var receiver = _hubs.Receiver(hub, slots.ReplayGroup, Id(partition), EventPosition.FromEnqueuedTime(since.AddMilliseconds(-1)), prefetch: 1);
-        return (await ReceiveAsync(hub, receiver, 1, cancellationToken))[0].SequenceNumber;
+        return (await ReceiveAsync(hub, receiver, 1, EventHubClients.Patience, cancellationToken))[0].SequenceNumber;
     }
 
     /// <inheritdoc/>
@@ -51,7 +55,7 @@ internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots) 
             await using var receiver = _hubs.Receiver(hub, slots.ReplayGroup, Id(partition), EventPosition.FromSequenceNumber(first), Prefetch);
             for (var next = first; next <= last;)
             {
-                var events = await ReceiveAsync(hub, receiver, BatchEvents, cancellationToken);
+                var events = await ReceiveAsync(hub, receiver, BatchEvents, TimeSpan.MaxValue, cancellationToken);
                 next = events[^1].SequenceNumber + 1;
                 yield return next <= last ? events : [.. events.TakeWhile(one => one.SequenceNumber <= last)];
             }
@@ -66,6 +70,25 @@ internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots) 
     public ValueTask DisposeAsync() => _hubs.DisposeAsync();
 
     private static string Id(int partition) => partition.ToString(CultureInfo.InvariantCulture);
+
+    private async Task<List<StreamEvent>> ReceiveAsync(
+        string hub, PartitionReceiver receiver, int maxEvents, TimeSpan slotTimeout, CancellationToken cancellationToken)
+    {
+        var began = time.GetTimestamp();
+        for (var backoff = s_firstBackoff; ; backoff = backoff * 2 < s_maxBackoff ? backoff * 2 : s_maxBackoff)
+        {
+            try
+            {
+                return await ReceiveAsync(hub, receiver, maxEvents, cancellationToken);
+            }
+            catch (EventHubException e) when (
+                e.InnerException is EventHubsException { Reason: EventHubsException.FailureReason.QuotaExceeded }
+                && time.GetElapsedTime(began) < slotTimeout)
+            {
+                await Task.Delay(backoff, time, cancellationToken);
+            }
+        }
+    }
 
     private async Task<List<StreamEvent>> ReceiveAsync(string hub, PartitionReceiver receiver, int most, CancellationToken cancellationToken)
     {
