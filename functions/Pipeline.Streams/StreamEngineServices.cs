@@ -33,7 +33,10 @@ internal static class StreamEngineServices
             .AddSingleton<WorkerServices>()
             .AddSingleton<GenerationEnd>()
             .AddSingleton<StreamChanges>()
-            .AddSingleton(provider => new StreamRuntime(provider.GetRequiredService<StreamCatalog>(), provider.GetRequiredService<WorkerServices>()))
+            .AddSingleton<PartitionLeases>()
+            .AddSingleton(provider => new StreamRuntime(
+                provider.GetRequiredService<StreamCatalog>(), provider.GetRequiredService<WorkerServices>(),
+                provider.GetService<Topology>() is { IsSingleProcess: false } ? provider.GetRequiredService<PartitionLeases>() : null))
             .AddSingleton(provider => new StreamService(
                 provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<StreamCompiler>(), provider.GetRequiredService<StreamCatalog>(),
                 provider.GetRequiredService<StateStore>(), provider.GetRequiredService<SinkStates>(), provider.GetRequiredService<IPartitionLog>(),

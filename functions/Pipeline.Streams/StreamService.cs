@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
@@ -44,6 +45,10 @@ public sealed class StreamService
             await _log.CountPartitionsAsync(hub, cancellationToken); // Or the first output would tell that there is none.
         var now = _time.GetUtcNow();
         var found = await _definitions.FindAsync(name, cancellationToken);
+        var active = found is null ? null : await CurrentAsync(found.Value.Definition, cancellationToken);
+        if (!isTrial && active is { Definition.Status: StreamStatus.Running } && MustDrain(active, document, compiled))
+            await _runtime.DrainAsync(active, cancellationToken);
+        await using var suspension = isTrial ? null : await _runtime.SuspendAsync(active, cancellationToken);
         StreamDefinition definition;
         var change = new StreamChange("It is new.");
         if (found is not var (old, _))
@@ -57,10 +62,6 @@ public sealed class StreamService
         }
         else
         {
-            var active = await ActiveAsync(old, cancellationToken);
-            var remembers = active is { Query.IsWindowed: false } && (active.Compiled.GathersEvents || active.Query.HasHistory) && !StreamChanges.KeepsHistory(active, document, compiled);
-            if (!isTrial && active is { Definition.Status: StreamStatus.Running } && (remembers || StreamChanges.ReadsOtherHub(old, document)))
-                await _runtime.DrainAsync(active, cancellationToken);
             change = await _changes.DecideAsync(old, active, document, compiled, now, cancellationToken);
             definition = change.From is not { } from ? old with { UpdatedAt = now, Spec = document, Model = compiled.Model } : old with
             {
@@ -105,7 +106,8 @@ public sealed class StreamService
     {
         if (await LoadAsync(name, cancellationToken) is not var (definition, _))
             return false;
-        var active = await ActiveAsync(definition, cancellationToken);
+        var active = await CurrentAsync(definition, cancellationToken);
+        await using var suspension = await _runtime.SuspendAsync(active, cancellationToken);
         if (!await _definitions.DeleteAsync(definition, cancellationToken))
             return false;
         _catalog.Invalidate();
@@ -148,7 +150,9 @@ public sealed class StreamService
             throw new SpecException(faults);
         var now = _time.GetUtcNow();
         await EnsureIsThereAsync(definition, to, now, cancellationToken);
-        var from = await ActiveAsync(definition, cancellationToken) is { } active ? await _changes.ReplayAsync(active, Start(to, now), now, cancellationToken) : Start(to, now);
+        var active = await CurrentAsync(definition, cancellationToken);
+        await using var suspension = await _runtime.SuspendAsync(active, cancellationToken);
+        var from = active is not null ? await _changes.ReplayAsync(active, Start(to, now), now, cancellationToken) : Start(to, now);
         definition = definition with { Generation = definition.Generation + 1, UpdatedAt = now, From = from, IsReplay = true };
         await WriteAsync(definition, etag, cancellationToken);
         await _quarantine.ForgetReadAgainAsync(definition, _log, cancellationToken);
@@ -209,6 +213,18 @@ public sealed class StreamService
 
     private async Task<(StreamDefinition Definition, string ETag)?> LoadAsync(string name, CancellationToken cancellationToken) =>
         StreamName.Fault(name) is null ? await _definitions.FindAsync(name, cancellationToken) : null;
+
+    private static bool MustDrain(ActiveStream active, JsonElement document, CompiledStream compiled) =>
+        (!active.Query.IsWindowed && (active.Compiled.GathersEvents || active.Query.HasHistory)
+            && !StreamChanges.KeepsHistory(active, document, compiled))
+        || StreamChanges.ReadsOtherHub(active.Definition, document);
+
+    // Bypasses the cache: another instance may just have created or changed the stream.
+    private Task<ActiveStream?> CurrentAsync(StreamDefinition definition, CancellationToken cancellationToken)
+    {
+        _catalog.Invalidate();
+        return ActiveAsync(definition, cancellationToken);
+    }
 
     // The stream as it runs, to end it; null where it cannot run.
     private async Task<ActiveStream?> ActiveAsync(StreamDefinition definition, CancellationToken cancellationToken) =>

@@ -9,7 +9,9 @@ namespace Pipeline.Streams;
 /// <param name="session">The partition's state.</param>
 /// <param name="services">What all workers share.</param>
 /// <param name="flushLater">Has <see cref="FlushAsync"/> called after <see cref="StepInterval"/>.</param>
-internal sealed class InputProcessor(PartitionSession session, WorkerServices services, Action flushLater) : IPartitionProcessor
+/// <param name="throwIfInterrupted">Called between the batches that are read from the log.</param>
+internal sealed class InputProcessor(PartitionSession session, WorkerServices services, Action flushLater, Action throwIfInterrupted)
+    : IPartitionProcessor
 {
     /// <summary>How long events may wait for the query.</summary>
     public static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(50);
@@ -259,7 +261,10 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
         if (first > last)
             return false;
         await foreach (var events in services.Log.ReadAsync(hub, partition, first, last, cancellationToken))
+        {
+            throwIfInterrupted();
             await TakeAsync(events, cancellationToken);
+        }
         return true;
     }
 

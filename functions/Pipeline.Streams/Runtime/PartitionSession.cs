@@ -15,12 +15,6 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     private const int MaxDeltas = 64;
     private const int MaxInlineBytes = 256 * 1024;
 
-    // A state that is kept below its limit by closing windows exceeds it only for moments.
-    private static readonly TimeSpan AlarmLasts = TimeSpan.FromMinutes(1);
-
-    // Clocks differ by less.
-    private static readonly TimeSpan UsualSkew = TimeSpan.FromMinutes(1);
-
     // A deletion costs as much as a write, so files are deleted in groups.
     private const int GarbageAtOnce = 32;
 
@@ -284,6 +278,24 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         await DeleteGarbageAsync(0, cancellationToken);
     }
 
+    /// <summary>Records which output was sent, before the session is discarded. Unlike <see cref="TidyAsync"/>, it saves no rows:
+    /// the engine may hold events beyond the committed position, which the next session reads again.</summary>
+    public async Task RecordSentAsync(CancellationToken cancellationToken)
+    {
+        if (!State.Outbox.SequenceEqual(_outbox.Unsent))
+        {
+            var next = State with
+            {
+                Outbox = [.. _outbox.Unsent],
+                Alarms = [.. State.Alarms.Where(a => a.Kind != StreamAlarm.SinkFailing || _sinkAlarm is not null)],
+            };
+            _etag = await _services.States.SaveAsync(Place, next, _etag, cancellationToken);
+            _garbage.AddRange(State.Files().Except(next.Files()));
+            State = next;
+        }
+        await DeleteGarbageAsync(0, cancellationToken);
+    }
+
     /// <summary>Sends what is committed and not sent yet.</summary>
     /// <param name="cancellationToken">Cancels the work.</param>
     /// <param name="isLast">Whether sinks that gather output are to take what there is.</param>
@@ -366,8 +378,9 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
             Keys = keys,
             Bytes = size.Bytes,
             FullAt = fullAt,
-            Alarms = Alarms(position, (keys, size.Bytes), fullAt, now),
         };
+        var raised = new[] { _sinkAlarm, _referenceAlarm, HubAlarm }.OfType<StreamAlarm>();
+        next = next with { Alarms = [.. PartitionAlarms.Of(Place, Stream.Spec.State, State, next), .. raised] };
         _etag = await _services.States.SaveAsync(Place, next, _etag, cancellationToken);
         _garbage.AddRange(State.Files().Except(next.Files()));
         State = next;
@@ -419,25 +432,6 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         if (blob.Path is not null)
             File.Delete(Task.RowsFile); // A small one is written over.
         return blob;
-    }
-
-    private List<StreamAlarm> Alarms(PartitionState position, (long Keys, long Bytes) size, DateTimeOffset? fullAt, DateTimeOffset now)
-    {
-        var alarms = new List<StreamAlarm>();
-        if (now - fullAt < AlarmLasts)
-            alarms.Add(Since(StreamAlarm.StateFull, StreamFullException.Describe(Place, Stream.Spec.State, Math.Max(size.Keys, State.Keys), size.Bytes)));
-        if (position.Watermark - position.LastEnqueued > Micros.Of(UsualSkew) && (position.Counters.Late > State.Counters.Late || State.Alarms.Any(a => a.Kind == StreamAlarm.TimeAhead)))
-        {
-            alarms.Add(Since(StreamAlarm.TimeAhead, $"Partition {Place.Partition}: event time has reached {Micros.ToTime(position.Watermark):u}, {Duration.Format(TimeSpan.FromMinutes((position.Watermark!.Value - position.LastEnqueued!.Value) / 60_000_000))} "
-                + "ahead of the hub's clock, so earlier events are late. Correct the sender's clock, lower watermark.maxAhead, and rewind the stream to before those events."));
-        }
-        if (position.Counters.Lost > 0)
-            alarms.Add(Since(StreamAlarm.EventsLost, $"The hub deleted {position.Counters.Lost} events before they were read. Increase its retention, or read faster."));
-        alarms.AddRange(new[] { _sinkAlarm, _referenceAlarm, HubAlarm }.OfType<StreamAlarm>());
-        return alarms;
-
-        StreamAlarm Since(string kind, string message) =>
-            new(kind, message, State.Alarms.FirstOrDefault(a => a.Kind == kind)?.Since ?? now);
     }
 
     private async Task DeleteGarbageAsync(int atLeast, CancellationToken cancellationToken)

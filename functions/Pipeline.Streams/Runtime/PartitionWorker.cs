@@ -11,8 +11,13 @@ namespace Pipeline.Streams;
 /// <param name="stream">The stream, at one version of its definition.</param>
 /// <param name="place">The partition.</param>
 /// <param name="services">What all workers share.</param>
-internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, WorkerServices services) : IAsyncDisposable
+/// <param name="leases">Where it holds the partition's lease, from its first work until it is retired; null in a single process.</param>
+internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, WorkerServices services, PartitionLeases? leases)
+    : IAsyncDisposable
 {
+    /// <summary>How often a partition is ticked whose state is not in memory.</summary>
+    public static readonly TimeSpan ColdTickInterval = TimeSpan.FromSeconds(15);
+
     // The tick retries sooner, but another host may run it.
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(5);
 
@@ -24,6 +29,24 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     private long _behindAt;
     private bool _retired;
     private int _flushing;
+    private volatile bool _hasLease;
+    private volatile bool _isInterrupted;
+    private bool _awaitsHandover;
+    private bool _isFinishing;
+    private bool _isActive;
+    private bool _hasTicked;
+
+    /// <summary>The partition.</summary>
+    public StreamPlace Place => place;
+
+    /// <summary>Whether it may work on the partition.</summary>
+    public bool IsOwner => leases is null || _hasLease;
+
+    /// <summary>Whether the partition's state is in memory.</summary>
+    public bool IsLoaded => _session is not null;
+
+    /// <summary>Whether <see cref="TickAsync(CancellationToken)"/> may have something to do.</summary>
+    public bool IsTickDue => !_hasTicked || IsLoaded || Behind is not null || services.Time.GetElapsedTime(UsedAt) >= ColdTickInterval;
 
     /// <summary>The stream, at one version of its definition.</summary>
     public ActiveStream Stream => stream;
@@ -37,12 +60,55 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     /// <summary>Why events that were delivered are not in the state yet; null where all are.</summary>
     public Exception? Behind { get; private set; }
 
-    /// <summary>Whether it failed so recently that it should not be retried yet.</summary>
-    public bool IsResting => Behind is not null && services.Time.GetElapsedTime(_behindAt) < Rest;
+    /// <summary>Whether deliveries should skip it: it has just failed, or its ticks are waiting for a handover.</summary>
+    public bool IsResting => Behind is not null && (_awaitsHandover || services.Time.GetElapsedTime(_behindAt) < Rest);
 
-    /// <summary>Runs a call of the processor in its turn, once the outbox is empty.</summary>
+    /// <summary>Runs a call of the processor in its turn, once it owns the partition and the outbox is empty.</summary>
     public Task RunAsync<TProcessor>(Func<TProcessor, Task> work, CancellationToken cancellationToken) where TProcessor : IPartitionProcessor =>
-        InTurnAsync((_, processor) => work((TProcessor)processor), cancellationToken);
+        InTurnAsync(acquires: true, (_, processor) =>
+        {
+            _isActive = true;
+            return work((TProcessor)processor);
+        }, cancellationToken);
+
+    /// <summary>Acquires the partition if it is free. Otherwise the worker retires, unless it has deliveries to catch up on.</summary>
+    public async Task<bool> TryAcquireAsync(CancellationToken cancellationToken)
+    {
+        // A call that has the turn acquires the partition itself.
+        if (IsOwner || !await _turn.WaitAsync(0, cancellationToken))
+            return IsOwner;
+        try
+        {
+            if (!_retired && !IsOwner)
+            {
+                _hasLease = await leases!.TryAcquireAsync(place, _awaitsHandover, cancellationToken);
+                _retired = !_hasLease && !_awaitsHandover;
+                _awaitsHandover &= !_hasLease;
+            }
+            return IsOwner;
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Loads the last commit, and sends the output that is due.</summary>
+    public Task LoadAsync(CancellationToken cancellationToken) =>
+        InTurnAsync(acquires: false, (_, _) => Task.CompletedTask, cancellationToken);
+
+    /// <summary>Ticks a partition that it owns. An empty one that has had no events does not stay in memory.</summary>
+    public Task TickAsync(CancellationToken cancellationToken) => InTurnAsync(acquires: false, async (session, processor) =>
+    {
+        ThrowIfInterrupted();
+        _isActive |= await TickAsync(session, processor, !_hasTicked, cancellationToken);
+        _hasTicked = true;
+        if (!_isActive && session is { State.Keys: 0, IsSending: false })
+        {
+            await session.RecordSentAsync(cancellationToken);
+            Drop();
+        }
+    }, cancellationToken);
 
     /// <summary>Advances time where no events arrive, and retries what could not be sent.</summary>
     /// <param name="isFirst">Whether the stream has just started or resumed on this host, so that it may have missed something.</param>
@@ -51,61 +117,146 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     public async Task<bool> TickAsync(bool isFirst, CancellationToken cancellationToken)
     {
         var committed = false;
-        await InTurnAsync(async (session, processor) =>
-        {
-            var before = session.State.Commit;
-            await processor.TickAsync(isFirst, Behind is not null, cancellationToken);
-            await session.TidyAsync(cancellationToken);
-            committed = session.State.Commit != before;
-        }, cancellationToken);
+        await InTurnAsync(
+            acquires: false, async (session, processor) => committed = await TickAsync(session, processor, isFirst, cancellationToken),
+            cancellationToken);
         return committed;
     }
 
     /// <summary>Gives out all results of the events that the hub has, and has the sinks take them at once.</summary>
-    public Task FinishAsync(CancellationToken cancellationToken) => InTurnAsync(async (session, processor) =>
+    public Task FinishAsync(CancellationToken cancellationToken) => InTurnAsync(acquires: true, async (session, processor) =>
     {
+        _isFinishing = true;
         await processor.FinishAsync(cancellationToken);
         await session.PublishAsync(cancellationToken, isLast: true);
         await session.TidyAsync(cancellationToken);
     }, cancellationToken);
+
+    /// <summary>Stops a replay of the hub's log at its next batch, so that the worker can be retired soon.</summary>
+    public void Interrupt() => _isInterrupted = true;
+
+    /// <summary>Acquires the partition, sends its output, and blocks all other calls until <see cref="EndSuspension"/>.</summary>
+    public async Task SuspendAsync(CancellationToken cancellationToken)
+    {
+        Interrupt();
+        try
+        {
+            await _turn.WaitAsync(cancellationToken);
+        }
+        finally
+        {
+            _isInterrupted = false;
+        }
+        try
+        {
+            await EnsureOwnerAsync(acquires: true, cancellationToken);
+            await CloseAsync();
+        }
+        catch
+        {
+            EndSuspension();
+            throw;
+        }
+    }
+
+    /// <summary>Ends a suspension, and retires the worker.</summary>
+    public void EndSuspension()
+    {
+        _retired = true;
+        _turn.Release();
+    }
+
+    /// <summary>Frees the state's memory, and retains the lease.</summary>
+    public async Task UnloadAsync()
+    {
+        await _turn.WaitAsync();
+        await CloseAsync();
+        _turn.Release();
+    }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _turn.WaitAsync();
         _retired = true;
-        await SendRestAsync();
-        Drop();
+        await CloseAsync();
+        if (_hasLease || _awaitsHandover)
+            await BestEffortAsync(() => leases!.ReleaseAsync(place, CancellationToken.None));
+        (_hasLease, _awaitsHandover) = (false, false);
         _turn.Release();
     }
 
-    // What waits for a sink's next commit need not wait until somebody resumes the stream.
-    private async Task SendRestAsync()
+    private async Task<bool> TickAsync(
+        PartitionSession session, IPartitionProcessor processor, bool isFirst, CancellationToken cancellationToken)
     {
-        if (_session is not { IsSending: true } session) return;
+        var before = session.State.Commit;
+        await processor.TickAsync(isFirst, Behind is not null, cancellationToken);
+        await session.TidyAsync(cancellationToken);
+        return session.State.Commit != before;
+    }
+
+    // Buffered output must not wait until the stream is resumed, and the next session must not repeat what was sent.
+    private async Task CloseAsync()
+    {
+        if (_session is not { } session) return;
         DataFlow.Enter(_flow);
+        await BestEffortAsync(async () =>
+        {
+            if (leases is not null && !await leases.IsOwnerAsync(place, CancellationToken.None))
+                return;
+            await BestEffortAsync(() => session.PublishAsync(CancellationToken.None, isLast: true));
+            await session.RecordSentAsync(CancellationToken.None);
+        });
+        Drop();
+        _isActive = false;
+    }
+
+    private async Task BestEffortAsync(Func<Task> work)
+    {
         try
         {
-            await session.PublishAsync(CancellationToken.None, isLast: true);
-            await session.TidyAsync(CancellationToken.None);
+            await work();
         }
         catch (Exception e)
         {
             services.Logger.LogDebug(e,
-                "Stream '{Stream}': output of {Place} is left for the partition's next owner", place.Stream, place.Origin(0).Place);
+                "Stream '{Stream}': the rest of {Place} is left for the partition's next owner", place.Stream, place.Origin(0).Place);
         }
     }
 
-    private async Task InTurnAsync(Func<PartitionSession, IPartitionProcessor, Task> work, CancellationToken cancellationToken)
+    private void ThrowIfInterrupted()
+    {
+        // A flush has a caller who waits for all of it.
+        if (_isInterrupted && !_isFinishing)
+            throw new PartitionInterruptedException(place);
+    }
+
+    private async Task EnsureOwnerAsync(bool acquires, CancellationToken cancellationToken)
+    {
+        if (leases is not null && !acquires && (_retired || !_hasLease))
+            throw new PartitionInterruptedException(place);
+        if (_retired)
+        {
+            throw new StreamFencedException(
+                $"Stream '{place.Stream}' has changed: another worker has taken over {place.Origin(0).Place} on this host.");
+        }
+        if (IsOwner)
+            return;
+        _awaitsHandover = true;
+        await leases!.AcquireAsync(place, cancellationToken);
+        (_hasLease, _awaitsHandover) = (true, false);
+    }
+
+    private async Task InTurnAsync(
+        bool acquires, Func<PartitionSession, IPartitionProcessor, Task> work, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken);
         DataFlow.Enter(_flow);
         try
         {
-            UsedAt = services.Time.GetTimestamp();
-            if (_retired)
-                throw new StreamFencedException($"Stream '{place.Stream}' has changed: another worker has taken over {place.Origin(0).Place} on this host.");
-            await TryAsync(work, cancellationToken);
+            (UsedAt, _isFinishing) = (services.Time.GetTimestamp(), false);
+            await EnsureOwnerAsync(acquires, cancellationToken);
+            await TryAsync(acquires, work, cancellationToken);
             Behind = null;
         }
         catch (Exception e)
@@ -120,7 +271,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     }
 
     // A state that another host has changed is loaded again, once: the caller waits before its next attempt.
-    private async Task TryAsync(Func<PartitionSession, IPartitionProcessor, Task> work, CancellationToken cancellationToken)
+    private async Task TryAsync(bool acquires, Func<PartitionSession, IPartitionProcessor, Task> work, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -128,7 +279,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             {
                 var session = _session ??= await PartitionSession.OpenAsync(stream, place, services, _garbage, cancellationToken);
                 var processor = _processor ??= place.Stage == StreamStage.Input
-                    ? new InputProcessor(session, services, FlushLater)
+                    ? new InputProcessor(session, services, FlushLater, ThrowIfInterrupted)
                     : new ShuffleProcessor(session, services, (await stream.InputsAsync(services.Log, cancellationToken)).Count);
                 await session.PublishAsync(cancellationToken);
                 await work(session, processor);
@@ -139,8 +290,11 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
                 // Another host has committed, and may have removed files that the loaded state refers to.
                 services.Logger.LogWarning("Another host has committed {Place} of stream '{Stream}'; reloading its state", place.Origin(0).Place, place.Stream);
                 Drop();
+                // This instance may have stalled for longer than its leases last.
+                _hasLease = leases is not null && await leases.IsOwnerAsync(place, cancellationToken);
+                await EnsureOwnerAsync(acquires, cancellationToken);
             }
-            catch (Exception e) when (e is not SinkFailedException and not StreamFullException)
+            catch (Exception e) when (e is not SinkFailedException and not StreamFullException and not PartitionInterruptedException)
             {
                 Drop();
                 if (e is not StreamFencedException && !cancellationToken.IsCancellationRequested)
@@ -165,7 +319,9 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             Volatile.Write(ref _flushing, 0);
             try
             {
-                await RunAsync((InputProcessor processor) => processor.FlushAsync(CancellationToken.None), CancellationToken.None);
+                await InTurnAsync(
+                    acquires: false, (_, processor) => ((InputProcessor)processor).FlushAsync(CancellationToken.None),
+                    CancellationToken.None);
             }
             catch (Exception e)
             {

@@ -7,68 +7,71 @@ namespace Pipeline.Streams;
 /// <summary>Hands events to the streams that read them, and keeps the workers of their partitions warm.</summary>
 public sealed partial class StreamRuntime : IAsyncDisposable
 {
-    // Each holds a database in memory.
-    private const int MaxWarm = 256;
     private const int ParallelTicks = 8;
 
-    // Places that work on other hosts are looked at now and then: theirs may have died.
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(15);
-
-    private const int MostAttempts = 5;
-
-    private readonly ConcurrentDictionary<StreamPlace, PartitionWorker> _workers = new();
     private readonly ConcurrentDictionary<StreamPlace, (string ETag, long At)> _looks = new();
 
     private readonly StreamCatalog _catalog;
     private readonly WorkerServices _services;
     private readonly ILogger _logger;
 
-    internal StreamRuntime(StreamCatalog catalog, WorkerServices services) => (_catalog, _services, _logger) = (catalog, services, services.Logger);
+    // Without leases, this process must be the only one.
+    internal StreamRuntime(StreamCatalog catalog, WorkerServices services, PartitionLeases? leases)
+    {
+        (_catalog, _services, _logger) = (catalog, services, services.Logger);
+        Workers = new PartitionWorkers(catalog, services, leases);
+        Scheduler = leases is null ? null : new PartitionScheduler(catalog, Workers, leases, services);
+    }
+
+    /// <summary>The workers of this instance.</summary>
+    internal PartitionWorkers Workers { get; }
+
+    /// <summary>Ticks the partitions that this instance owns; null in a single process, where the timer function ticks all.</summary>
+    internal PartitionScheduler? Scheduler { get; }
 
     /// <summary>Gives the events of a hub's partition to every stream on that hub. One that cannot take them, because its sink is down or its
     /// state is full, does not hold up the others: it reads them from the log later. Where all cannot, this fails, and the hub delivers
     /// the events again.</summary>
     public async Task ProcessAsync(string hub, int partition, IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken)
     {
+        Scheduler?.Receives(hub, partition);
         var streams = (await _catalog.StreamsAsync(cancellationToken)).Where(s => s.Definition.Status == StreamStatus.Running)
             .SelectMany(s => s.Spec.Sources.Index().Where(source => source.Item.Hub.Equals(hub, StringComparison.OrdinalIgnoreCase)).Select(source => (Stream: s, Source: source.Index))).ToList();
         var faults = await Task.WhenAll(streams.Select(one => TryProcessAsync(one.Stream, HubPartition.Number(one.Source, partition), events, isAlone: streams.Count == 1, cancellationToken)));
         if (streams.Count > 0 && Array.TrueForAll(faults, fault => fault is not null))
             ExceptionDispatchInfo.Throw(faults[0]!);
-        await TrimAsync();
+        await Workers.TrimAsync();
     }
 
     /// <summary>Gives the messages of a partition of the shuffle hub to the streams that they belong to. One that cannot take them does not hold up the
     /// others: it reads them from the log later. Where no stream can go on, this fails, and the hub delivers the messages again.</summary>
     public async Task ShuffleAsync(int partition, IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken)
     {
+        Scheduler?.Receives(_services.Shuffle.Hub, partition);
         var groups = events.Select(ShuffleMessage.Decode).OfType<ShuffleMessage>().GroupBy(m => m.Stream, StringComparer.Ordinal).ToList();
         var others = (await _catalog.StreamsAsync(cancellationToken)).Where(s => s.Compiled.IsShuffled).Select(s => s.Name).Except(groups.Select(g => g.Key)).ToList();
         var isAlone = groups.Count == 1 && others.Count == 0;
         var faults = await Task.WhenAll(groups.Select(group => TryShuffleAsync(group.Key, partition, [.. group], isAlone, cancellationToken)));
         if (groups.Count > 0 && others.Count == 0 && Array.TrueForAll(faults, fault => fault is not null))
             ExceptionDispatchInfo.Throw(faults[0]!);
-        await TrimAsync();
+        await Workers.TrimAsync();
     }
 
     /// <summary>Lets time go on for all streams: closes windows of partitions without events, sends what could not be sent, and reads what a
-    /// stream has missed while it was paused or no host had it.</summary>
+    /// stream has missed while it was paused or no host had it. With several instances, owners do that themselves, and this only adopts
+    /// partitions that have no owner.</summary>
     public async Task TickAsync(CancellationToken cancellationToken)
     {
+        if (Scheduler is not null)
+        {
+            await Scheduler.AdoptOrphansAsync(stream => PlacesAsync(stream, cancellationToken), cancellationToken);
+            return;
+        }
         var running = (await _catalog.StreamsAsync(cancellationToken)).Where(s => s.Definition.Status == StreamStatus.Running).ToList();
         await RetireAsync(running);
         var due = new List<(ActiveStream Stream, StreamPlace Place, bool IsWarm, bool IsFirst)>();
         foreach (var stream in running)
-        {
-            try
-            {
-                due.AddRange(await DueAsync(stream, cancellationToken));
-            }
-            catch (EventHubException e)
-            {
-                LogHub(e, stream.Spec.Hub, stream.Name);
-            }
-        }
+            due.AddRange(await DueAsync(stream, cancellationToken));
         await Parallel.ForEachAsync(due, new ParallelOptions { MaxDegreeOfParallelism = ParallelTicks, CancellationToken = cancellationToken }, async (item, token) =>
         {
             try
@@ -88,6 +91,8 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     /// <exception cref="ConflictException">It is paused.</exception>
     public async Task<bool> FlushAsync(string name, CancellationToken cancellationToken)
     {
+        // Another instance may just have changed or resumed it.
+        _catalog.Invalidate();
         if (await FindAsync(name, 0, cancellationToken) is not { } stream)
             return false;
         if (stream.Definition.Status != StreamStatus.Running)
@@ -109,48 +114,59 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         }
     }
 
+    /// <summary>Takes a stream's partitions from their owners until the result is disposed; null where there is nothing to take.</summary>
+    internal async Task<IAsyncDisposable?> SuspendAsync(ActiveStream? stream, CancellationToken cancellationToken)
+    {
+        if (Scheduler is null || stream is null)
+            return null;
+        Scheduler.Start();
+        var suspension = new StreamSuspension(Workers);
+        await suspension.BeginAsync(stream, _services, cancellationToken);
+        return suspension;
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var worker in _workers.Values)
-            await worker.DisposeAsync();
-        _workers.Clear();
+        if (Scheduler is not null)
+            await Scheduler.DisposeAsync();
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelTicks };
+        await Parallel.ForEachAsync(Workers.All, options, async (worker, _) => await Workers.RemoveAsync(worker));
     }
 
     private async Task FinishAsync(ActiveStream stream, CancellationToken cancellationToken)
     {
+        Scheduler?.Start();
         await FinishAsync(stream, StreamStage.Input, await stream.InputsAsync(_services.Log, cancellationToken), cancellationToken);
         await FinishAsync(stream, StreamStage.Shuffle, Enumerable.Range(0, stream.Compiled.IsShuffled ? stream.Definition.ShufflePartitions : 0), cancellationToken);
     }
 
     private Task FinishAsync(ActiveStream stream, StreamStage stage, IEnumerable<int> partitions, CancellationToken cancellationToken) => Parallel.ForEachAsync(
         partitions, new ParallelOptions { MaxDegreeOfParallelism = ParallelTicks, CancellationToken = cancellationToken },
-        async (partition, token) =>
+        async (partition, token) => await Workers.CallAsync(stream, stream.Place(stage, partition), w => FinishAsync(w, token), token));
+
+    // A partition that was taken over only for this goes back to the instance that receives its events.
+    private async Task FinishAsync(PartitionWorker worker, CancellationToken cancellationToken)
+    {
+        var wasOwner = worker.IsOwner;
+        try
         {
-            for (var attempt = 1; ; attempt++)
-            {
-                var worker = await WorkerAsync(stream, stream.Place(stage, partition));
-                try
-                {
-                    await worker.FinishAsync(token);
-                    return;
-                }
-                catch (StreamFencedException) when (worker.IsRetired && attempt < MostAttempts)
-                {
-                    // A tick that found nothing to do has put it away, while this waited for its turn.
-                }
-            }
-        });
+            await worker.FinishAsync(cancellationToken);
+        }
+        finally
+        {
+            if (!wasOwner)
+                await Workers.RemoveAsync(worker);
+        }
+    }
 
     private async Task<Exception?> TryProcessAsync(ActiveStream stream, int partition, IReadOnlyList<StreamEvent> events, bool isAlone, CancellationToken cancellationToken)
     {
-        var worker = await WorkerAsync(stream, stream.Place(StreamStage.Input, partition));
-        if (!isAlone && worker.IsResting)
-            return worker.Behind;
         try
         {
-            await worker.RunAsync((InputProcessor processor) => processor.ProcessAsync(events, cancellationToken), cancellationToken);
-            return null;
+            return await DeliverAsync(
+                stream, stream.Place(StreamStage.Input, partition), isAlone,
+                (InputProcessor processor, bool _) => processor.ProcessAsync(events, cancellationToken), cancellationToken);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -168,11 +184,9 @@ public sealed partial class StreamRuntime : IAsyncDisposable
             var own = messages.Where(m => m.Generation == stream.Definition.Generation).ToList();
             if (own.Count == 0)
                 return null;
-            var worker = await WorkerAsync(stream, stream.Place(StreamStage.Shuffle, partition));
-            if (!isAlone && worker.IsResting)
-                return worker.Behind;
-            await worker.RunAsync((ShuffleProcessor processor) => processor.ProcessAsync(own, worker.Behind is not null, cancellationToken), cancellationToken);
-            return null;
+            return await DeliverAsync(
+                stream, stream.Place(StreamStage.Shuffle, partition), isAlone,
+                (ShuffleProcessor processor, bool isBehind) => processor.ProcessAsync(own, isBehind, cancellationToken), cancellationToken);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -181,17 +195,52 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         }
     }
 
+    // Returns why the worker is behind if it was skipped; otherwise null.
+    private async Task<Exception?> DeliverAsync<TProcessor>(
+        ActiveStream stream, StreamPlace place, bool isAlone, Func<TProcessor, bool, Task> process, CancellationToken cancellationToken)
+        where TProcessor : IPartitionProcessor
+    {
+        Exception? skipped = null;
+        await Workers.CallAsync(stream, place, async worker =>
+        {
+            if (!isAlone && worker.IsResting)
+                skipped = worker.Behind;
+            else
+                await worker.RunAsync((TProcessor processor) => process(processor, worker.Behind is not null), cancellationToken);
+        }, cancellationToken);
+        return skipped;
+    }
+
+    // Empty while a hub of the stream is unreachable.
+    private async Task<List<StreamPlace>> PlacesAsync(ActiveStream stream, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var inputs = await stream.InputsAsync(_services.Log, cancellationToken);
+            var shuffles = Enumerable.Range(0, stream.Compiled.IsShuffled ? stream.Definition.ShufflePartitions : 0);
+            return
+            [
+                .. inputs.Select(p => stream.Place(StreamStage.Input, p)),
+                .. shuffles.Select(p => stream.Place(StreamStage.Shuffle, p)),
+            ];
+        }
+        catch (EventHubException e)
+        {
+            LogHub(e, stream.Spec.Hub, stream.Name);
+            return [];
+        }
+    }
+
     private async Task<List<(ActiveStream Stream, StreamPlace Place, bool IsWarm, bool IsFirst)>> DueAsync(ActiveStream stream, CancellationToken cancellationToken)
     {
-        var places = (await stream.InputsAsync(_services.Log, cancellationToken)).Select(p => stream.Place(StreamStage.Input, p))
-            .Concat(Enumerable.Range(0, stream.Compiled.IsShuffled ? stream.Definition.ShufflePartitions : 0).Select(p => stream.Place(StreamStage.Shuffle, p)));
+        var places = await PlacesAsync(stream, cancellationToken);
         var due = new List<(ActiveStream, StreamPlace, bool, bool)>();
         foreach (var place in places)
         {
             var look = _looks.GetValueOrDefault(place);
             var isFirst = look.ETag != stream.ETag;
-            var isWarm = _workers.ContainsKey(place);
-            if (isFirst || isWarm || _services.Time.GetElapsedTime(look.At) >= LookInterval)
+            var isWarm = Workers.Contains(place);
+            if (isFirst || isWarm || _services.Time.GetElapsedTime(look.At) >= PartitionWorker.ColdTickInterval)
                 due.Add((stream, place, isWarm, isFirst));
         }
         return due;
@@ -199,12 +248,12 @@ public sealed partial class StreamRuntime : IAsyncDisposable
 
     private async Task TickAsync(ActiveStream stream, StreamPlace place, bool isWarm, bool isFirst, CancellationToken cancellationToken)
     {
-        var worker = await WorkerAsync(stream, place);
+        var worker = await Workers.GetAsync(stream, place, cancellationToken);
         var commits = await worker.TickAsync(isFirst, cancellationToken);
         _looks[place] = (stream.ETag, _services.Time.GetTimestamp());
-        // It may well be at home on another host: no reason to keep it here.
+        // A partition with nothing to do need not stay in memory.
         if (!isWarm && !commits)
-            await RemoveAsync(place, worker);
+            await Workers.RemoveAsync(worker);
     }
 
     private async Task<ActiveStream?> FindAsync(string name, int generation, CancellationToken cancellationToken)
@@ -219,39 +268,13 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         return found ?? (_catalog.FaultOf(name) is { } fault ? throw new InvalidOperationException($"Stream '{name}' cannot run: {fault}") : null);
     }
 
-    private async Task<PartitionWorker> WorkerAsync(ActiveStream stream, StreamPlace place)
-    {
-        while (true)
-        {
-            var worker = _workers.GetOrAdd(place, _ => new PartitionWorker(stream, place, _services));
-            if (worker.Stream.ETag == stream.ETag)
-                return worker;
-            // The definition has changed: the new version begins where the old one has committed.
-            await RemoveAsync(place, worker);
-        }
-    }
-
     private async Task RetireAsync(IReadOnlyList<ActiveStream> running)
     {
         var generations = running.Select(s => (s.Name, s.Definition.Generation)).ToHashSet();
-        foreach (var (place, worker) in _workers.Where(w => !generations.Contains((w.Key.Stream, w.Key.Generation))))
-            await RemoveAsync(place, worker);
+        foreach (var worker in Workers.All.Where(w => !generations.Contains((w.Place.Stream, w.Place.Generation))))
+            await Workers.RemoveAsync(worker);
         foreach (var place in _looks.Keys.Where(p => !generations.Contains((p.Stream, p.Generation))))
             _looks.TryRemove(place, out _);
-    }
-
-    private async Task TrimAsync()
-    {
-        if (_workers.Count <= MaxWarm)
-            return;
-        foreach (var (place, worker) in _workers.OrderBy(w => w.Value.UsedAt).Take(_workers.Count - MaxWarm))
-            await RemoveAsync(place, worker);
-    }
-
-    private async Task RemoveAsync(StreamPlace place, PartitionWorker worker)
-    {
-        if (_workers.TryRemove(KeyValuePair.Create(place, worker)))
-            await worker.DisposeAsync();
     }
 
     [LoggerMessage(2, LogLevel.Warning, "Partition {Partition} of stream '{Stream}' failed to process its events; retrying")]

@@ -15,6 +15,9 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
     /// <summary>Runs before anything is sent to the shuffle; tests make it fail here.</summary>
     public Action BeforeSend { get; set; } = () => { };
 
+    /// <summary>Runs before each batch that is read from a log; tests make it wait here.</summary>
+    public Func<Task> BeforeBatch { get; set; } = () => Task.CompletedTask;
+
     /// <summary>How often a log was read beside the trigger.</summary>
     public int Reads { get; private set; }
 
@@ -62,9 +65,11 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
     public async IAsyncEnumerable<IReadOnlyList<StreamEvent>> ReadAsync(string hub, int partition, long first, long last, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         Reads++;
-        await Task.CompletedTask;
         foreach (var batch in Log(hub, partition).Where(e => e.SequenceNumber >= first && e.SequenceNumber <= last).Chunk(100))
+        {
+            await BeforeBatch();
             yield return batch;
+        }
     }
 
     public Task SendAsync(int partition, IReadOnlyList<ReadOnlyMemory<byte>> messages, CancellationToken cancellationToken)
@@ -78,7 +83,7 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
     public Task SendAsync(string hub, IReadOnlyList<OutgoingEvent> events, CancellationToken cancellationToken)
     {
         foreach (var one in events)
-            Append(hub, int.Parse(one.PartitionId!, System.Globalization.CultureInfo.InvariantCulture), one.Body.ToArray());
+            Append(hub, int.Parse(one.PartitionId ?? "0", System.Globalization.CultureInfo.InvariantCulture), one.Body.ToArray());
         return Task.CompletedTask;
     }
 

@@ -69,6 +69,29 @@ public sealed class GatheringTests : IDisposable
     }
 
     [Fact]
+    public async Task Pause_WithBufferedOutputAndUncommittedEvents_CountsEachEventOnce()
+    {
+        await using var host = _bed.Host(gathers: true);
+        await host.PutAsync("bars", StreamBed.Spec(StreamBed.Bars, StreamBed.Local)
+            .Replace("\"record\": \"all\" }", "\"record\": \"all\" }, { \"dataset\": \"bars\" }", StringComparison.Ordinal));
+        // Two windows close, of which the second stays buffered. The last event is applied, but a commit is not due yet.
+        foreach (var (id, second) in new[] { 0, 60, 120, 121 }.Index())
+        {
+            _bed.Trade(0, id, "S1", 1, second);
+            await host.DeliverAsync(0, id, 1);
+        }
+        Assert.Equal(3, (await host.StateAsync("bars")).Counters.Events);
+
+        await host.Streams.SetStatusAsync("bars", StreamStatus.Paused, default);
+        await host.TickAsync();
+        await host.Streams.SetStatusAsync("bars", StreamStatus.Running, default);
+        _bed.Flush();
+        await host.DeliverAsync(0, 4, 1);
+
+        Assert.Equal(_bed.Batch(StreamBed.BatchBars), _bed.Sink.Rows());
+    }
+
+    [Fact]
     public async Task Rewind_AStreamThatGathers_ReplacesItsRowsInOneCommit()
     {
         await using var host = _bed.Host(gathers: true);

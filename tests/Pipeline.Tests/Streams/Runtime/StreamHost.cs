@@ -16,7 +16,9 @@ internal sealed class StreamHost : IAsyncDisposable
     private readonly ServiceProvider _services;
     private readonly FakeTimeProvider _time;
 
-    public StreamHost(IObjectStore store, FakeHubs hubs, RecordingSinkKind sink, FakeScorers models, FakeTimeProvider time, bool gathers, int? heldResults = null)
+    public StreamHost(
+        IObjectStore store, FakeHubs hubs, RecordingSinkKind sink, FakeScorers models, FakeTimeProvider time, bool gathers,
+        int? heldResults = null, Action<IServiceCollection>? configure = null)
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("PipelineHub1", "trades"), new("PipelineHub2", "events"), new(DatasetSinkServices.Setting, gathers ? "10s" : "0")]).Build();
         var services = new ServiceCollection()
@@ -33,6 +35,7 @@ internal sealed class StreamHost : IAsyncDisposable
             .AddSingleton<IRowScorers>(models)
             .AddSingleton<IDataPolicy>(new Policy(Uses));
         if (heldResults is { } held) services.AddSingleton(provider => new StateStore(provider.GetRequiredService<IObjectStore>(), time) { HeldResults = held });
+        configure?.Invoke(services);
         _services = services.BuildServiceProvider();
         (Hubs, _time) = (hubs, time);
     }

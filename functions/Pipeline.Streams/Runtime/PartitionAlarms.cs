@@ -1,0 +1,37 @@
+namespace Pipeline.Streams;
+
+/// <summary>Derives alarms from a partition's state.</summary>
+internal static class PartitionAlarms
+{
+    // A state that is kept below its limit by closing windows exceeds it only for moments.
+    private static readonly TimeSpan AlarmLasts = TimeSpan.FromMinutes(1);
+
+    // Clocks differ by less.
+    private static readonly TimeSpan UsualSkew = TimeSpan.FromMinutes(1);
+
+    /// <summary>The alarms of the commit <paramref name="next"/>, which follows <paramref name="last"/>.</summary>
+    public static IEnumerable<StreamAlarm> Of(StreamPlace place, StreamStateSpec limits, PartitionState last, PartitionState next)
+    {
+        if (next.CommittedAt - next.FullAt < AlarmLasts)
+        {
+            var keys = Math.Max(next.Keys, last.Keys);
+            yield return Since(StreamAlarm.StateFull, StreamFullException.Describe(place, limits, keys, next.Bytes));
+        }
+        if (next.Watermark - next.LastEnqueued is { } ahead && ahead > Micros.Of(UsualSkew)
+            && (next.Counters.Late > last.Counters.Late || last.Alarms.Any(a => a.Kind == StreamAlarm.TimeAhead)))
+        {
+            yield return Since(StreamAlarm.TimeAhead,
+                $"Partition {place.Partition}: event time has reached {Micros.ToTime(next.Watermark):u}, "
+                + $"{Duration.Format(TimeSpan.FromMinutes(ahead / 60_000_000))} ahead of the hub's clock, so earlier events are late. "
+                + "Correct the sender's clock, lower watermark.maxAhead, and rewind the stream to before those events.");
+        }
+        if (next.Counters.Lost > 0)
+        {
+            yield return Since(StreamAlarm.EventsLost,
+                $"The hub deleted {next.Counters.Lost} events before they were read. Increase its retention, or read faster.");
+        }
+
+        StreamAlarm Since(string kind, string message) =>
+            new(kind, message, last.Alarms.FirstOrDefault(a => a.Kind == kind)?.Since ?? next.CommittedAt);
+    }
+}
