@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Microsoft.Extensions.Time.Testing;
 using Pipeline.Embedded.Cli;
 using Pipeline.Embedded.Cli.Sending;
 using Pipeline.Tests.Storage;
@@ -142,6 +143,37 @@ public sealed class SendingTests : IDisposable
             at.AddRange(batch.Select(_ => time.GetElapsedTime(began)));
 
         Assert.Equal([0, 0, 1, 1, 2], at.Select(t => t.TotalSeconds));
+    }
+
+    [Fact]
+    public async Task Pacer_InputThatStaysOpen_SendsWhatHasArrived()
+    {
+        var (pipe, time) = (new System.IO.Pipelines.Pipe(), new FakeTimeProvider());
+        var events = EventLines.ReadAsync(pipe.Reader.AsStream(), "standard input", isCsv: false, new EventFields(null, null), default);
+        await using var batches = new Pacer(time, null, null).BatchesAsync(events, default).GetAsyncEnumerator();
+        await pipe.Writer.WriteAsync("1\n2\n3"u8.ToArray());
+
+        var first = batches.MoveNextAsync();
+        Assert.False(first.IsCompleted);
+        time.Advance(TimeSpan.FromMilliseconds(50));
+        Assert.True(await first);
+        Assert.Equal(["1", "2"], batches.Current.Select(Text));
+
+        await pipe.Writer.WriteAsync("4\n"u8.ToArray());
+        await pipe.Writer.CompleteAsync();
+        Assert.True(await batches.MoveNextAsync());
+        Assert.Equal(["34"], batches.Current.Select(Text));
+        Assert.False(await batches.MoveNextAsync());
+    }
+
+    [Fact]
+    public async Task Pacer_SendingStopsWhileInputIsOpen_DoesNotWaitForIt()
+    {
+        var pipe = new System.IO.Pipelines.Pipe();
+        await pipe.Writer.WriteAsync("{}\n{}\n"u8.ToArray());
+        var events = EventLines.ReadAsync(pipe.Reader.AsStream(), "standard input", isCsv: false, new EventFields(null, null), default);
+
+        Assert.Equal(2, (await new Pacer(new HurriedTime(), null, null).BatchesAsync(events, default).FirstAsync()).Count);
     }
 
     [Fact]

@@ -14,6 +14,9 @@ internal sealed class Pacer(TimeProvider time, double? rate, double? speed)
     // A wait shorter than this is not worth waking up for; events of that long go together.
     private static readonly TimeSpan Grain = TimeSpan.FromMilliseconds(10);
 
+    // How long a batch waits for further input, as from a pipe that stays open.
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(50);
+
     /// <summary>The batches.</summary>
     public async IAsyncEnumerable<IReadOnlyList<EventToSend>> BatchesAsync(
         IAsyncEnumerable<EventToSend> events, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -23,25 +26,57 @@ internal sealed class Pacer(TimeProvider time, double? rate, double? speed)
         var began = time.GetTimestamp();
         DateTimeOffset? first = null;
         var number = 0L;
-        await foreach (var one in events.WithCancellation(cancellationToken))
+        var batchBegan = began;
+        var input = events.GetAsyncEnumerator(cancellationToken);
+        var next = Task.FromResult(true);
+        try
         {
-            first ??= one.Time;
-            var due = Due(number++, one.Time - first);
-            var wait = due - time.GetElapsedTime(began);
-            if (batch.Count > 0 && (wait > Grain || batch.Count == MostEvents || bytes > MostBytes))
+            while (true)
             {
-                yield return batch;
-                batch = [];
-                bytes = 0;
-                wait = due - time.GetElapsedTime(began);
+                next = input.MoveNextAsync().AsTask();
+                if (!next.IsCompleted && batch.Count > 0 && !await ArrivesAsync(next, Linger - time.GetElapsedTime(batchBegan)))
+                    yield return TakeBatch();
+                if (!await next.WaitAsync(cancellationToken))
+                    break;
+                var one = input.Current;
+                first ??= one.Time;
+                var due = Due(number++, one.Time - first);
+                var wait = due - time.GetElapsedTime(began);
+                if (batch.Count > 0 && (wait > Grain || batch.Count == MostEvents || bytes > MostBytes))
+                {
+                    yield return TakeBatch();
+                    wait = due - time.GetElapsedTime(began);
+                }
+                if (wait > Grain)
+                    await Task.Delay(wait, time, cancellationToken);
+                if (batch.Count == 0)
+                    batchBegan = time.GetTimestamp();
+                batch.Add(one);
+                bytes += one.Body.Length;
             }
-            if (wait > Grain)
-                await Task.Delay(wait, time, cancellationToken);
-            batch.Add(one);
-            bytes += one.Body.Length;
+        }
+        finally
+        {
+            // A read of standard input cannot be cancelled, and an enumerator cannot be disposed during a read.
+            if (next.IsCompleted)
+                await input.DisposeAsync();
         }
         if (batch.Count > 0)
             yield return batch;
+
+        List<EventToSend> TakeBatch()
+        {
+            var taken = batch;
+            (batch, bytes) = ([], 0);
+            return taken;
+        }
+    }
+
+    private async Task<bool> ArrivesAsync(Task next, TimeSpan timeout)
+    {
+        if (timeout > TimeSpan.Zero)
+            await next.WaitAsync(timeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return next.IsCompleted;
     }
 
     private TimeSpan Due(long number, TimeSpan? since)
