@@ -44,7 +44,7 @@ public sealed class AuditLog : IDisposable
         try
         {
             var end = _end ?? await FindEndAsync(cancellationToken);
-            while (true)
+            for (var attempt = 1; ; attempt++)
             {
                 var next = end.Number + 1;
                 var json = JsonSerializer.SerializeToUtf8Bytes(new AuditRecord(next, _time.GetUtcNow(), _region.Name, entry, end.Hash), StoredJson.Options);
@@ -56,8 +56,8 @@ public sealed class AuditLog : IDisposable
                 }
                 catch (ConditionFailedException)
                 {
-                    // Another instance has taken the place: ours is behind it.
-                    end = new AuditEnd(next, await HashOfAsync(next, cancellationToken));
+                    // Other instances have appended records. The mark skips all but those of the last second.
+                    end = await SearchEndAsync(next, attempt == 1 ? await ReadEndAsync(cancellationToken) : null, cancellationToken);
                 }
             }
         }
@@ -172,6 +172,22 @@ public sealed class AuditLog : IDisposable
             }
             return !isEmpty;
         }
+    }
+
+    // Exponential search from a record that exists. Unlike a listing, it is quick enough to catch up with a busy writer.
+    private async Task<AuditEnd> SearchEndAsync(long existing, AuditEnd? marked, CancellationToken cancellationToken)
+    {
+        var (last, step) = (Math.Max(existing, marked?.Number ?? 0), 1L);
+        for (; await ExistsAsync(last + step); step *= 2)
+            last += step;
+        for (step /= 2; step > 0; step /= 2)
+        {
+            if (await ExistsAsync(last + step))
+                last += step;
+        }
+        return last == marked?.Number ? marked : new AuditEnd(last, await HashOfAsync(last, cancellationToken));
+
+        async Task<bool> ExistsAsync(long number) => await _store.FindAsync(Container, PathOf(number), cancellationToken) is not null;
     }
 
     private async Task<AuditEnd?> ReadEndAsync(CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using System.Text;
 using Pipeline.Governance;
 using Pipeline.Storage;
+using Pipeline.Tests.Batch;
 
 namespace Pipeline.Tests.Governance;
 
@@ -36,6 +37,30 @@ public sealed class AuditLogTests : IDisposable
         var page = await _app.Audit.ReadAsync(1_000, null, default);
         Assert.Equal(90, page.Records.Count);
         Assert.Null(page.Broken);
+    }
+
+    [Theory]
+    [InlineData(true, 5)]
+    [InlineData(false, 18)]
+    public async Task Append_AfterAHundredRecordsOfAnotherInstance_FindsTheEndInFewRequests(bool isMarked, int requests)
+    {
+        var store = new CountingStore(_app.Inner);
+        var entry = new AuditEntry("somebody", "", "change", true, null, [], "");
+        using var log = new AuditLog(store, new AppRegion("westeurope"), _app.Time);
+        await AppendAsync(log, 1);
+        await AppendAsync(_app.Audit, 100);
+        if (!isMarked)
+            await _app.Inner.DeleteAsync("audit", "end.json", default);
+        store.Take();
+
+        await log.AppendAsync(entry, default);
+        await log.Marked;
+
+        // Beside the write of the mark.
+        var (reads, writes) = store.Take();
+        Assert.Equal(requests, reads + writes - 1);
+        var page = await _app.Audit.ReadAsync(1_000, null, default);
+        Assert.Equal((102, null), (page.Records.Count, page.Broken));
     }
 
     [Theory]
