@@ -22,7 +22,11 @@ public static class GovernanceServices
             .AddSingleton(provider => new Ungoverned((IObjectStore)(registered.ImplementationInstance ?? registered.ImplementationFactory!(provider))))
             .AddSingleton(provider => new PolicyStore(provider.GetRequiredService<Ungoverned>().Store, provider.GetRequiredService<AppRegion>(), provider.GetRequiredService<TimeProvider>()))
             .AddSingleton(provider => new AuditLog(provider.GetRequiredService<Ungoverned>().Store, provider.GetRequiredService<AppRegion>(), provider.GetRequiredService<TimeProvider>()))
-            .Replace(ServiceDescriptor.Singleton<IRequestAudit, RequestAudit>())
+            .Replace(ServiceDescriptor.Singleton<IRequestAudit>(provider => new RequestAudit(
+                provider.GetRequiredService<AuditLog>(), provider.GetRequiredService<TimeProvider>(),
+                provider.GetService<Topology>() is { IsSingleProcess: true }
+                    ? null
+                    : new RecentRecords(provider.GetRequiredService<Ungoverned>().Store, provider.GetRequiredService<TimeProvider>()))))
             .AddSingleton<ResidencyJudge>()
             .AddSingleton(provider => new ResidencyRules(
                 provider.GetRequiredService<PolicyStore>(), provider.GetRequiredService<ResidencyJudge>(), provider.GetRequiredService<AuditLog>(),

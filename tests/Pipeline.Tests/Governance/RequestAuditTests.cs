@@ -39,6 +39,41 @@ public sealed class RequestAuditTests : IDisposable
         Assert.DoesNotContain(entries, e => e.Detail.Contains("secret", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Record_OnSeveralInstances_RecordsSignInsAndReadsOncePerHourInAll()
+    {
+        using var other = new GovernedBed("westeurope", _app);
+        var one = new RequestAudit(_app.Audit, _app.Time, new RecentRecords(_app.Inner, _app.Time));
+        var two = new RequestAudit(other.Audit, other.Time, new RecentRecords(other.Inner, other.Time));
+
+        await one.RecordAsync(s_anna, AuditedAttribute.Read, Rows());
+        _app.Time.Advance(TimeSpan.FromMinutes(40));
+        await two.RecordAsync(s_anna, AuditedAttribute.Read, Rows());
+        Assert.Equal(["sign-in", "read"], (await _app.DecisionsAsync()).Select(e => e.What));
+        _app.Time.Advance(TimeSpan.FromMinutes(20));
+        await two.RecordAsync(s_anna, AuditedAttribute.Read, Rows());
+        await one.RecordAsync(s_anna, AuditedAttribute.Read, Rows());
+
+        Assert.Equal(["sign-in", "read", "sign-in", "read"], (await _app.DecisionsAsync()).Select(e => e.What));
+    }
+
+    [Fact]
+    public async Task Record_AReadWhoseRecordFailed_IsRecordedOnItsRetry()
+    {
+        using var log = new AuditLog(_app.Faults, new AppRegion("westeurope"), _app.Time);
+        var requests = new RequestAudit(log, _app.Time);
+        _app.Faults.Before = call => call.IsChange ? throw new IOException("No writes.") : Task.CompletedTask;
+        await Assert.ThrowsAsync<IOException>(() => requests.RecordAsync(s_anna, AuditedAttribute.Read, Rows()));
+
+        _app.Faults.Before = _ => Task.CompletedTask;
+        await requests.RecordAsync(s_anna, AuditedAttribute.Read, Rows());
+
+        Assert.Equal(["sign-in", "read"], (await _app.DecisionsAsync()).Select(e => e.What));
+    }
+
+    private static HttpRequest Rows() =>
+        new DefaultHttpContext { Request = { Method = "GET", Path = "/api/datasets/patients/rows" } }.Request;
+
     private Task RecordAsync(Caller caller, string? what, string method, string path, string query = "") =>
         _requests.RecordAsync(caller, what, new DefaultHttpContext { Request = { Method = method, Path = path, QueryString = new QueryString(query) } }.Request);
 }
