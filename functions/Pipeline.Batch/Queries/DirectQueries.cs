@@ -5,11 +5,17 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>Answers queries at once and without a job, where they read little enough.</summary>
-public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, TimeProvider time)
+public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, TimeProvider time) : IDisposable
 {
     // What one task reads within a second or two. A request may take minutes, but who waits for it wants progress by then.
     private const long MostBytes = 64 << 20;
     private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(20);
+
+    /// <summary>The memory that all running queries share.</summary>
+    internal QueryMemory Memory { get; init; } = new(QueryMemory.DefaultLimit, time);
+
+    /// <inheritdoc/>
+    public void Dispose() => Memory.Dispose();
 
     /// <summary>Runs a query.</summary>
     /// <param name="spec">The spec of a batch job.</param>
@@ -21,12 +27,16 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         var read = BatchSpec.Read(spec);
         spec.Keep(read with { Options = read.Options with { TaskSize = MostBytes } });
         var plan = await planner.CheckAsync(spec, cancellationToken);
-        if (plan.Stages.Count > 0 || plan.Output is not null || plan.Score is not null || plan.FilesOf(plan.FinalInputs).Sum(f => f.Bytes) > MostBytes) return null;
+        if (plan.Stages.Count > 0 || plan.Output is not null || plan.Score is not null) return null;
+        var bytes = plan.FilesOf(plan.FinalInputs).Sum(f => f.Bytes);
+        if (bytes > MostBytes) return null;
+        using var memory = await Memory.TryReserveAsync(bytes, cancellationToken);
+        if (memory is null) return null;
         var folder = TaskFolder.Create();
         try
         {
             var columns = plan.ResultColumns.Select(c => new ResultColumn(c.Name, c.Type)).ToList();
-            var (path, rows) = await RunAsync(plan, folder, cancellationToken);
+            var (path, rows) = await RunAsync(plan, folder, memory, cancellationToken);
             return (OpenResult.Open(folder, columns, [new ParquetFile(path)]), columns, rows);
         }
         catch (Exception e)
@@ -38,10 +48,13 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         }
     }
 
-    private async Task<(string Path, long Rows)> RunAsync(BatchPlan plan, TaskFolder folder, CancellationToken cancellationToken)
+    private async Task<(string Path, long Rows)> RunAsync(
+        BatchPlan plan, TaskFolder folder, QueryMemory.Reservation memory, CancellationToken cancellationToken)
     {
         using var session = DuckDbSession.Open(new DuckDbSessionOptions
         {
+            MemoryLimitBytes = memory.Bytes,
+            SpillLimitBytes = memory.ShareOf(SpillLimit.Usual),
             Threads = Environment.ProcessorCount,
             StatementTimeout = s_longest,
             TempDirectory = folder.Path,

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Time.Testing;
 using Pipeline.Batch;
 using Pipeline.Jobs;
 
@@ -50,6 +51,45 @@ public sealed class DirectQueriesTests : IDisposable
     [InlineData("select * from saels", "There is no dataset 'saels'")]
     public async Task TryRun_AFault_IsTheQuerysOwn(string sql, string reason) =>
         Assert.Contains(reason, (await Assert.ThrowsAsync<SpecException>(() => RunAsync(sql))).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Reserve_LargeQueriesAtOnce_StayWithinTheLimitAndLeaveRoomForSmallOnes()
+    {
+        var time = new FakeTimeProvider();
+        using var memory = new QueryMemory(1L << 30, time);
+
+        var large = Enumerable.Range(0, 6).Select(_ => memory.TryReserveAsync(56 << 20, default)).ToList();
+        using var small = await memory.TryReserveAsync(1 << 20, default);
+        time.Advance(QueryMemory.MaxWait);
+
+        Assert.Equal([768L << 20], (await Task.WhenAll(large)).OfType<QueryMemory.Reservation>().Select(r => r.Bytes));
+        Assert.Equal((128L << 20, 48L << 20), (small!.Bytes, small.ShareOf(384 << 20)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task TryRun_OtherQueriesUseAllMemory_WaitsBrieflyAndThenBecomesAJob(bool isFreedInTime)
+    {
+        var time = new FakeTimeProvider();
+        using var queries = new DirectQueries(_bed.Get<BatchPlanner>(), _bed.Get<BatchInputs>(), time) { Memory = new(1L << 30, time) };
+        using var large = await queries.Memory.TryReserveAsync(0, default);
+        using var rest = await queries.Memory.TryReserveAsync((256 << 20) / 12, default);
+        var spec = JobSpec.Parse(await QuerySpec.MakeAsync("select count(*) from sales", "query", [], null, default), null);
+
+        var query = queries.TryRunAsync(spec, default);
+        while (!queries.Memory.HasWaiters && !query.IsCompleted)
+            await Task.Yield();
+        if (isFreedInTime)
+            large!.Dispose();
+        else
+            time.Advance(QueryMemory.MaxWait);
+
+        using var table = (await query)?.Table;
+        Assert.Equal(isFreedInTime, table is not null);
+        var next = queries.Memory.TryReserveAsync(64 << 20, default);
+        Assert.Equal(isFreedInTime, next.IsCompleted);
+    }
 
     private async Task<(OpenResult Table, IReadOnlyList<ResultColumn> Columns, long Rows)?> RunAsync(string sql)
     {
