@@ -18,6 +18,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
 
     private readonly Dictionary<string, IJobKind> _kinds = kinds.ToDictionary(k => k.Kind, StringComparer.Ordinal);
 
+    /// <summary>Serves the requests that wait for a job to change.</summary>
+    internal JobWait Wait { get; init; } = new(Topology.Distributed, time);
+
     /// <summary>Checks a spec and starts its job.</summary>
     /// <param name="client">The task hub.</param>
     /// <param name="json">The spec, JSON in UTF-8.</param>
@@ -122,7 +125,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>One job when its status or progress has changed, or the time is over; at once if it has ended.</summary>
     /// <exception cref="NotFoundException">There is none with that id.</exception>
     internal Task<JobView> GetNextAsync(DurableTaskClient client, string id, TimeSpan patience, CancellationToken cancellationToken) =>
-        JobWait.ForChangeAsync(() => GetAsync(client, id, cancellationToken), client, patience, time, cancellationToken);
+        Wait.ForChangeAsync(token => GetAsync(client, id, token), client, patience, cancellationToken);
 
     /// <summary>One job of a kind.</summary>
     /// <exception cref="NotFoundException">There is none with that id, or it is of another kind.</exception>

@@ -8,7 +8,12 @@ public static class JobServices
 {
     /// <summary>Adds the services of this room; each scenario adds its <see cref="IJobKind"/>.</summary>
     public static IServiceCollection AddJobs(this IServiceCollection services) => services
-        .AddSingleton<JobService>()
+        .AddSingleton(provider => new JobService(
+            provider.GetServices<IJobKind>(), provider.GetRequiredService<JobSpecs>(), provider.GetRequiredService<IObjectStore>(),
+            provider.GetRequiredService<IDataPolicy>(), provider.GetRequiredService<TimeProvider>())
+        {
+            Wait = new JobWait(provider.GetService<Topology>() ?? Topology.Distributed, provider.GetRequiredService<TimeProvider>()),
+        })
         .AddSingleton<JobSpecs>()
         .AddSingleton<ISpecKinds, JobSpecKinds>()
         .AddSingleton<JobPlans>()

@@ -12,9 +12,17 @@ public sealed class JobWaitTests
     private readonly Mock<DurableTaskClient> _client = new("test");
     private readonly TaskCompletionSource<OrchestrationMetadata> _end = new();
     private JobView _job = new("j1", "batch", "n", JobStatus.Running, default, default, new JobProgress("scan"), null, null);
+    private JobWait _wait;
+    private Func<Task<JobView>> _find;
+    private int _reads;
 
-    public JobWaitTests() => _client.Setup(c => c.WaitForInstanceCompletionAsync("j1", It.IsAny<CancellationToken>()))
-        .Returns((string _, CancellationToken token) => _end.Task.WaitAsync(token));
+    public JobWaitTests()
+    {
+        _wait = new JobWait(Topology.SingleProcess, _time);
+        _find = () => Task.FromResult(_job);
+        _client.Setup(c => c.WaitForInstanceCompletionAsync("j1", It.IsAny<CancellationToken>()))
+            .Returns((string _, CancellationToken token) => _end.Task.WaitAsync(token));
+    }
 
     [Fact]
     public async Task ForChange_JobEnds_AnswersAtOnce()
@@ -65,5 +73,70 @@ public sealed class JobWaitTests
     [Fact]
     public async Task ForChange_WithoutAWait_AnswersAtOnce() => Assert.Equal(JobStatus.Running, (await WaitAsync(0)).Status);
 
-    private Task<JobView> WaitAsync(int seconds) => JobWait.ForChangeAsync(() => Task.FromResult(_job), _client.Object, TimeSpan.FromSeconds(seconds), _time, default);
+    [Fact]
+    public async Task ForChange_ManyRequestsOnASharedTaskHub_ShareOneLoopAndNothingPollsBesideIt()
+    {
+        _wait = new JobWait(Topology.Distributed, _time);
+        var responses = Enumerable.Range(0, 10).Select(_ => WaitAsync(30)).ToList();
+
+        _job = _job with { Status = JobStatus.Completed };
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.All(await Task.WhenAll(responses), job => Assert.Equal(JobStatus.Completed, job.Status));
+        _time.Advance(TimeSpan.FromSeconds(5));
+        Assert.Equal(10 + 1, _reads);
+        _client.VerifyNoOtherCalls();
+    }
+
+    [Fact]
+    public async Task ForChange_TheFirstRequestIsCancelled_TheOthersAreStillServed()
+    {
+        using var cancel = new CancellationTokenSource();
+        var (first, second) = (WaitAsync(30, cancel.Token), WaitAsync(30));
+
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+        _job = _job with { Progress = new JobProgress("merge") };
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal("merge", (await second).Progress!.Stage);
+    }
+
+    [Fact]
+    public async Task ForChange_JoiningDuringARead_DoesNotGetItsOlderState()
+    {
+        var first = WaitAsync(30);
+        var (began, slow) = (new TaskCompletionSource(), new TaskCompletionSource<JobView>());
+        _find = () => began.TrySetResult() ? slow.Task : Task.FromResult(_job);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await began.Task;
+        _job = _job with { Progress = new JobProgress("final") };
+        var second = WaitAsync(2);
+
+        slow.SetResult(_job with { Progress = new JobProgress("merge") });
+        Assert.Equal("merge", (await first).Progress!.Stage);
+        _time.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Equal("final", (await second).Progress!.Stage);
+    }
+
+    [Fact]
+    public async Task ForChange_AReadFails_FailsAllRequests()
+    {
+        Task[] responses = [WaitAsync(30), WaitAsync(30)];
+
+        _find = () => throw new IOException("No task hub.");
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        foreach (var response in responses)
+            await Assert.ThrowsAsync<IOException>(() => response);
+    }
+
+    private Task<JobView> WaitAsync(int seconds, CancellationToken cancellationToken = default) => _wait.ForChangeAsync(
+        _ =>
+        {
+            Interlocked.Increment(ref _reads);
+            return _find();
+        },
+        _client.Object, TimeSpan.FromSeconds(seconds), cancellationToken);
 }
