@@ -11,6 +11,9 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
 {
     private const int Attempts = 5;
 
+    // A cached version that is further behind than this is caught up from a checkpoint, if there is one as far ahead again.
+    private const int MaxSingleCommits = 16;
+
     // What is remembered, in data files: some hundred megabytes at most.
     private const long CachedFiles = 200_000;
 
@@ -27,7 +30,7 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         {
             try
             {
-                return await AdvanceAsync(known, ct);
+                if (await AdvanceAsync(known, ct) is { } latest) return latest;
             }
             catch (ObjectNotFoundException)
             {
@@ -310,7 +313,8 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         return snapshot;
     }
 
-    private async Task<DeltaSnapshot> AdvanceAsync(Known known, CancellationToken ct)
+    // Null if loading the last checkpoint is faster.
+    private async Task<DeltaSnapshot?> AdvanceAsync(Known known, CancellationToken ct)
     {
         var before = known.Snapshot;
         DeltaState? state = null;
@@ -321,6 +325,9 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
             version++;
             at = Apply(before.Dataset, DeltaPath.Commit(before.Dataset, version), lines, state) ?? at;
             bytes += lines.Length;
+            if (version == before.Version + MaxSingleCommits
+                && await DeltaLogListing.HintAsync(store, before.Dataset, ct) > version + MaxSingleCommits)
+                return null;
         }
 
         if (state is null) return before;

@@ -19,7 +19,7 @@ internal static class DeltaLogListing
     public static async Task<List<(DeltaLogFile File, ObjectInfo Info)>> FromLastCheckpointAsync(
         IObjectStore store, string dataset, CancellationToken ct)
     {
-        if (VersionOf(await store.TryReadAllAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(dataset), ct)) is not { } checkpoint)
+        if (await HintAsync(store, dataset, ct) is not { } checkpoint)
             return await AllAsync(store, dataset, ct);
         var log = new List<(DeltaLogFile File, ObjectInfo Info)>();
         for (var version = checkpoint; ; version += BlockSize)
@@ -33,6 +33,10 @@ internal static class DeltaLogListing
         var parts = log.Select(entry => entry.File).Where(file => file.IsCheckpoint && file.Version == checkpoint);
         return parts.GroupBy(file => file.Parts).Any(files => files.Count() >= files.Key) ? log : await AllAsync(store, dataset, ct);
     }
+
+    /// <summary>The version in <c>_last_checkpoint</c>; null if that is missing or corrupt. The checkpoint may not exist.</summary>
+    public static async Task<long?> HintAsync(IObjectStore store, string dataset, CancellationToken ct) =>
+        VersionOf(await store.TryReadAllAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(dataset), ct));
 
     private static async Task<List<(DeltaLogFile File, ObjectInfo Info)>> ListAsync(IObjectStore store, string prefix, CancellationToken ct)
     {

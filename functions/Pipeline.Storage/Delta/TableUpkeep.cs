@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using System.Xml;
@@ -18,6 +19,12 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     // By then a file that was written for a commit is in the log, or its writer is dead.
     private static readonly TimeSpan LongestWrite = TimeSpan.FromDays(2);
 
+    // Cleanup lists the whole log, so a long one is not cleaned at every checkpoint.
+    private const int LongLog = 1_000;
+    private static readonly TimeSpan LongLogCleanupInterval = TimeSpan.FromHours(1);
+
+    private readonly ConcurrentDictionary<string, DateTimeOffset> _nextCleanup = new(StringComparer.Ordinal);
+
     /// <summary>Writes a checkpoint where enough has happened since the last one, and removes the log that nobody needs any more.</summary>
     public async Task CheckpointAsync(DeltaSnapshot table, CancellationToken ct)
     {
@@ -25,7 +32,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         if (!table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline)) return;
         if (table.Version - (table.Checkpoint ?? 0) < CommitsPerCheckpoint && table.LogBytes < BytesPerCheckpoint) return;
         // Files that are not deleted yet stay known: their names tell them from uploads.
-        if (await WriteAsync(table, table.Removed.Values, ct)) await CleanAsync(table, ct);
+        if (!await HasRecentCheckpointAsync(table, ct) && await WriteAsync(table, table.Removed.Values, ct)) await CleanAsync(table, ct);
         log.Forget(table.Dataset);
     }
 
@@ -110,6 +117,12 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         await EraseHistoryAsync(table, gone, ct);
     }
 
+    // A cached snapshot does not know of the checkpoints that other instances have written.
+    private async Task<bool> HasRecentCheckpointAsync(DeltaSnapshot table, CancellationToken ct) =>
+        await DeltaLogListing.HintAsync(store, table.Dataset, ct) is { } last
+        && last > (table.Checkpoint ?? 0) && table.Version - last < CommitsPerCheckpoint
+        && await store.FindAsync(DatasetFolders.Container, DeltaPath.Checkpoint(table.Dataset, last), ct) is not null;
+
     private bool IsRecent(ObjectInfo file, DeltaRemove tombstone) =>
         file.LastModified.ToUnixTimeMilliseconds() > tombstone.DeletionTimestamp && file.LastModified > time.GetUtcNow().AddHours(-1);
 
@@ -139,11 +152,16 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
     // What is older than the last checkpoint before the retention is needed by no version that can be read. Checkpoints after it only save time.
     private async Task CleanAsync(DeltaSnapshot table, CancellationToken ct)
     {
+        if (_nextCleanup.TryGetValue(table.Dataset, out var due) && time.GetUtcNow() < due) return;
         var files = await log.ListAsync(table.Dataset, ct);
+        if (files.Count > LongLog) _nextCleanup[table.Dataset] = time.GetUtcNow() + LongLogCleanupInterval;
         var before = time.GetUtcNow() - RetentionOf(table);
         var checkpoints = files.Where(f => f.File.IsCheckpoint).Select(f => f.File.Version).Distinct().Order().ToList();
         var first = checkpoints.Where(v => files.Any(f => f.File.Version == v && f.Info.LastModified < before)).DefaultIfEmpty(-1).Max();
         var spare = checkpoints.Where(v => v != first).SkipLast(CheckpointsKept).ToHashSet();
+        // Each day's last one stays. Otherwise none of a busy table would get older than the retention, and its log would never shrink.
+        spare.ExceptWith(files.Where(f => f.File.IsCheckpoint && f.File.Version > first)
+            .GroupBy(f => f.Info.LastModified.UtcDateTime.Date).Select(day => day.Max(f => f.File.Version)));
         foreach (var (file, _) in files.Where(f => f.File.Version < first || (f.File.IsCheckpoint && spare.Contains(f.File.Version))))
             await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
     }
