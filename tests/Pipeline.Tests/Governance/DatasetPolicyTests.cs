@@ -1,4 +1,5 @@
 using Pipeline.Governance;
+using Pipeline.Storage;
 
 namespace Pipeline.Tests.Governance;
 
@@ -88,6 +89,19 @@ public sealed class DatasetPolicyTests : IDisposable
     }
 
     // Patients became ages, and those, with flights, a report; another job counted ages, and one had to do with flights alone.
+    [Fact]
+    public async Task Set_AtAnotherInstance_IsEnforcedWithinSeconds()
+    {
+        using var here = new GovernedBed("eastus");
+        using var there = new GovernedBed("westeurope", here);
+        await here.DataAsync("datasets/patients");
+        await here.Store.ReadAllAsync("datasets", "patients/part.parquet", default);
+
+        await there.PolicyAsync("datasets/patients", "westeurope");
+
+        await Assert.ThrowsAsync<DataPolicyException>(() => here.Store.ReadAllAsync("datasets", "patients/part.parquet", default));
+    }
+
     private async Task HistoryAsync()
     {
         await _app.JobAsync("1", ["datasets/patients"], "datasets/ages");

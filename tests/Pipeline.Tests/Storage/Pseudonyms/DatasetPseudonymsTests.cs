@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Time.Testing;
 using Pipeline.Storage;
 
 namespace Pipeline.Tests.Storage.Pseudonyms;
@@ -157,5 +159,18 @@ public sealed class DatasetPseudonymsTests : IDisposable
 
         using var third = new PseudonymBed(shared: _bed);
         Assert.NotEqual(before, await third.OfAsync("anna"));
+    }
+
+    [Fact]
+    public async Task Ring_ChangedByAnotherInstance_IsReloadedWithinSeconds()
+    {
+        var (time, settings) = (new FakeTimeProvider(), new ConfigurationBuilder().Build());
+        using PseudonymKeys here = new(_bed.Store, settings, time), there = new(_bed.Store, settings, time);
+        var before = (await here.GetAsync(default)).Of("anna");
+
+        await there.ChangeAsync(ring => ring.Forget("anna"), default);
+        time.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.NotEqual(before, (await here.GetAsync(default)).Of("anna"));
     }
 }
