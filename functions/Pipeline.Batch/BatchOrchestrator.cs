@@ -20,13 +20,14 @@ public static class BatchOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
-        var run = context.NewGuid().ToString("n")[..12];
+        var first = context.StartRun(job);
+        var run = first.Run;
         var progress = new BatchProgress(context);
         progress.Planning();
         BatchShape shape;
         try
         {
-            shape = await context.CallActivityAsync<BatchShape>(nameof(BatchActivities.PlanBatch), new JobRun(job.Id, run, context.CurrentUtcDateTime), JobOrchestration.Retries);
+            shape = await context.CallActivityAsync<BatchShape>(nameof(BatchActivities.PlanBatch), first, JobOrchestration.Retries);
         }
         catch (TaskFailedException e)
         {

@@ -22,7 +22,7 @@ public static class ScoringOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
-        var run = new ScoringTask(job.Id, context.NewGuid().ToString("n")[..12], 0);
+        var run = new ScoringTask(job.Id, context.StartRun(job).Run, 0);
         var answer = await CallAsync(context, nameof(PlanScoring), run);
         if (answer is { Error: null, Tasks: var tasks })
         {

@@ -78,8 +78,10 @@ public static class GridOrchestrator
     private static async Task<GridJobState> SplitAsync(TaskOrchestrationContext context, GridInput job, GridProgress progress)
     {
         progress.Splitting();
-        var run = new JobRun(job.Id, context.NewGuid().ToString("n")[..6]);
-        var shape = await context.CallActivityAsync<GridShape>(nameof(GridActivities.SplitGrid), run with { StartedAt = context.CurrentUtcDateTime }, Retries);
+        var first = context.StartRun(job.Id, job.RunSeed, job.SubmittedAt);
+        var run = new JobRun(job.Id, first.Run[..6]);
+        var shape = await context.CallActivityAsync<GridShape>(
+            nameof(GridActivities.SplitGrid), run with { StartedAt = first.StartedAt }, Retries);
         if (shape.Error is not { } refused)
             return new GridJobState(run, shape);
         await CloseAsync(context, new GridJobState(run, shape));

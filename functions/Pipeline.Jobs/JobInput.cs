@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Jobs;
 
 /// <summary>What a job's orchestration is started with: a reference to the spec, never the spec itself.</summary>
@@ -6,4 +8,9 @@ namespace Pipeline.Jobs;
 /// <param name="SubmittedAt">When it was accepted: the task hub's own time of creation moves whenever a long job cuts its history. Null
 /// for jobs that were started before this was kept.</param>
 /// <param name="Kind">What kind of job it is, as kinds may share an orchestrator; null for jobs that were started before they did.</param>
-public sealed record JobInput(string Id, string Name, DateTimeOffset? SubmittedAt = null, string? Kind = null);
+public sealed record JobInput(string Id, string Name, DateTimeOffset? SubmittedAt = null, string? Kind = null)
+{
+    /// <summary>The seed of the run id, made at submission; see <c>JobOrchestration.StartRun</c>.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? RunSeed { get; init; }
+}

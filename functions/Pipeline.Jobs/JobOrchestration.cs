@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.DurableTask;
 
 namespace Pipeline.Jobs;
@@ -11,6 +13,27 @@ internal static class JobOrchestration
     /// <summary>A task is tried five times, over about a quarter of a minute.</summary>
     public static readonly TaskOptions Retries = TaskOptions.FromRetryPolicy(
         new RetryPolicy(5, TimeSpan.FromSeconds(1), backoffCoefficient: 2, maxRetryInterval: TimeSpan.FromSeconds(30)));
+
+    /// <summary>
+    /// Names the run of a job, for its first task. Azure's task hub queues a turn's tasks before it saves the turn, so after a crash the
+    /// first turn repeats with another time and other GUIDs, and may get the result of the earlier task. Both turns must name the same run.
+    /// </summary>
+    /// <param name="context">The orchestration, in its first turn.</param>
+    /// <param name="jobId">The job.</param>
+    /// <param name="seed">From the input. Null in a single process, whose task hub saves a turn atomically, and in older inputs.</param>
+    /// <param name="submittedAt">From the input. A cancellation after this time applies to the run, however late its first turn is.</param>
+    public static JobRun StartRun(this TaskOrchestrationContext context, string jobId, string? seed, DateTimeOffset? submittedAt)
+    {
+        if (seed is null)
+            return new JobRun(jobId, context.NewGuid().ToString("n")[..12], context.CurrentUtcDateTime);
+        // The task hub's restart copies the input to a new instance, which is another run.
+        var run = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{seed}/{context.InstanceId}")))[..12];
+        return new JobRun(jobId, run, context.InstanceId == jobId ? submittedAt?.UtcDateTime : context.CurrentUtcDateTime);
+    }
+
+    /// <inheritdoc cref="StartRun(TaskOrchestrationContext, string, string?, DateTimeOffset?)"/>
+    public static JobRun StartRun(this TaskOrchestrationContext context, JobInput job) =>
+        context.StartRun(job.Id, job.RunSeed, job.SubmittedAt);
 
     /// <summary>Shows why a job fails, and gives the exception to end it with.</summary>
     public static JobFailedException Fail(this TaskOrchestrationContext context, JobProgress progress, JobError error, JobTasks? tasks = null)

@@ -18,8 +18,11 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
 
     private readonly Dictionary<string, IJobKind> _kinds = kinds.ToDictionary(k => k.Kind, StringComparer.Ordinal);
 
-    /// <summary>Serves the requests that wait for a job to change.</summary>
-    internal JobWait Wait { get; init; } = new(Topology.Distributed, time);
+    /// <summary>Where the app runs.</summary>
+    internal Topology Topology { get; init; } = Topology.Distributed;
+
+    // Serves the requests that wait for a job to change.
+    private JobWait Wait => LazyInitializer.EnsureInitialized(ref field, () => new JobWait(Topology, time));
 
     /// <summary>Checks a spec and starts its job.</summary>
     /// <param name="client">The task hub.</param>
@@ -45,8 +48,12 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         if (!await specs.AddAsync(id, spec, json, use, cancellationToken))
             throw Exists(id);
         await RefuseExistingAsync(client, id, cancellationToken);
+        var input = new JobInput(id, spec.Name, time.GetUtcNow(), spec.Kind)
+        {
+            RunSeed = Topology.IsSingleProcess ? null : Guid.NewGuid().ToString("n"),
+        };
         await client.ScheduleNewOrchestrationInstanceAsync(
-            _kinds[spec.Kind].Orchestrator, new JobInput(id, spec.Name, time.GetUtcNow(), spec.Kind), new StartOrchestrationOptions(id), cancellationToken);
+            _kinds[spec.Kind].Orchestrator, input, new StartOrchestrationOptions(id), cancellationToken);
         return (id, spec.Kind);
     }
 

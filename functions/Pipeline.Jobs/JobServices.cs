@@ -9,10 +9,13 @@ public static class JobServices
     /// <summary>Adds the services of this room; each scenario adds its <see cref="IJobKind"/>.</summary>
     public static IServiceCollection AddJobs(this IServiceCollection services) => services
         .AddSingleton(provider => new JobService(
-            provider.GetServices<IJobKind>(), provider.GetRequiredService<JobSpecs>(), provider.GetRequiredService<IObjectStore>(),
-            provider.GetRequiredService<IDataPolicy>(), provider.GetRequiredService<TimeProvider>())
+            provider.GetServices<IJobKind>(),
+            provider.GetRequiredService<JobSpecs>(),
+            provider.GetRequiredService<IObjectStore>(),
+            provider.GetRequiredService<IDataPolicy>(),
+            provider.GetRequiredService<TimeProvider>())
         {
-            Wait = new JobWait(provider.GetService<Topology>() ?? Topology.Distributed, provider.GetRequiredService<TimeProvider>()),
+            Topology = provider.GetService<Topology>() ?? Topology.Distributed,
         })
         .AddSingleton<JobSpecs>()
         .AddSingleton<ISpecKinds, JobSpecKinds>()

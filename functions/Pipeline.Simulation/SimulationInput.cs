@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Simulation;
 
 /// <summary>What a simulation's orchestration is started with, and what it goes on with when its history is cut.</summary>
@@ -5,4 +7,9 @@ namespace Pipeline.Simulation;
 /// <param name="Name">The job's name.</param>
 /// <param name="State">How far it is; null at the start.</param>
 /// <param name="SubmittedAt">When it was accepted; see <see cref="Jobs.JobInput"/>.</param>
-public sealed record SimulationInput(string Id, string Name, SimulationState? State = null, DateTimeOffset? SubmittedAt = null);
+public sealed record SimulationInput(string Id, string Name, SimulationState? State = null, DateTimeOffset? SubmittedAt = null)
+{
+    /// <inheritdoc cref="Jobs.JobInput.RunSeed"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? RunSeed { get; init; }
+}

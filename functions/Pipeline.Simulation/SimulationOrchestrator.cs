@@ -59,12 +59,13 @@ public static class SimulationOrchestrator
 
     private static async Task<SimulationState> PrepareAsync(TaskOrchestrationContext context, SimulationInput job, SimulationProgress progress)
     {
-        var run = context.NewGuid().ToString("n")[..12];
+        var run = context.StartRun(job.Id, job.RunSeed, job.SubmittedAt);
         progress.Preparing();
-        var shape = await context.CallActivityAsync<SimulationShape>(nameof(SimulationActivities.PrepareSimulation), new JobRun(job.Id, run, context.CurrentUtcDateTime), JobOrchestration.Retries);
+        var shape = await context.CallActivityAsync<SimulationShape>(
+            nameof(SimulationActivities.PrepareSimulation), run, JobOrchestration.Retries);
         if (shape.Error is { } refused)
             throw progress.Fail(refused);
-        return new SimulationState(run, shape, shape.Start, shape.Start, shape.Start);
+        return new SimulationState(run.Run, shape, shape.Start, shape.Start, shape.Start);
     }
 
     private static async Task<(LegTask Leg, LegReport[] Reports)> ComputeAsync(TaskOrchestrationContext context, SimulationInput job, SimulationState state)

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Training;
 
 /// <summary>What a training's orchestration is started with, and goes on with from time to time so that its history stays short.</summary>
@@ -9,4 +11,8 @@ public sealed record TrainingInput(string Id, string Name, TrainingCursor? At = 
 {
     /// <summary>The search that <see cref="At"/> is a candidate of; null for none.</summary>
     public TrainingSearch? Search { get; init; }
+
+    /// <inheritdoc cref="Jobs.JobInput.RunSeed"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? RunSeed { get; init; }
 }

@@ -81,9 +81,11 @@ public static class TrainingOrchestrator
 
     private static async Task<(TrainingCursor At, TrainingSearch? Search)> StartAsync(TaskOrchestrationContext context, TrainingInput input, TrainingProgress progress)
     {
-        var run = new JobRun(input.Id, context.NewGuid().ToString("n")[..12]);
+        var first = context.StartRun(input.Id, input.RunSeed, input.SubmittedAt);
+        var run = new JobRun(input.Id, first.Run);
         progress.Planning();
-        var shape = Check(await context.CallActivityAsync<TrainingShape>(nameof(TrainingActivities.PlanTraining), run with { StartedAt = context.CurrentUtcDateTime }, JobOrchestration.Retries), s => s.Error, progress);
+        var shape = Check(await context.CallActivityAsync<TrainingShape>(
+            nameof(TrainingActivities.PlanTraining), first, JobOrchestration.Retries), s => s.Error, progress);
         progress.Preparing(shape);
         var prepared = await FanOut.RunAsync(
             shape.PrepareTasks, Parallel, new RoundReport(),

@@ -16,10 +16,11 @@ public static class SubjectOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
-        var run = new JobRun(job.Id, context.NewGuid().ToString("n")[..12]);
+        var first = context.StartRun(job);
+        var run = new JobRun(job.Id, first.Run);
         var progress = new JobProgress("plan");
         context.SetCustomStatus(new JobState(progress));
-        var shape = await CallAsync<SubjectShape>(nameof(SubjectActivities.PlanSubject), run with { StartedAt = context.CurrentUtcDateTime }, s => s.Error);
+        var shape = await CallAsync<SubjectShape>(nameof(SubjectActivities.PlanSubject), first, s => s.Error);
 
         progress = new JobProgress("search", 1, 2, 0, shape.Places);
         context.SetCustomStatus(new JobState(progress));

@@ -19,10 +19,11 @@ public static class ImportOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
-        var run = context.NewGuid().ToString("n")[..12];
+        var first = context.StartRun(job);
+        var run = first.Run;
         var (progress, filesWithHints) = (new JobProgress("plan"), 0);
         context.SetCustomStatus(new JobState(progress));
-        var shape = await CallAsync<ImportShape>(nameof(ImportActivities.PlanImport), new JobRun(job.Id, run, context.CurrentUtcDateTime), s => s.Error);
+        var shape = await CallAsync<ImportShape>(nameof(ImportActivities.PlanImport), first, s => s.Error);
 
         progress = new JobProgress("read", 1, 2, 0, shape.Parts.Sum());
         var parts = shape.Parts.SelectMany((count, file) => Enumerable.Range(0, count).Select(part => new ImportPart(job.Id, run, file, part))).ToList();

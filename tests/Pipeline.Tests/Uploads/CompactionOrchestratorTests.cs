@@ -63,6 +63,17 @@ public sealed class CompactionOrchestratorTests
         Assert.Equal(["SwitchCompaction", "AbandonCompaction"], _calls[^2..]);
     }
 
+    [Fact]
+    public async Task Run_FirstTurnRepeatedAfterACrash_ContinuesTheCompactionThatTheEarlierTurnBegan()
+    {
+        Begin(new CompactionStart("earlier", 2, TimeSpan.FromHours(1), null));
+
+        await CompactionOrchestrator.RunAsync(_context.Object, "bars");
+
+        var steps = _context.Invocations.SelectMany(call => call.Arguments).OfType<CompactionStep>();
+        Assert.Equal(["000000000000", "earlier", "earlier", "earlier", "earlier"], steps.Select(step => step.Id));
+    }
+
     private void Begin(CompactionStart start)
     {
         _context.Setup(c => c.NewGuid()).Returns(Guid.Empty);

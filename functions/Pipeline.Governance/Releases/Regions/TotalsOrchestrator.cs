@@ -21,10 +21,11 @@ public static class TotalsOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
-        var run = new JobRun(job.Id, context.NewGuid().ToString("n")[..12]);
+        var first = context.StartRun(job);
+        var run = new JobRun(job.Id, first.Run);
         var progress = new JobProgress("plan");
         context.SetCustomStatus(new JobState(progress));
-        var plan = await CallAsync<TotalsPlan>(nameof(TotalsActivities.PlanTotals), run with { StartedAt = context.CurrentUtcDateTime }, p => p.Error);
+        var plan = await CallAsync<TotalsPlan>(nameof(TotalsActivities.PlanTotals), first, p => p.Error);
 
         progress = new JobProgress("ask", 1, 2, 0, plan.Regions.Count + 1);
         context.SetCustomStatus(new JobState(progress));
