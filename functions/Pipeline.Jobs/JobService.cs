@@ -266,7 +266,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             {
                 // The window's end is excluded, so that no job shows in two windows.
                 if (metadata.CreatedAt < until && _kinds.Values.Of(metadata) is not null && !(SubmittedAt(metadata) > after?.CreatedAt)
-                    && View(metadata) is { } job && after?.Precedes(job) != false)
+                    && await ViewAsync(metadata, cancellationToken) is { } job && after?.Precedes(job) != false)
                     waiting.Add(job);
             }
             waiting.Sort(JobCursor.NewestFirst);
@@ -302,7 +302,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
 
     /// <summary>One job; null where there is none with that id.</summary>
     internal async Task<JobView?> FindAsync(DurableTaskClient client, string id, CancellationToken cancellationToken) =>
-        JobId.Fault(id) is null && await client.GetInstanceAsync(id, getInputsAndOutputs: true, cancellationToken) is { } metadata ? View(metadata) : null;
+        JobId.Fault(id) is null && await client.GetInstanceAsync(id, getInputsAndOutputs: true, cancellationToken) is { } metadata
+            ? await ViewAsync(metadata, cancellationToken)
+            : null;
 
     private static NotFoundException Unknown(string id) => new("job", id, "/api/jobs");
 
@@ -315,7 +317,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     private static DateTimeOffset SubmittedAt(OrchestrationMetadata metadata) =>
         metadata.ReadInputAs<JobInput>()?.SubmittedAt is { } at && at < metadata.CreatedAt ? at : metadata.CreatedAt;
 
-    private JobView? View(OrchestrationMetadata metadata)
+    private async ValueTask<JobView?> ViewAsync(OrchestrationMetadata metadata, CancellationToken cancellationToken)
     {
         if (_kinds.Values.Of(metadata) is not { } kind)
             return null;
@@ -325,7 +327,12 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             status = JobStatus.Canceled;
         var output = status == JobStatus.Completed ? metadata.ReadOutputAs<JobOutput>() : null;
         var error = status == JobStatus.Failed ? state?.Error ?? new JobError(metadata.FailureDetails?.ErrorMessage ?? metadata.SerializedOutput ?? "The job failed without a message.") : null;
-        return new JobView(metadata.InstanceId, kind.Kind, metadata.ReadInputAs<JobInput>()?.Name ?? "", status, SubmittedAt(metadata), metadata.LastUpdatedAt, state?.Progress, output, error, state?.Tasks);
+        var job = new JobView(
+            metadata.InstanceId, kind.Kind, metadata.ReadInputAs<JobInput>()?.Name ?? "", status, SubmittedAt(metadata),
+            metadata.LastUpdatedAt, state?.Progress, output, error, state?.Tasks);
+        return status == JobStatus.Running && state?.LiveRun is { } run
+            ? await LiveProgress.ApplyAsync(store, job, run, cancellationToken)
+            : job;
     }
 
     private static JobStatus Status(OrchestrationRuntimeStatus status) => status switch
