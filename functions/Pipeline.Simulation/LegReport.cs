@@ -1,4 +1,6 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
+using Pipeline.Simulation.Running;
 
 namespace Pipeline.Simulation;
 
@@ -12,4 +14,14 @@ namespace Pipeline.Simulation;
 /// <param name="CheckpointDamaged">Whether that checkpoint itself is damaged.</param>
 /// <param name="Error">Why the simulation cannot go on; null where it can.</param>
 public sealed record LegReport(
-    long Superstep, bool Done, double Time, double Seconds, long Computed, string? Lost = null, bool CheckpointDamaged = false, JobError? Error = null);
+    long Superstep, bool Done, double Time, double Seconds, long Computed, string? Lost = null, bool CheckpointDamaged = false,
+    JobError? Error = null)
+{
+    /// <summary>New supersteps per second, without restoring and recomputing; null if there were none, and in older histories.</summary>
+    [JsonInclude]
+    internal double? Rate { get; init; }
+
+    /// <summary>What this host published while it computed; null if it is not the one that publishes.</summary>
+    [JsonInclude]
+    internal PublishedOutputs? Published { get; init; }
+}

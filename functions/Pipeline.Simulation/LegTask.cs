@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Simulation;
 
 /// <summary>A leg: the supersteps that a host is to compute without asking.</summary>
@@ -15,4 +17,12 @@ public sealed record LegTask(string JobId, string Run, int Host, int Attempt, lo
 {
     /// <summary>What the host's ranks are called between two legs of an attempt.</summary>
     internal string WarmKey => $"{JobId}/{Run}/{Host}/{Attempt}";
+
+    /// <inheritdoc cref="SimulationShape.IsDistributed"/>
+    [JsonInclude]
+    internal bool IsDistributed { get; init; }
+
+    /// <summary>What host 0 publishes of the preceding supersteps while it computes; null for nothing.</summary>
+    [JsonInclude]
+    internal PublishTask? Publish { get; init; }
 }

@@ -16,12 +16,17 @@ public sealed class SimulationEngine
     private readonly LegRunner _legs;
     private readonly Publisher _publisher;
     private readonly FigureReader _figures;
+    private readonly LeadHost _lead;
+    private readonly bool _isDistributed;
 
     // Of the job that was at work last: a program may have a matrix of a gigabyte in its plan, to be read once.
     private KnownSpec? _spec;
 
-    internal SimulationEngine(JobSpecs specs, IEnumerable<ProgramDefinition> programs, IObjectStore store, CheckpointStore checkpoints, LegRunner legs, Publisher publisher, FigureReader figures)
+    internal SimulationEngine(
+        JobSpecs specs, IEnumerable<ProgramDefinition> programs, IObjectStore store, CheckpointStore checkpoints, LegRunner legs,
+        Publisher publisher, FigureReader figures, LeadHost lead, Topology? topology)
     {
+        (_lead, _isDistributed) = (lead, topology is { IsSingleProcess: false });
         (_specs, _programs, _store, _checkpoints, _legs, _publisher, _figures) = (specs, [.. programs], store, checkpoints, legs, publisher, figures);
     }
 
@@ -41,14 +46,22 @@ public sealed class SimulationEngine
         var start = 0L;
         if (spec.From is { } from)
             start = await CopyCheckpointAsync(run, spec, from, cancellationToken);
-        return new SimulationShape(spec.Hosts, start, spec.Plan.Supersteps, spec.Checkpoints.Supersteps, spec.Checkpoints.Seconds, spec.Outputs.Every, spec.Plan.TimeUnit);
+        return new SimulationShape(
+            spec.Hosts, start, spec.Plan.Supersteps, spec.Checkpoints.Supersteps, CheckpointSeconds(spec), spec.Outputs.Every,
+            spec.Plan.TimeUnit)
+        {
+            IsDistributed = _isDistributed,
+        };
     }
 
     /// <summary>Computes a leg on this host.</summary>
     public async Task<LegReport> RunAsync(LegTask leg, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(leg);
-        return await _legs.RunAsync(await SpecOfAsync(leg.JobId, leg.Run, cancellationToken), leg, cancellationToken);
+        var spec = await SpecOfAsync(leg.JobId, leg.Run, cancellationToken);
+        return leg is { IsDistributed: true, Host: 0 }
+            ? await _lead.RunAsync(spec, leg, cancellationToken)
+            : await _legs.RunAsync(spec, leg, null, cancellationToken);
     }
 
     /// <summary>Publishes the outputs of a leg.</summary>
@@ -64,6 +77,10 @@ public sealed class SimulationEngine
 
     /// <summary>What a job has put out after a superstep; -1 for all.</summary>
     public Task<SimulationFigures> ReadFiguresAsync(string jobId, long after, CancellationToken cancellationToken) => _figures.ReadAsync(jobId, after, cancellationToken);
+
+    /// <summary>Seconds between checkpoints. On several instances this is also the length of a task, so the default is longer.</summary>
+    internal double CheckpointSeconds(SimulationSpec spec) =>
+        _isDistributed && spec.HasDefaultCheckpointSeconds ? PeerPolling.TaskDuration.TotalSeconds : spec.Checkpoints.Seconds;
 
     internal async Task<SimulationSpec> ReadAsync(JobSpec spec, CancellationToken cancellationToken) => (await OpenAsync(spec, cancellationToken)).Spec;
 

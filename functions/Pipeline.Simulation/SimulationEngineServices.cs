@@ -15,6 +15,7 @@ internal static class SimulationEngineServices
         .AddSingleton<CheckpointStore>()
         .AddSingleton<LegRunner>()
         .AddSingleton<Publisher>()
+        .AddSingleton<LeadHost>()
         .AddSingleton<FigureReader>()
         .AddSingleton(provider => new SimulationEngine(
             provider.GetRequiredService<JobSpecs>(),
@@ -23,5 +24,7 @@ internal static class SimulationEngineServices
             provider.GetRequiredService<CheckpointStore>(),
             provider.GetRequiredService<LegRunner>(),
             provider.GetRequiredService<Publisher>(),
-            provider.GetRequiredService<FigureReader>()));
+            provider.GetRequiredService<FigureReader>(),
+            provider.GetRequiredService<LeadHost>(),
+            provider.GetService<Topology>()));
 }

@@ -30,7 +30,9 @@ public sealed class SimulationJobKind(SimulationEngine engine) : IJobKind
         [
             $"{read.Ranks:N0} ranks on {read.Hosts:N0} {(read.Hosts == 1 ? "host, messages in memory" : "hosts, messages between hosts via blobs")}",
             $"{supersteps:N0} supersteps{(read.InnerSteps == 1 ? "" : $" of {read.InnerSteps} inner steps")}",
-            read.Checkpoints.Supersteps is { } every ? $"a checkpoint every {every:N0} supersteps" : $"a checkpoint about every {read.Checkpoints.Seconds:0.#} s",
+            read.Checkpoints.Supersteps is { } every
+                ? $"a checkpoint every {every:N0} supersteps"
+                : $"a checkpoint about every {engine.CheckpointSeconds(read):0.#} s",
             $"{outputs:N0} outputs: metrics{(read.Outputs.Fields ? ", fields as Parquet" : "")}{(read.Outputs.Images ? ", images and an animation" : "")}",
         ]);
         return new JobPlan(spec.Kind, spec.Name, $"{read.Program}: {read.Ranks:N0} ranks run {supersteps:N0} supersteps on {read.Hosts:N0} {(read.Hosts == 1 ? "host" : "hosts")}.", [stage], [], read.Plan.Notes);

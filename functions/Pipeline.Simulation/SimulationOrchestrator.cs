@@ -23,6 +23,10 @@ public static class SimulationOrchestrator
     // A leg takes about a second: progress is seen, and what the task hub costs is next to nothing.
     private const double LegSeconds = 1;
 
+    // On several instances a task lasts from one checkpoint to the next, as the next one may not find its state in memory.
+    private const double MaxDistributedSeconds = 3_600;
+    private const double MaxDistributedGrowth = 64;
+
     /// <summary>Runs the job.</summary>
     [Function(Name)]
     public static async Task<JobOutput?> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, SimulationInput job)
@@ -36,6 +40,8 @@ public static class SimulationOrchestrator
             {
                 progress.Show(state);
                 var (next, publish) = Advance(job, state, await ComputeAsync(context, job, state), progress);
+                if (state.Shape.IsDistributed && !next.Done)
+                    (next, publish) = (next with { Unpublished = publish }, null);
                 if (publishing is not null)
                     next = Published(next, await publishing, progress);
                 publishing = publish is null ? null : context.CallActivityAsync<PublishReport>(nameof(SimulationActivities.PublishSimulation), publish, JobOrchestration.Retries);
@@ -72,12 +78,18 @@ public static class SimulationOrchestrator
     {
         var shape = state.Shape;
         var to = Math.Min(state.Superstep + state.Leg, shape.Supersteps);
-        var save = shape.CheckpointEvery is null && state.SinceCheckpoint >= shape.CheckpointSeconds;
+        var save = shape.IsDistributed || (shape.CheckpointEvery is null && state.SinceCheckpoint >= shape.CheckpointSeconds);
         if (shape.CheckpointEvery is { } every && (state.Superstep / every + 1) * every is var next && next <= to)
             (to, save) = (next, true);
-        var leg = new LegTask(job.Id, state.Run, 0, state.Attempt, shape.Start, state.Checkpoint, state.Superstep, to, shape.Supersteps, save);
-        var hosts = Enumerable.Range(0, shape.Hosts).Select(host =>
-            context.CallActivityAsync<LegReport>(nameof(SimulationActivities.RunSupersteps), leg with { Host = host }, JobOrchestration.Retries));
+        var leg = new LegTask(
+            job.Id, state.Run, 0, state.Attempt, shape.Start, state.Checkpoint, state.Superstep, to, shape.Supersteps, save)
+        {
+            IsDistributed = shape.IsDistributed,
+        };
+        var hosts = Enumerable.Range(0, shape.Hosts).Select(host => context.CallActivityAsync<LegReport>(
+            nameof(SimulationActivities.RunSupersteps),
+            leg with { Host = host, Publish = host == 0 ? state.Unpublished : null },
+            JobOrchestration.Retries));
         return (leg, await Task.WhenAll(hosts));
     }
 
@@ -94,7 +106,11 @@ public static class SimulationOrchestrator
         if (Array.Exists(reports, r => r.Superstep != first.Superstep || r.Done != first.Done))
             throw progress.Fail(new JobError($"The hosts ended at different supersteps: {string.Join(", ", reports.Select(r => r.Superstep))}.", Advice: "All ranks must finish in the same superstep: decide based on the result of a collective."));
 
-        var rate = seconds > 0 ? (first.Superstep - state.Superstep) / seconds : 0;
+        // The host that started last has the highest rate, as it did not wait for the others to start.
+        var rate = reports.Max(r => r.Rate) ?? (seconds > 0 ? (first.Superstep - state.Superstep) / seconds : 0);
+        var (duration, growth) = state.Shape.IsDistributed
+            ? (Math.Min(state.Shape.CheckpointSeconds, MaxDistributedSeconds), MaxDistributedGrowth)
+            : (LegSeconds, 8.0);
         var kept = leg.Save || first.Done;
         var next = state with
         {
@@ -102,15 +118,18 @@ public static class SimulationOrchestrator
             Done = first.Done,
             Time = first.Time,
             Rate = rate,
-            Leg = (long)Math.Clamp(rate * LegSeconds, 1, 8.0 * state.Leg),
+            Leg = (long)Math.Clamp(rate * duration, 1, growth * state.Leg),
+            Figures = first.Published?.Figures ?? state.Figures,
             Checkpoint = kept ? first.Superstep : state.Checkpoint,
             Previous = kept ? state.Checkpoint : state.Previous,
             SinceCheckpoint = kept ? 0 : state.SinceCheckpoint + seconds,
             Failures = kept ? 0 : state.Failures,
         };
         var outputs = state.Superstep == state.Shape.Start || first.Superstep / state.Shape.OutputEvery > state.Superstep / state.Shape.OutputEvery;
+        var from = first.Published?.To ?? state.Superstep;
         var publish = kept || outputs
-            ? new PublishTask(job.Id, state.Run, state.Shape.Start, state.Superstep, next.Superstep, next.Done, next.Checkpoint, next.Previous, next.Attempt)
+            ? new PublishTask(
+                job.Id, state.Run, state.Shape.Start, from, next.Superstep, next.Done, next.Checkpoint, next.Previous, next.Attempt)
             : null;
         return (next, publish);
     }

@@ -14,17 +14,25 @@ internal sealed class SimulationProgress(TaskOrchestrationContext context)
     public void Show(SimulationState state)
     {
         var shape = state.Shape;
-        var notes = new List<string> { $"t = {Time(state.Time, shape.TimeUnit)}" };
-        if (state.Rate > 0)
+        var note = Note(state.Time, shape.TimeUnit, state.Rate, state.Done ? null : shape.Supersteps - state.Superstep, state.Figures);
+        _progress = new JobProgress(
+            "simulate", 1, 1, (int)(state.Superstep - shape.Start), (int)(shape.Supersteps - shape.Start), Note: note);
+        context.SetCustomStatus(new JobState(_progress) { LiveRun = shape.IsDistributed ? state.Run : null });
+    }
+
+    /// <summary>The status note: simulated time, speed, remaining time and the latest metrics.</summary>
+    public static string Note(double time, string timeUnit, double rate, long? remainingSupersteps, string? figures)
+    {
+        var notes = new List<string> { $"t = {Time(time, timeUnit)}" };
+        if (rate > 0)
         {
-            notes.Add(string.Create(CultureInfo.InvariantCulture, $"{Number(state.Rate)} supersteps/s"));
-            if (!state.Done)
-                notes.Add($"{Time((shape.Supersteps - state.Superstep) / state.Rate, "s")} left");
+            notes.Add(string.Create(CultureInfo.InvariantCulture, $"{Number(rate)} supersteps/s"));
+            if (remainingSupersteps is { } remaining)
+                notes.Add($"{Time(remaining / rate, "s")} left");
         }
-        if (state.Figures is not null)
-            notes.Add(state.Figures);
-        _progress = new JobProgress("simulate", 1, 1, (int)(state.Superstep - shape.Start), (int)(shape.Supersteps - shape.Start), Note: string.Join(" · ", notes));
-        context.SetCustomStatus(new JobState(_progress));
+        if (figures is not null)
+            notes.Add(figures);
+        return string.Join(" · ", notes);
     }
 
     /// <summary>Shows why the job fails, and gives the exception to end it with.</summary>

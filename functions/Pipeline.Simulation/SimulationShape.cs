@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 
 namespace Pipeline.Simulation;
@@ -12,4 +13,10 @@ namespace Pipeline.Simulation;
 /// <param name="TimeUnit">Of the simulated time.</param>
 /// <param name="Error">Why it cannot run; null where it can.</param>
 public sealed record SimulationShape(
-    int Hosts, long Start, long Supersteps, long? CheckpointEvery = null, double CheckpointSeconds = 30, long OutputEvery = 1, string TimeUnit = "s", JobError? Error = null);
+    int Hosts, long Start, long Supersteps, long? CheckpointEvery = null, double CheckpointSeconds = 30, long OutputEvery = 1,
+    string TimeUnit = "s", JobError? Error = null)
+{
+    /// <summary>Whether tasks may run on any of several instances. Each then ends with a checkpoint, and host 0 publishes.</summary>
+    [JsonInclude]
+    internal bool IsDistributed { get; init; }
+}

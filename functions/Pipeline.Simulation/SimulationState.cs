@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Simulation;
 
 /// <summary>How far a simulation is: all that its orchestration carries from one history to the next.</summary>
@@ -37,4 +39,8 @@ public sealed record SimulationState(string Run, SimulationShape Shape, long Sup
 
     /// <summary>Whether the program has come to its end.</summary>
     public bool Done { get; init; }
+
+    /// <summary>What host 0 publishes during its next task; null for nothing.</summary>
+    [JsonInclude]
+    internal PublishTask? Unpublished { get; init; }
 }

@@ -14,14 +14,12 @@ internal static class Blobs
 
     /// <summary>Removes the blobs below a folder whose paths come before <paramref name="before"/> in ordinal order, all where that is
     /// null; but for those below <paramref name="keep"/>.</summary>
-    public static async Task RemoveAsync(this IObjectStore store, string folder, string? before, CancellationToken cancellationToken, string? keep = null)
+    public static Task RemoveAsync(
+        this IObjectStore store, string folder, string? before, CancellationToken cancellationToken, string? keep = null)
     {
-        await foreach (var blob in store.ListAsync(JobFiles.Container, folder, cancellationToken))
-        {
-            if (before is not null && string.CompareOrdinal(blob.Path, before) >= 0)
-                return;
-            if (keep is null || !blob.Path.StartsWith(keep, StringComparison.Ordinal))
-                await store.DeleteAsync(JobFiles.Container, blob.Path, cancellationToken);
-        }
+        var blobs = store.ListAsync(JobFiles.Container, folder, cancellationToken)
+            .TakeWhile(blob => before is null || string.CompareOrdinal(blob.Path, before) < 0)
+            .Where(blob => keep is null || !blob.Path.StartsWith(keep, StringComparison.Ordinal));
+        return store.DeleteAllAsync(blobs, cancellationToken);
     }
 }

@@ -15,11 +15,29 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
     {
         string? shown = null;
         foreach (var superstep in Outputs(spec, task))
-            shown = await PublishAsync(spec, task, superstep, cancellationToken) ?? shown;
+        {
+            var row = await TryPublishAsync(spec, task, superstep, cancellationToken) ?? throw new InvalidDataException(
+                $"The output of superstep {superstep} from a host is missing or corrupt "
+                    + $"(jobs/{SimulationFiles.Output(task.JobId, task.Run, superstep)}).");
+            shown = Shown(row) ?? shown;
+        }
         if (task.Checkpoint > 0)
             await checkpoints.AnnounceAsync(task.JobId, new CheckpointStore.CheckpointNote(task.Run, spec.Program, task.Checkpoint, spec.InnerSteps), cancellationToken);
         await RemoveAsync(task, cancellationToken);
         return new PublishReport(shown, task.Done ? await FinishAsync(spec, task, cancellationToken) : null);
+    }
+
+    /// <summary>Publishes outputs while the hosts compute, up to the first that not all of them have written yet.</summary>
+    public async Task<PublishedOutputs> PublishAvailableAsync(SimulationSpec spec, PublishTask task, CancellationToken cancellationToken)
+    {
+        var published = new PublishedOutputs(task.From, null);
+        foreach (var superstep in Outputs(spec, task))
+        {
+            if (await TryPublishAsync(spec, task, superstep, cancellationToken) is not { } row)
+                break;
+            published = new PublishedOutputs(superstep, Shown(row));
+        }
+        return published;
     }
 
     public async Task<string?> FindFrameAsync(string job, int number, CancellationToken cancellationToken)
@@ -44,19 +62,21 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
             yield return task.To;
     }
 
-    // The figures are written last, so where they are, all is done.
-    private async Task<string?> PublishAsync(SimulationSpec spec, PublishTask task, long superstep, CancellationToken cancellationToken)
+    // Returns null if a host's part is missing or corrupt. The parts are deleted last, so without them the metrics may already be there.
+    private async Task<FigureRow?> TryPublishAsync(
+        SimulationSpec spec, PublishTask task, long superstep, CancellationToken cancellationToken)
     {
         var figuresPath = SimulationFiles.Figures(task.JobId, task.Run, superstep);
-        if (await store.TryReadAsync(figuresPath, cancellationToken) is { } json)
-            return Shown(JsonSerializer.Deserialize<FigureRow>(json, StoredJson.Options)!);
+        var paths = Enumerable.Range(0, spec.Hosts).Select(host => SimulationFiles.Output(task.JobId, task.Run, superstep, host)).ToList();
         var parts = new List<Snapshot>();
-        for (var host = 0; host < spec.Hosts; host++)
+        foreach (var path in paths)
         {
-            var path = SimulationFiles.Output(task.JobId, task.Run, superstep, host);
-            parts.Add(await store.TryReadAsync(path, cancellationToken) is { } bytes && SnapshotFormat.Read(bytes) is { } part
-                ? part
-                : throw new InvalidDataException($"The output of superstep {superstep} from host {host} is missing or corrupt (jobs/{path})."));
+            if (await store.TryReadAsync(path, cancellationToken) is not { } bytes || SnapshotFormat.Read(bytes) is not { } part)
+            {
+                var json = await store.TryReadAsync(figuresPath, cancellationToken);
+                return json is null ? null : JsonSerializer.Deserialize<FigureRow>(json, StoredJson.Options);
+            }
+            parts.Add(part);
         }
         var snapshot = Snapshot.Join(parts);
         if (spec.Outputs.Fields)
@@ -66,8 +86,8 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
         var figures = Diagnostics.Combine([.. snapshot.Figures.Values]);
         var row = new FigureRow(superstep * spec.InnerSteps, snapshot.Time, [.. figures.Select(f => f.Key)], [.. figures.Select(f => f.Value)]);
         await store.WriteAsync(figuresPath, JsonSerializer.SerializeToUtf8Bytes(row, StoredJson.Options), cancellationToken);
-        await store.RemoveAsync(SimulationFiles.Output(task.JobId, task.Run, superstep), null, cancellationToken);
-        return Shown(row);
+        await Task.WhenAll(paths.Select(path => store.DeleteAsync(JobFiles.Container, path, cancellationToken)));
+        return row;
     }
 
     private static string? Shown(FigureRow row) => row.Names.Count == 0 ? null
@@ -128,6 +148,8 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
         // Tried again after a failure, this must find the figures: they and the last checkpoint stay.
         foreach (var folder in new[] { SimulationFiles.Outputs(job, run), SimulationFiles.Messages(job, run), SimulationFiles.Stopped(job, run) })
             await store.RemoveAsync(folder, null, cancellationToken);
+        await store.RemoveAsync(SimulationFiles.Started(job, run), null, cancellationToken);
+        await store.DeleteAsync(JobFiles.Container, LiveProgress.PathOf(new JobRun(job, run)), cancellationToken);
         var names = rows.Count == 0 ? [] : rows[0].Names;
         return new JobOutput([new("step", "BIGINT"), new("time", "DOUBLE"), .. names.Select(n => new ResultColumn(n, "DOUBLE"))],
             JobFiles.Results, [written.Path], 1, rows.Count, written.Length, new Dictionary<string, long>(), artifacts.Count == 0 ? null : artifacts);

@@ -15,8 +15,15 @@ internal static class SimulationFiles
 
     public static string Stopped(string job, string run) => $"{JobFiles.Work(job, run)}stopped/";
 
-    /// <summary>Says that a host of an attempt has stopped, so that others need not wait for its messages.</summary>
-    public static string Stopped(string job, string run, int attempt) => string.Create(CultureInfo.InvariantCulture, $"{Stopped(job, run)}{attempt:D4}");
+    /// <summary>Marks that a host has stopped. It names the superstep, so that a late duplicate does not stop later tasks.</summary>
+    public static string Stopped(LegTask leg) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Stopped(leg.JobId, leg.Run)}{leg.Attempt:D4}-{leg.From:D12}");
+
+    public static string Started(string job, string run) => $"{JobFiles.Work(job, run)}started/";
+
+    /// <summary>Marks that a host has started in an attempt.</summary>
+    public static string Started(string job, string run, int attempt, int host) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Started(job, run)}{attempt:D4}-{host:D4}");
 
     /// <summary>The versions of the files that the run's parameters name.</summary>
     public static string Inputs(string job, string run) => $"{JobFiles.Work(job, run)}inputs.json";

@@ -32,6 +32,9 @@ public sealed record SimulationSpec(
     /// <summary>The most hosts.</summary>
     public const int MaxHosts = 256;
 
+    /// <summary>Whether the spec sets no checkpoint interval in seconds.</summary>
+    internal bool HasDefaultCheckpointSeconds { get; private init; }
+
     internal sealed class Fields(SpecTable table, IReadOnlyCollection<ProgramDefinition> programs)
     {
         public readonly SpecField<string?> Program = table.Choice("program", [.. programs.Select(p => p.Name).Order(StringComparer.Ordinal)], "The program.", required: true);
@@ -72,7 +75,7 @@ public sealed record SimulationSpec(
         var from = reader.Read(fields.From);
         if (from is not null && JobId.Fault(from) is { } fault)
             reader.Fault("from", fault);
-        var checkpoints = CheckpointSpec.Read(reader.Read(fields.Checkpoints), inner);
+        var checkpoints = CheckpointSpec.Read(reader.Read(fields.Checkpoints), inner, out var hasDefaultSeconds);
         var timeout = reader.Read(fields.PeerTimeout);
         var parameters = reader.SectionOrEmpty("parameters");
         ProgramPlan? plan = null;
@@ -83,7 +86,12 @@ public sealed record SimulationSpec(
         }
         var outputs = OutputSpec.Read(reader.Read(fields.Outputs), inner, plan);
         reader.End();
-        return faults.Count == 0 ? new SimulationSpec(program!, ranks, hosts, inner, from, checkpoints, outputs, TimeSpan.FromSeconds(timeout), plan!) : throw new SpecException(faults);
+        if (faults.Count > 0)
+            throw new SpecException(faults);
+        return new SimulationSpec(program!, ranks, hosts, inner, from, checkpoints, outputs, TimeSpan.FromSeconds(timeout), plan!)
+        {
+            HasDefaultCheckpointSeconds = hasDefaultSeconds,
+        };
     }
 
     /// <summary>The ranks of a host: the first and how many.</summary>
