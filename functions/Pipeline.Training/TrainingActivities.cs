@@ -45,7 +45,8 @@ public sealed class TrainingActivities(
         await workspace.WriteIndexAsync(run, token);
         var job = await workspace.OpenAsync(run, token);
         await state.WriteAsync(run.Checkpoint(0), (await pretrained.StartAsync(job, token)).ToBytes(), token);
-        return TrainingShape.Of(job.Plan).With(job.Index);
+        var isDistributed = job.IsSynchronous && workspace.Topology is { IsSingleProcess: false };
+        return TrainingShape.Of(job.Plan).With(job.Index) with { IsDistributed = isDistributed };
     }, TrainingShape.Failed, cancellationToken);
 
     private async Task PlanTrialAsync(JobRun run, CancellationToken cancellationToken)
@@ -58,7 +59,16 @@ public sealed class TrainingActivities(
     /// <summary>A worker's share of a round.</summary>
     [Function(nameof(TrainRound))]
     public Task<RoundReport> TrainRound([ActivityTrigger] RoundTask task, CancellationToken cancellationToken) =>
-        GuardAsync(task.Run, task.ToString(), token => rounds.TrainAsync(task, token), error => new RoundReport(Error: error), cancellationToken);
+        GuardAsync(task.Run, task.ToString(), token => TrainAsync(task, token), error => new RoundReport(Error: error), cancellationToken);
+
+    private async Task<RoundReport> TrainAsync(RoundTask task, CancellationToken cancellationToken)
+    {
+        var round = task.Round;
+        await using var progress = task is { IsDistributed: true, Worker: 0, Rounds: > 1 }
+            ? new LiveProgress(store, time, task.Run, () => new LiveProgress.Update(Volatile.Read(ref round)), cancellationToken)
+            : null;
+        return await rounds.TrainAsync(task, reached => Volatile.Write(ref round, reached), cancellationToken);
+    }
 
     /// <summary>Adds contributions up.</summary>
     [Function(nameof(ReduceRound))]

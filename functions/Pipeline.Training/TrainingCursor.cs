@@ -42,16 +42,23 @@ public sealed record TrainingCursor(
 
     internal JobRun JobRun => new(JobId, Run);
 
-    internal RoundTask Task(int worker) => new(JobId, Run, Round, worker, Workers, WorkersBefore, ChangedAt);
+    internal RoundTask Task(int worker) => new(JobId, Run, Round, worker, Workers, WorkersBefore, ChangedAt)
+    {
+        IsDistributed = Shape.IsDistributed,
+        IsRetry = Pace.Timeouts > 0,
+    };
 
-    /// <summary>The rounds of the next leg: it ends with the epoch, and at a checkpoint, behind which nobody has to go back.</summary>
+    /// <summary>
+    /// The rounds of the next leg: it ends with the epoch, and at a checkpoint, behind which nobody has to go back. On several instances it
+    /// spans checkpoints, unless the number of workers is to change at one.
+    /// </summary>
     internal int Leg()
     {
-        if (Shape.Strategy.Type != StrategySpec.Synchronous)
+        if (Shape.Strategy.Type != StrategySpec.Synchronous || (Shape.IsDistributed && Round < Pace.TryAt))
             return 1;
         var toEpoch = Shape.RoundsPerEpoch - (Round % Shape.RoundsPerEpoch);
         var toCheckpoint = Shape.CheckpointEvery - (Round % Shape.CheckpointEvery);
-        return Math.Min(Pace.Leg, Math.Min(toEpoch, toCheckpoint));
+        return Math.Min(Pace.Leg, Shape.IsDistributed && Wanted is null ? toEpoch : Math.Min(toEpoch, toCheckpoint));
     }
 
     /// <summary>Takes over another number of workers, where a checkpoint allows it.</summary>

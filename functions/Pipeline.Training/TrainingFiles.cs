@@ -18,6 +18,10 @@ internal static class TrainingFiles
 
         public string Checkpoints => $"{run.Folder}checkpoints/";
 
+        public string Rounds => $"{run.Folder}rounds/";
+
+        public string AllResiduals => $"{run.Folder}residuals/";
+
         public string Epochs => $"{run.Folder}epochs/";
 
         public string Data(int task) => string.Create(CultureInfo.InvariantCulture, $"{run.Whole.Folder}data/{task:D5}.bin");
@@ -26,13 +30,17 @@ internal static class TrainingFiles
 
         public string Checkpoint(int round) => string.Create(CultureInfo.InvariantCulture, $"{run.Checkpoints}{round:D8}.bin");
 
-        public string Round(int round) => string.Create(CultureInfo.InvariantCulture, $"{run.Folder}rounds/{round:D8}/");
+        public string Round(int round) => string.Create(CultureInfo.InvariantCulture, $"{run.Rounds}{round:D8}/");
+
+        /// <summary>Marks that a worker of the tasks that began at this round has stopped, so that the others stop too.</summary>
+        public string Stopped(int round) => $"{run.Round(round)}stopped";
 
         public string Contribution(int round, int worker, int workers) => string.Create(CultureInfo.InvariantCulture, $"{run.Round(round)}{worker:D4}-of-{workers}.bin");
 
         public string Reduced(int round, int level, int index) => string.Create(CultureInfo.InvariantCulture, $"{run.Round(round)}sum-{level}-{index:D4}.bin");
 
-        public string Residuals(int worker, int workers) => string.Create(CultureInfo.InvariantCulture, $"{run.Folder}residuals/{worker:D4}-of-{workers}/");
+        public string Residuals(int worker, int workers) =>
+            string.Create(CultureInfo.InvariantCulture, $"{run.AllResiduals}{worker:D4}-of-{workers}/");
 
         public string Residual(int round, int worker, int workers) => string.Create(CultureInfo.InvariantCulture, $"{run.Residuals(worker, workers)}{round:D8}.bin");
 

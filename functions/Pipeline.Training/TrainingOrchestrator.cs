@@ -61,7 +61,9 @@ public static class TrainingOrchestrator
                 if (search is not null)
                 {
                     search = search.After(at);
-                    at = search.Trials[search.Trial] with { EpochStartedAt = context.CurrentUtcDateTime };
+                    // Too few slots affect all trials alike.
+                    var trial = search.Trials[search.Trial];
+                    at = trial with { EpochStartedAt = context.CurrentUtcDateTime, Pace = trial.Pace with { Timeouts = at.Pace.Timeouts } };
                 }
             }
             if (at.Failed is { } error)
@@ -103,7 +105,9 @@ public static class TrainingOrchestrator
         {
             var started = Check(await context.CallActivityAsync<TrainingShape>(nameof(TrainingActivities.StartTraining), of, JobOrchestration.Retries), s => s.Error, progress);
             var now = context.CurrentUtcDateTime;
-            return new TrainingCursor(of.JobId, of.Run, started, now, now, started.Workers, started.Workers, 0, null, 0, new RoundReport(), new RoundReport(), 0, 0, null, new Pace());
+            return new TrainingCursor(
+                of.JobId, of.Run, started, now, now, started.Workers, started.Workers, 0, null, 0,
+                new RoundReport(), new RoundReport(), 0, 0, null, started.IsDistributed ? Pace.FirstDistributed : new Pace());
         }
     }
 
@@ -152,7 +156,10 @@ public static class TrainingOrchestrator
             Epoch = at.Epoch.Add(sum),
             OrchestrationMs = at.OrchestrationMs + (overhead * 1000),
             LeftOut = at.LeftOut + participants.Count - done.Count,
-            Pace = at.Pace.After(rounds, reached, seconds, overhead, at.Round + reached),
+            Pace = at.Shape.IsDistributed
+                ? at.Pace.AfterDistributed(
+                    rounds, reports.Exists(r => r.TimedOut), reports.Min(r => r.Milliseconds()) / 1000, at.Round + reached)
+                : at.Pace.After(rounds, reached, seconds, overhead, at.Round + reached),
         };
     }
 

@@ -40,7 +40,10 @@ internal sealed class TrainingProgress(TaskOrchestrationContext context)
             note.Add(string.Create(CultureInfo.InvariantCulture, $"validation {last.Loss:0.0000}"));
             note.Add($"{shape.Metric} {Metrics.Show(shape.Metric, last.Metrics[shape.Metric])}");
         }
-        Show(new JobProgress("train", 3, Stages, at.Round, shape.Rounds, shape.Samples, shape.BytesRead, string.Join(" · ", note)));
+        if (at.Pace.Timeouts > 1)
+            note.Add($"slow: {at.Workers} workers cannot run at once; use fewer, or add activity slots");
+        _progress = new JobProgress("train", 3, Stages, at.Round, shape.Rounds, shape.Samples, shape.BytesRead, string.Join(" · ", note));
+        context.SetCustomStatus(new JobState(_progress) { LiveRun = shape.IsDistributed ? at.Run : null });
     }
 
     public void Publishing() => Show(_progress with { Stage = "publish", StageNumber = 4 });

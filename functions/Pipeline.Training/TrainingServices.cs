@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pipeline.Jobs;
 using Pipeline.Sql;
+using Pipeline.Storage;
 
 namespace Pipeline.Training;
 
@@ -18,7 +19,13 @@ public static class TrainingServices
             .AddSingleton<SampleSourceBuilder>()
             .AddSingleton<SamplePreparer>()
             .AddSingleton<SampleStore>()
-            .AddSingleton<TrainingWorkspace>()
+            .AddSingleton(provider => new TrainingWorkspace(
+                provider.GetRequiredService<JobPlans>(),
+                provider.GetRequiredService<TrainingPrograms>(),
+                provider.GetRequiredService<IObjectStore>())
+            {
+                Topology = provider.GetService<Topology>(),
+            })
             .AddSingleton<TrainingBlobs>()
             .AddSingleton<WarmWorkers>()
             .AddSingleton<Postbox>()

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 
 namespace Pipeline.Training;
@@ -38,6 +39,13 @@ public sealed record TrainingShape(
 
     /// <summary>By what the epoch is chosen that counts: the loss or a metric. Null where it is the last one, and trainings are compared by its loss.</summary>
     public string? Judged { get; init; }
+
+    /// <summary>
+    /// Whether synchronous workers may run on any of several instances. Their tasks then span checkpoints and end with one, and they wait
+    /// for a worker that is late or redelivered.
+    /// </summary>
+    [JsonInclude]
+    internal bool IsDistributed { get; init; }
 
     /// <summary>No training, for a reason.</summary>
     public static TrainingShape Failed(JobError error) => new(0, new StrategySpec(), 0, 0, 0, 1, 0, "", Error: error);

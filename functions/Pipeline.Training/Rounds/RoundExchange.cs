@@ -1,4 +1,5 @@
 using System.Numerics.Tensors;
+using Pipeline.Jobs;
 
 namespace Pipeline.Training;
 
@@ -10,7 +11,12 @@ public sealed class RoundExchange(TrainingBlobs state, Postbox postbox, TimeProv
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Plateau = TimeSpan.FromMilliseconds(50);
+
+    // On several instances. A worker that has started and falls silent is redelivered within a minute, and then repeats its rounds.
+    private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RetryStartTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan FirstRemotePause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Sends a worker's contribution to a round.</summary>
     internal async Task SendAsync(
@@ -68,8 +74,10 @@ public sealed class RoundExchange(TrainingBlobs state, Postbox postbox, TimeProv
 
     /// <summary>All of a round, as soon as all have contributed; null where somebody is not heard of for too long. Some workers add up what
     /// others sent, where they are many.</summary>
-    internal async Task<IReadOnlyList<Piece>?> ReceiveAsync(TrainingJob job, RoundTask task, WriteBehind writes, Meter meter, CancellationToken cancellationToken)
+    internal async Task<IReadOnlyList<Piece>?> ReceiveAsync(
+        TrainingJob job, RoundTask first, int round, WriteBehind writes, Meter meter, CancellationToken cancellationToken)
     {
+        var task = first with { Round = round };
         var levels = RoundTree.Levels(task.WorkersAt(task.Round)).Count;
         var (number, rest) = (task.Worker, 0);
         for (var level = 1; level < levels; level++)
@@ -86,32 +94,62 @@ public sealed class RoundExchange(TrainingBlobs state, Postbox postbox, TimeProv
 
         async Task<IReadOnlyList<Piece>?> AllAsync(IReadOnlyList<RoundTask> tasks, int level)
         {
-            var found = await meter.WaitAsync(() => Task.WhenAll(tasks.Select(t => WaitAsync(t, level, meter, cancellationToken))));
+            // The others' writes take as long as this worker's, so an earlier read would find nothing.
+            if (task.IsDistributed)
+                await writes.EndAsync();
+            var found = await meter.WaitAsync(
+                () => Task.WhenAll(tasks.Select(t => WaitAsync(t, first.Round, level, meter, cancellationToken))));
             return found.Contains(null) ? null : [.. found.SelectMany(p => p!)];
         }
     }
 
-    private async Task<IReadOnlyList<Piece>?> WaitAsync(RoundTask task, int level, Meter meter, CancellationToken cancellationToken)
+    /// <summary>Notifies the workers that run with this one that it has stopped. Only on several instances do they wait for long.</summary>
+    internal Task StopAsync(RoundTask first, CancellationToken cancellationToken) =>
+        first is { IsDistributed: true, Rounds: > 1 }
+            ? state.WriteAsync(first.Run.Stopped(first.Round), [1], cancellationToken)
+            : Task.CompletedTask;
+
+    private static TimeSpan Timeout(RoundTask task, int firstRound)
     {
-        var (path, started, looked, pause) = (RoundTree.Path(task, level), time.GetTimestamp(), time.GetTimestamp(), FirstPause);
+        if (!task.IsDistributed)
+            return Patience;
+        // A contribution to the first round may be left from the task before; only one to the second proves that a worker has started.
+        return task.Round > firstRound + 1 ? RecoveryTimeout : task.IsRetry ? RetryStartTimeout : PeerPolling.StartTimeout;
+    }
+
+    private async Task<IReadOnlyList<Piece>?> WaitAsync(
+        RoundTask task, int firstRound, int level, Meter meter, CancellationToken cancellationToken)
+    {
+        var (path, timeout) = (RoundTree.Path(task, level), Timeout(task, firstRound));
+        var (started, stopChecked, pause) = (time.GetTimestamp(), time.GetTimestamp(), task.IsDistributed ? FirstRemotePause : FirstPause);
+        if (!task.IsDistributed)
+            await WaitForPostAsync(path, pause, cancellationToken);
         while (true)
         {
-            // Asked for before looking, so that nothing can come in between.
-            var arrival = postbox.Arrival;
-            if (postbox.Find(path) is { } posted)
-                return posted;
-            if (time.GetElapsedTime(looked) >= pause)
+            var waited = time.GetElapsedTime(started);
+            if (await FindAsync(task, level, meter, cancellationToken) is { } found)
+                return found;
+            if (waited >= timeout)
+                return null;
+            if (task.IsDistributed && time.GetElapsedTime(stopChecked) > PeerPolling.StopCheckInterval)
             {
-                if (await FindAsync(task, level, meter, cancellationToken) is { } found)
-                    return found;
-                if (time.GetElapsedTime(started) >= Patience)
+                stopChecked = time.GetTimestamp();
+                if (await state.ExistsAsync(task.Run.Stopped(firstRound), cancellationToken))
                     return null;
-                looked = time.GetTimestamp();
-                pause = pause * 1.5 < LongestPause ? pause * 1.5 : LongestPause;
             }
-            await Task.WhenAny(arrival, Task.Delay(pause, time, cancellationToken));
-            cancellationToken.ThrowIfCancellationRequested();
+            await WaitForPostAsync(path, pause, cancellationToken);
+            pause = PeerPolling.NextPause(pause, waited, Plateau);
         }
+    }
+
+    // Returns after the pause, or earlier if a worker on this instance posts to the path.
+    private async Task WaitForPostAsync(string path, TimeSpan pause, CancellationToken cancellationToken)
+    {
+        Task? elapsed = null;
+        // The arrival is taken before the check, so that no post falls between the two.
+        for (var arrival = postbox.Arrival; postbox.Find(path) is null && elapsed is not { IsCompleted: true }; arrival = postbox.Arrival)
+            await Task.WhenAny(arrival, elapsed ??= Task.Delay(pause, time, cancellationToken));
+        cancellationToken.ThrowIfCancellationRequested();
     }
 
     // Nobody who sends to a round still asks for what was sent two rounds before: he has had all of the last one from those who had.
@@ -136,7 +174,7 @@ public sealed class RoundExchange(TrainingBlobs state, Postbox postbox, TimeProv
             return;
         }
         var old = task.Round - (2 * job.Spec.CheckpointEvery) - 2;
-        if (old >= 0)
+        if (old >= 0 && !task.IsDistributed)
             await state.DeleteAsync(run.Residual(old, task.Worker, task.WorkersAt(old)), cancellationToken);
     }
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 
 namespace Pipeline.Training;
@@ -19,6 +20,10 @@ public sealed record RoundReport(
     long Samples = 0, double Loss = 0, double ComputeMs = 0, double ExchangeMs = 0, double WaitMs = 0, long BytesSent = 0, long BytesReceived = 0, int Rebuilt = 0,
     JobError? Error = null, int Rounds = 1, RoundReport? Last = null)
 {
+    /// <summary>Whether the worker stopped waiting for another.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool TimedOut { get; init; }
+
     /// <summary>The sum of two reports of the same rounds; the first error wins.</summary>
     public RoundReport Add(RoundReport other) => new(
         Samples + other.Samples, Loss + other.Loss, ComputeMs + other.ComputeMs, ExchangeMs + other.ExchangeMs, WaitMs + other.WaitMs,

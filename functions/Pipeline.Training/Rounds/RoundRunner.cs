@@ -7,39 +7,65 @@ namespace Pipeline.Training;
 public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state, RoundExchange exchange, SampleStore samples, WarmWorkers warm)
 {
     /// <summary>Runs a worker's share of a round, or of several as long as it hears of the others, and leaves its contributions.</summary>
-    public async Task<RoundReport> TrainAsync(RoundTask task, CancellationToken cancellationToken)
+    public Task<RoundReport> TrainAsync(RoundTask task, CancellationToken cancellationToken) =>
+        TrainAsync(task, _ => { }, cancellationToken);
+
+    /// <summary>Runs a worker's rounds, and reports the number of each further one to <paramref name="progress"/>.</summary>
+    internal async Task<RoundReport> TrainAsync(RoundTask task, Action<int> progress, CancellationToken cancellationToken)
     {
         var (job, meter) = (await workspace.OpenAsync(task.Run, cancellationToken), new Meter());
         var worker = warm.Take(task.Run, task.Worker) ?? new WarmWorker();
         try
         {
-            await using WriteBehind writes = new(meter), checkpoints = new(meter);
+            await using WriteBehind writes = new(meter), checkpoints = new(meter), cleanup = new(meter);
+            if (task is { IsDistributed: true, Worker: 0 } && (task.Rounds > 1 || task.Round % job.Spec.CheckpointEvery == 0))
+            {
+                await cleanup.AddAsync(async () =>
+                {
+                    await RoundCleanup.RunAsync(state, job, task.Round, cancellationToken);
+                    return 0;
+                });
+            }
             var replica = await BringToAsync(job, worker, task, task.Round, meter, cancellationToken);
             var (low, high) = SlicesOf(job, task.Worker, task.WorkersAt(task.Round));
             await LoadAsync(job, worker, low, high, cancellationToken);
             var (sum, last, at) = (new RoundReport(), new RoundReport(), task);
-            while (true)
+            // The next task may run on another instance. With a checkpoint after the last round, it has no rounds to replay.
+            var (end, endsWithCheckpoint, timedOut) = (task.Round + task.Rounds, task is { IsDistributed: true, Rounds: > 1 }, false);
+            while (at.Round < end)
             {
                 if (job.IsSynchronous && at.Worker == 0 && at.Round > 0 && at.Round % job.Spec.CheckpointEvery == 0)
-                    await CheckpointAsync(job, replica.State(), checkpoints, cancellationToken);
+                    await CheckpointAsync(job, task, replica.State(), checkpoints, cancellationToken);
                 var pieces = meter.Compute(() => RoundCompute.Contribute(job, replica, worker, low, high, cancellationToken));
                 EnsureFinite(job, at.Round, pieces);
                 (sum, last) = (sum.Add(last), new RoundReport((long)Math.Round(pieces.Sum(p => p.Weight)), pieces.Sum(p => p.Loss)));
                 await exchange.SendAsync(job, at, worker, pieces, writes, meter, cancellationToken);
-                if (at.Round == task.Round + task.Rounds - 1 || await exchange.ReceiveAsync(job, at, writes, meter, cancellationToken) is not { } all)
+                if (at.Round == end - 1 && !endsWithCheckpoint)
                     break;
+                if (await exchange.ReceiveAsync(job, task, at.Round, writes, meter, cancellationToken) is not { } all)
+                {
+                    timedOut = true;
+                    await exchange.StopAsync(task, cancellationToken);
+                    break;
+                }
                 meter.Compute(() => RoundCompute.Advance(job, replica, all));
                 at = at with { Round = at.Round + 1 };
+                progress(at.Round);
             }
+            if (at.Round == end && task.Worker == 0)
+                await CheckpointAsync(job, task, replica.State(), checkpoints, cancellationToken);
             await writes.EndAsync();
             await checkpoints.EndAsync();
+            await cleanup.EndAsync();
             warm.Return(task.Run, task.Worker, worker);
-            return sum.Add(meter.Report) with { Rounds = at.Round - task.Round + 1, Last = last };
+            return sum.Add(meter.Report) with { Rounds = Math.Min(at.Round + 1, end) - task.Round, Last = last, TimedOut = timedOut };
         }
-        catch
+        catch (Exception e)
         {
             // What was interrupted halfway is in no state that could be relied on.
             worker.Dispose();
+            if (TrainingFaults.Describe(e, task.ToString()) is not null)
+                await exchange.StopAsync(task, cancellationToken);
             throw;
         }
     }
@@ -90,7 +116,8 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
     {
         var replica = worker.Replica;
         // A replica of a strategy that averages has gone its own way in its last round.
-        if (replica is null || replica.Round > round || !job.IsSynchronous)
+        // One that is more than a round behind has missed tasks that ran elsewhere, and their rounds may be deleted.
+        if (replica is null || replica.Round > round || replica.Round < round - 1 || !job.IsSynchronous)
         {
             if (replica is null)
                 meter.Rebuilt++;
@@ -171,10 +198,14 @@ public sealed class RoundRunner(TrainingWorkspace workspace, TrainingBlobs state
         Task<IReadOnlyList<Piece>?> FindAsync() => meter.ExchangeAsync(() => exchange.FindAsync(task, 0, meter, cancellationToken));
     }
 
-    private Task CheckpointAsync(TrainingJob job, TrainState checkpoint, WriteBehind checkpoints, CancellationToken cancellationToken) => checkpoints.AddAsync(async () =>
+    private Task CheckpointAsync(
+        TrainingJob job, RoundTask task, TrainState checkpoint, WriteBehind writes,
+        CancellationToken cancellationToken) => writes.AddAsync(async () =>
     {
         var (run, round, every) = (job.Run, checkpoint.Round, job.Spec.CheckpointEvery);
         await state.WriteAsync(run.Checkpoint(round), checkpoint.ToBytes(), cancellationToken);
+        if (task.IsDistributed)
+            return 0; // See RoundCleanup.
         // Workers that are behind, or find this one damaged, go by the checkpoint before, which needs the rounds since.
         await state.DeleteAsync(run.Checkpoint(round - (2 * every)), cancellationToken);
         for (var old = Math.Max(0, round - (2 * every)); old < round - every; old++)

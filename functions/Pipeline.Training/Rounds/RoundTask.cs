@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 
 namespace Pipeline.Training;
@@ -23,4 +24,12 @@ public sealed record RoundTask(string JobId, string JobRun, int Round, int Worke
 
     /// <inheritdoc/>
     public override string ToString() => Rounds == 1 ? $"round {Round}/worker {Worker}" : $"rounds {Round} to {Round + Rounds - 1}/worker {Worker}";
+
+    /// <inheritdoc cref="TrainingShape.IsDistributed"/>
+    [JsonInclude]
+    internal bool IsDistributed { get; init; }
+
+    /// <summary>Whether workers timed out in their last task of several rounds. They then wait less for each other to start.</summary>
+    [JsonInclude]
+    internal bool IsRetry { get; init; }
 }

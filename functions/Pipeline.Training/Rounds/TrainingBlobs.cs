@@ -53,11 +53,14 @@ public sealed class TrainingBlobs(IObjectStore store)
     internal Task DeleteAsync(string path, CancellationToken cancellationToken) => store.DeleteAsync(JobFiles.Container, path, cancellationToken);
 
     /// <summary>Removes what a later checkpoint has made superfluous.</summary>
-    internal async Task RemoveAsync(string prefix, CancellationToken cancellationToken)
-    {
-        await foreach (var blob in store.ListAsync(JobFiles.Container, prefix, cancellationToken))
-            await store.DeleteAsync(JobFiles.Container, blob.Path, cancellationToken);
-    }
+    internal Task RemoveAsync(string prefix, CancellationToken cancellationToken) => RemoveAsync(prefix, _ => true, cancellationToken);
+
+    /// <summary>Removes the blobs below a prefix whose paths match.</summary>
+    internal Task RemoveAsync(string prefix, Predicate<string> match, CancellationToken cancellationToken) => store.DeleteAllAsync(
+        store.ListAsync(JobFiles.Container, prefix, cancellationToken).Where(blob => match(blob.Path)), cancellationToken);
+
+    internal async Task<bool> ExistsAsync(string path, CancellationToken cancellationToken) =>
+        await store.FindAsync(JobFiles.Container, path, cancellationToken) is not null;
 
     private Task<byte[]?> ReadAsync(string path, CancellationToken cancellationToken) => store.TryReadAllAsync(JobFiles.Container, path, cancellationToken);
 

@@ -10,6 +10,9 @@ public sealed class TrainingWorkspace(JobPlans plans, TrainingPrograms programs,
 {
     private readonly ClassicLru<JobRun, TrainingJob> _jobs = new(capacity: 16);
 
+    /// <summary>Where the app runs; null if unknown.</summary>
+    internal Topology? Topology { get; init; }
+
     /// <summary>Puts what the tasks made of their rows together.</summary>
     /// <exception cref="TrainingException">There are too few samples.</exception>
     public async Task<DataIndex> WriteIndexAsync(JobRun run, CancellationToken cancellationToken)
