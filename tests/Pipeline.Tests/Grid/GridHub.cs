@@ -20,15 +20,17 @@ internal sealed class GridHub : IAsyncDisposable
 {
     private const string Job = "job";
 
-    private readonly FakeTimeProvider _time = new(GridRuns.Start);
+    private readonly FakeTimeProvider _time;
     private readonly ServiceProvider _services;
     private readonly int _runs;
 
     /// <param name="settings">Settings of the app.</param>
     /// <param name="runs">How often each activity runs: a task hub may run one again.</param>
-    public GridHub(IReadOnlyDictionary<string, string?>? settings = null, int runs = 1)
+    /// <param name="other">The instance whose store and clock this one shares; null for its own.</param>
+    public GridHub(IReadOnlyDictionary<string, string?>? settings = null, int runs = 1, GridHub? other = null)
     {
-        (_runs, Store) = (runs, new MemoryStore(_time));
+        _time = other?._time ?? new FakeTimeProvider(GridRuns.Start);
+        (_runs, Store) = (runs, other?.Store ?? new MemoryStore(_time));
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(settings ?? new Dictionary<string, string?>()).Build();
         _services = new ServiceCollection()
             .AddSingleton<IConfiguration>(configuration).AddSingleton<IObjectStore>(Store).AddSingleton<TimeProvider>(_time).AddLogging()

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Pipeline.Grid;
+using Pipeline.Grid.Limits;
 using Pipeline.Grid.Log;
 using Pipeline.Grid.State;
 using Pipeline.Jobs;
@@ -30,6 +31,37 @@ public sealed class GridJobTests
         // Nothing is left but the log, and its state.
         Assert.DoesNotContain(hub.Store.Paths("grid"), path => path.Contains("job", StringComparison.Ordinal));
         Assert.Equal(0, (await hub.Scheduler.StatisticsAsync(null, CancellationToken.None)).Jobs);
+    }
+
+    [Fact]
+    public async Task Job_VolunteersOnTwoOtherInstancesWhoseWakeupsAreLost_HasTheResultOfEveryUnitOnce()
+    {
+        await using GridHub hub = new(), first = new(other: hub), second = new(other: hub);
+        hub.WhileWaiting = () => Task.WhenAll(new[] { first, second }.Select((instance, number) => Task.Run(async () =>
+        {
+            for (var host = number; host < 12; host += 2)
+                await instance.WorkAsync(GridRuns.Host(host), SquareApplication.Answer);
+        })));
+
+        var output = await hub.RunAsync(units: 20);
+
+        Assert.Equal(Expected(20), (await hub.RowsAsync(output)).Order(StringComparer.Ordinal));
+        Assert.Contains("job", first.Service<GridWakeups>().Take().Concat(second.Service<GridWakeups>().Take()));
+        Assert.Equal(TimeSpan.FromSeconds(30), hub.LongestSleep);
+    }
+
+    [Fact]
+    public async Task RateLimit_ReachedOnOneInstance_DoesNotApplyOnAnother()
+    {
+        var settings = Settings(("PipelineGridHostRequestsPerSecond", 1));
+        await using GridHub first = new(settings), second = new(settings, other: first);
+
+        foreach (var limits in new[] { first.Service<GridLimits>(), second.Service<GridLimits>() })
+        {
+            for (var request = 0; request < 10; request++)
+                limits.CountHost("host");
+            Assert.Throws<GridBusyException>(() => limits.CountHost("host"));
+        }
     }
 
     [Fact]
