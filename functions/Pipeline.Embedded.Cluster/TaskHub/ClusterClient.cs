@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using DurableTask.AzureStorage;
 using DurableTask.Core;
 using DurableTask.Core.History;
@@ -53,7 +54,14 @@ internal sealed class ClusterClient(AzureStorageOrchestrationService service, Ta
         string instanceId, bool restartWithNewInstanceId = false, CancellationToken cancellation = default)
     {
         var state = await RequireAsync(instanceId, "restart", status => restartWithNewInstanceId || !status.IsLive(), cancellation);
-        var start = new ExecutionStartedEvent(-1, state.Input) { Name = state.Name, Version = state.Version, Tags = state.Tags };
+        var input = state.Input;
+        if (state.Tags?.ContainsKey(JobTag) == true && JsonNode.Parse(input) is JsonObject job && job.Remove(nameof(JobInput.RunSeed)))
+        {
+            // With its seed, the job would resume its earlier run instead of starting a new one.
+            input = job.ToJsonString();
+        }
+
+        var start = new ExecutionStartedEvent(-1, input) { Name = state.Name, Version = state.Version, Tags = state.Tags };
         return await StartAsync(restartWithNewInstanceId ? null : instanceId, start, [], cancellation);
     }
 

@@ -2,7 +2,6 @@ using System.Reflection;
 using Microsoft.Extensions.Logging;
 using Pipeline.Embedded.Durable;
 using Pipeline.Embedded.EventHubs;
-using Pipeline.Embedded.Hosting;
 using Pipeline.Embedded.Triggers;
 using Pipeline.Jobs;
 

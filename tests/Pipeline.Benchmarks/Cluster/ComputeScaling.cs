@@ -1,4 +1,5 @@
 using Pipeline.Benchmarks.Measuring;
+using Pipeline.Client;
 using Pipeline.Embedded.Hosting;
 
 namespace Pipeline.Benchmarks.Cluster;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Pipeline.Benchmarks.Measuring;
+using Pipeline.Client;
 using Pipeline.EndToEnd.Cluster;
 using Pipeline.Jobs;
 

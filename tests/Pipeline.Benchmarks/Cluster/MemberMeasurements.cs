@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Pipeline.Benchmarks.Measuring;
-using Pipeline.Embedded.Cli;
+using Pipeline.Client;
 using Pipeline.EndToEnd.Cluster;
 using Pipeline.Streams;
 
@@ -98,7 +98,7 @@ internal sealed class MemberMeasurements(LocalCluster cluster, Run run, Figures 
               "sinks": [{ "dataset": "copied" }] }
             """;
         await _client.PutStreamAsync("copy", Encoding.UTF8.GetBytes(spec), cancellationToken: cancellationToken);
-        var connection = LocalApp.EventHubsAt(_front.Http.BaseAddress!, _front.Root)!;
+        var connection = Embedded.Cli.LocalApp.EventHubsAt(_front.Http.BaseAddress!, _front.Root)!;
         await using var sender = new EventHubSender(() => EventHubConnectionSettings.Parse(connection, EventHubServices.ConnectionName));
         await SendAsync(10);
         var (before, commits) = (Total, _workerRequests.StreamCommits);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Pipeline.Embedded.Cli;
 using Pipeline.Embedded.Cli.Commands;
 using Pipeline.Embedded.Cluster;
+using Pipeline.Tests.Architecture;
 using YamlDotNet.RepresentationModel;
 
 namespace Pipeline.Tests.Cli;

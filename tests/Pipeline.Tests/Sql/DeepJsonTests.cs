@@ -41,6 +41,16 @@ public sealed class DeepJsonTests
     public async Task Run_RecursionThatCannotBeGuarded_IsNotAllowed(string expression) =>
         Assert.Contains("is not allowed", await ErrorAsync($"select {expression} from {Deep}"));
 
+    // Pooled sessions are reused in this state.
+    [Fact]
+    public void Guards_AfterAStatementThatWasNotReadToItsEnd_AreRegistered()
+    {
+        using var session = DuckDbSession.Open();
+        Assert.True(session.Read("select range from range(1000000)", reader => reader.Read()));
+
+        Assert.Equal("[\"UBIGINT\"]", session.Read("select json_structure('[1]')::varchar", row => row.Read() ? row.GetString(0) : null));
+    }
+
     // These have no guard. This fails if a DuckDB upgrade makes one of them recursive.
     [Fact]
     public async Task Run_UnguardedFunctions_HandleAnyDepth() => Assert.Single((await RunAsync($$"""
