@@ -1,6 +1,6 @@
+using System.Collections.Concurrent;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.EndToEnd.Streams;
-using Pipeline.Jobs;
 using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.Cluster;
@@ -35,33 +35,42 @@ public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOu
     {
         var cluster = await fixture.GetAsync();
         var held = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
-        // The engine queues a turn's activities before it saves the turn. That save never arrives.
+        var runs = new ConcurrentDictionary<string, bool>();
         foreach (var (index, proxy) in cluster.Proxies.Index())
+        {
+            // The engine queues a turn's activities before it saves the turn. That save never arrives.
             proxy.Holds = sent => sent.Contains("pipelineHistory") && sent.Contains("\"PartitionKey\":\"turn\"") && held.TrySetResult(index);
+            proxy.OnRequest = (_, line) =>
+            {
+                if (Uri.UnescapeDataString(line).Split('/') is [_, _, "jobs", "turn", var run, "plan.json HTTP", _])
+                    runs[run] = true;
+            };
+        }
 
         await cluster.Front.Http.EnsureSubmittedAsync("turn", ClusterWorkload.Shuffle, cluster.Token);
         var victim = cluster.Workers[await held.Task.WaitAsync(cluster.Token)];
+        await cluster.UntilAsync(() => Task.FromResult(runs.Count), count => count > 0);
         await victim.Process.KillAsync();
-        var lostRun = await cluster.UntilAsync(() => LastRun.FindAsync(cluster.Store, "turn", cluster.Token), run => run is not null);
         await victim.StartAsync(cluster.Token);
 
         await cluster.CompareAsync("turn", ClusterWorkload.Shuffle);
         await cluster.UntilAsync(() => Task.FromResult(cluster.Workers.Sum(worker => worker.Started("turn", "PlanBatch"))), plans => plans >= 2);
-        Assert.Equal(lostRun, await LastRun.FindAsync(cluster.Store, "turn", cluster.Token));
+        Assert.Single(runs);
     }
 
     [SkippableFact]
     public async Task Training_WorkerKilledInARound_NeedsFewMoreTasksForTheSameWeights()
     {
         var cluster = await fixture.GetAsync();
-        await cluster.Front.Http.EnsureSubmittedAsync("calm", ClusterWorkload.Training, cluster.Token);
+        var otherModel = ClusterWorkload.Training.Replace("\"name\": \"shapes\"", "\"name\": \"calm\"", StringComparison.Ordinal);
+        await cluster.Front.Http.EnsureSubmittedAsync("calm", otherModel, cluster.Token);
         await cluster.CompletedAsync("calm");
 
         await cluster.Front.Http.EnsureSubmittedAsync("disturbed", ClusterWorkload.Training, cluster.Token);
         await cluster.KillInAsync("disturbed", "TrainRound");
         await cluster.CompletedAsync("disturbed");
 
-        await ClusterWorkload.AssertSameWeightsAsync(cluster, version: 2);
+        await ClusterWorkload.AssertSameWeightsAsync(cluster);
         var (calm, disturbed) = (cluster.Workers.Sum(w => w.Started("calm")), cluster.Workers.Sum(w => w.Started("disturbed")));
         output.WriteLine($"{disturbed} tasks after a kill, {calm} without.");
         Assert.True(disturbed <= 1.3 * calm, $"{disturbed} tasks after a kill, {calm} without.");

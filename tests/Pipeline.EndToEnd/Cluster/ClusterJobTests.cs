@@ -65,7 +65,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         await cluster.Front.Http.EnsureSubmittedAsync("train", ClusterWorkload.Training, cluster.Token);
         await cluster.CompletedAsync("train");
 
-        await ClusterWorkload.AssertSameWeightsAsync(cluster, version: 1);
+        await ClusterWorkload.AssertSameWeightsAsync(cluster);
         await cluster.RunAndCompareAsync("score", """{ "kind": "scoring", "name": "s", "model": "shapes", "dataset": "shapes", "output": "scored" }""");
     }
 

@@ -44,14 +44,13 @@ internal static class ClusterWorkload
         }
     }
 
-    /// <summary>Asserts that a version of the model has the weights that the single process trains.</summary>
-    public static async Task AssertSameWeightsAsync(ThreeMembers cluster, int version)
+    /// <summary>Asserts that the cluster's model has the weights that the single process trains.</summary>
+    public static async Task AssertSameWeightsAsync(ThreeMembers cluster)
     {
+        await cluster.Single.RunAsync(Training);
         var expected = Path.Combine(cluster.Single.Root, "store", "models", "shapes", "1", "model.safetensors");
-        if (!File.Exists(expected))
-            await cluster.Single.RunAsync(Training);
         Assert.Equal(
             await File.ReadAllBytesAsync(expected, cluster.Token),
-            await cluster.Store.ReadAllAsync("models", $"shapes/{version}/model.safetensors", cluster.Token));
+            await cluster.Store.ReadAllAsync("models", "shapes/1/model.safetensors", cluster.Token));
     }
 }
