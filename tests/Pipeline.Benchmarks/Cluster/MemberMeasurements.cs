@@ -29,7 +29,8 @@ internal sealed class MemberMeasurements(LocalCluster cluster, Run run, Figures 
             cluster.AddAsync("worker0", "tasks,streams", cluster.Through(_workerRequests), null, cancellationToken),
             cluster.AddAsync("worker1", "tasks,streams", cluster.Through(_workerRequests), null, cancellationToken));
         (_front, _workers, _client) = (members[0], members[1..], new PipelineClient(members[0].Http));
-        await cluster.UploadAsync(_client, "numbers", Enumerable.Range(0, Files).Select(i => $"select {i} as id"), cancellationToken);
+        var files = Enumerable.Range(0, Files).Select(i => $"select {i} as id, random() as x from range(1000)");
+        await cluster.UploadAsync(_client, "numbers", files, cancellationToken);
         await cluster.UploadAsync(_client, "points", ["select sin(range) as x, cos(range) as y, x * y as z from range(640)"], cancellationToken);
         await LocalCluster.RunAsync(_client, Batch(Files), cancellationToken);
 
@@ -54,7 +55,7 @@ internal sealed class MemberMeasurements(LocalCluster cluster, Run run, Figures 
     public void Dispose() => _client?.Dispose();
 
     private static string Batch(int tasks) => $$"""
-        { "kind": "batch", "name": "sum", "tables": { "n": "numbers" }, "query": "select sum(id) from n where id < {{tasks}}",
+        { "kind": "batch", "name": "sum", "tables": { "n": "numbers" }, "query": "select sum(x) from n where id < {{tasks}}",
           "options": { "taskSize": "1KB" } }
         """;
 

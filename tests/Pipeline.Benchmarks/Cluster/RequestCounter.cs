@@ -36,21 +36,24 @@ internal sealed class RequestCounter
     /// <param name="line">The request's first line.</param>
     public void Add(int service, string line)
     {
+        line = Uri.UnescapeDataString(line);
         var isRead = line.StartsWith("GET ", StringComparison.Ordinal);
         var isBackground = service switch
         {
-            0 => line.Contains("-cluster") || line.Contains("/ownership") || line.Contains("%2Fownership") || IsTriggerListing(line),
+            0 => line.Contains("-cluster") || line.Contains("/ownership") || IsPoll(line),
             1 => isRead,
             _ => line.Contains("Partitions") || (isRead && line.Contains("Instances")),
         };
         lock (_gate)
         {
             _total += isBackground ? new Requests(0, 0, 1) : service == 0 ? new Requests(1, 0, 0) : new Requests(0, 1, 0);
-            if (line.StartsWith("PUT /pipeline/stream-state/", StringComparison.Ordinal))
+            if (line.StartsWith("PUT /pipeline/stream-state/", StringComparison.Ordinal) && line.Contains("/state."))
                 StreamCommits++;
         }
     }
 
-    private static bool IsTriggerListing(string line) => line.Contains("comp=list")
-        && (line.Contains("prefix=inbox") || line.Contains("prefix=uploads") || (line.Contains("/datasets?") && !line.Contains("%2F")));
+    // Blob triggers list their containers, and stream owners list definitions and leases.
+    private static bool IsPoll(string line) => line.Contains("comp=list")
+        && (line.Contains("prefix=inbox") || line.Contains("prefix=uploads") || line.Contains("/stream")
+            || (line.Contains("/datasets?") && !line.Contains("/_delta_log")));
 }
