@@ -76,7 +76,8 @@ internal sealed class LoopbackListener : IAsyncDisposable
     private static Socket[] Listen(int port, string who, IPAddress? also)
     {
         // A wildcard includes the loopback address of its family.
-        var (v4, v6) = (IPAddress.Any.Equals(also) ? also : IPAddress.Loopback, IPAddress.IPv6Any.Equals(also) ? also : IPAddress.IPv6Loopback);
+        var v4 = IPAddress.Any.Equals(also) ? also : IPAddress.Loopback;
+        var v6 = IPAddress.IPv6Any.Equals(also) ? also : IPAddress.IPv6Loopback;
         for (var attempt = 1; ; attempt++)
         {
             var (sockets, isLast) = (new List<Socket>(), false);
@@ -89,7 +90,8 @@ internal sealed class LoopbackListener : IAsyncDisposable
                 if (Socket.OSSupportsIPv6) sockets.Add(Listen(v6, taken));
                 return [.. sockets];
             }
-            catch (SocketException e) when (isLast && e.SocketErrorCode is SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported)
+            catch (SocketException e) when (isLast
+                && e.SocketErrorCode is SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported)
             {
                 // The machine knows IPv6 but has no such loopback address.
                 return [.. sockets];

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Pipeline.Embedded.Cluster;
 
-/// <summary>The settings below <c>Pipeline:Cluster</c>. They replace the intervals in host.json, which are tuned for Azure's prices.</summary>
+/// <summary>The settings below <c>Pipeline:Cluster</c>. They replace host.json's intervals, which suit Azure.</summary>
 /// <param name="PollingInterval">The longest pause between two polls of an empty queue.</param>
 /// <param name="FailoverTimeout">How long a silent member keeps its messages and leases.</param>
 /// <param name="Partitions">The number of control queues, from host.json; all members must agree on it.</param>

@@ -14,7 +14,8 @@ internal static class BatchCost
     // An execution is billed for a second at least.
     private const double ShortestSeconds = 1;
 
-    private const int HubOperationsPerActivity = 30;
+    // Messages, history, status and polls, as the cluster benchmark counts them.
+    private const int HubOperationsPerActivity = 12;
 
     // As RangePlanner cuts what is fetched, and BlobObjectStore what is written.
     private const long BytesPerRead = 4 << 20;

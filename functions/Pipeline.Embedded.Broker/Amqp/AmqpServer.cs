@@ -30,7 +30,8 @@ internal sealed class AmqpServer : IAsyncDisposable
     /// <summary>Listens.</summary>
     /// <exception cref="BrokerException">The port is in use.</exception>
     public static AmqpServer Start(
-        int port, IPAddress? address, IReadOnlyDictionary<string, EventHub> hubs, SharedAccessTokens tokens, TimeProvider time, ILogger logger) =>
+        int port, IPAddress? address, IReadOnlyDictionary<string, EventHub> hubs, SharedAccessTokens tokens, TimeProvider time,
+        ILogger logger) =>
         new(new LoopbackListener(port, "Event Hubs endpoint", logger, address), new AmqpServices(hubs, tokens, time, logger));
 
     /// <summary>Takes no more clients, and lets those that are there go.</summary>

@@ -28,7 +28,8 @@ internal sealed class ClusterDirectory(ClusterStore store, TimeSpan timeout, boo
 
     public async Task<MemberTaskList> ListTasksAsync(string jobId, int top, CancellationToken cancellationToken)
     {
-        var running = (await ListMembersAsync(cancellationToken)).SelectMany(member => member.Tasks).Where(task => task.Job == jobId).ToList();
+        var members = await ListMembersAsync(cancellationToken);
+        var running = members.SelectMany(member => member.Tasks).Where(task => task.Job == jobId).ToList();
         var (finished, batches) = (new List<MemberTask>(), new List<ObjectInfo>());
         await foreach (var batch in store.ListAsync(TasksOf(jobId), cancellationToken))
         {
@@ -58,9 +59,12 @@ internal sealed class ClusterDirectory(ClusterStore store, TimeSpan timeout, boo
         store.WriteAsync(PathOf(member.Name), member, cancellationToken);
 
     /// <summary>Stores finished tasks, under names that list the newest first.</summary>
-    public Task ReportAsync(IEnumerable<MemberTask> tasks, CancellationToken cancellationToken) => Task.WhenAll(
-        tasks.GroupBy(task => task.Job!).Select(job => store.WriteAsync(
-            $"{TasksOf(job.Key)}{long.MaxValue - time.GetUtcNow().UtcTicks:x16}-{job.First().Member}.json", job.ToList(), cancellationToken)));
+    public Task ReportAsync(IEnumerable<MemberTask> tasks, CancellationToken cancellationToken)
+    {
+        var order = long.MaxValue - time.GetUtcNow().UtcTicks;
+        return Task.WhenAll(tasks.GroupBy(task => task.Job!).Select(job =>
+            store.WriteAsync($"{TasksOf(job.Key)}{order:x16}-{job.First().Member}.json", job.ToList(), cancellationToken)));
+    }
 
     public Task RemoveMemberAsync(string name, CancellationToken cancellationToken) => store.DeleteAsync(PathOf(name), cancellationToken);
 
@@ -101,7 +105,7 @@ internal sealed class ClusterDirectory(ClusterStore store, TimeSpan timeout, boo
         foreach (var (role, effect) in needed.Where(need => !live.Exists(member => member.Roles.Contains(need.Role.Name()))))
             yield return $"No member has the role '{role.Name()}', so {effect}. Start one with --role worker or --role {role.Name()}.";
         if (hasEmbeddedHubs && !live.Exists(member => member.Leases.Contains(MemberRoles.Hubs.Name())))
-            yield return "No member hosts the event hubs, so events cannot be sent or read. Start their member, or a first one with --role hubs.";
+            yield return "No member hosts the event hubs, so streams wait. Start their member, or a first one with --role hubs.";
         if (live.Select(member => member.Version).Distinct().Order(StringComparer.Ordinal).ToList() is { Count: > 1 } versions)
             yield return $"Members run different versions ({string.Join(", ", versions)}). Upgrade the remaining ones.";
     }

@@ -46,8 +46,10 @@ internal sealed class ClusterAccount
         {
             var address = configuration[$"{Setting}:{service}ServiceUri"]
                 ?? (account.AccountName is { } name ? $"https://{name}.{service}.core.windows.net" : null);
-            return Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Scheme is "https" or "http" ? uri : throw new ClusterException(
-                $"A cluster also uses the account's {service}s. Set {Setting}__{service}ServiceUri to their URL, or {Setting}__accountName.");
+            return Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Scheme is "https" or "http"
+                ? uri
+                : throw new ClusterException(
+                    $"A cluster also uses the account's {service}s. Set {Setting}__{service}ServiceUri, or {Setting}__accountName.");
         }
     }
 
@@ -88,7 +90,8 @@ internal sealed class ClusterAccount
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             // The query may hold a shared access signature.
-            throw new ClusterException($"Cannot use the {service} service of {Setting} at {uri.GetLeftPart(UriPartial.Path)}: {Explain(e, service)}", e);
+            throw new ClusterException(
+                $"Cannot use the {service} service of {Setting} at {uri.GetLeftPart(UriPartial.Path)}: {Explain(e, service)}", e);
         }
     }
 
@@ -100,8 +103,8 @@ internal sealed class ClusterAccount
         return cause switch
         {
             AuthenticationFailedException => $"{message}. Sign in (az login), or give this machine a managed identity.",
-            RequestFailedException { Status: 401 or 403 } denied =>
-                $"access was denied ({denied.ErrorCode}). Check the account key, or give the identity the role Storage {service} Data Contributor.",
+            RequestFailedException { Status: 401 or 403 } denied => $"access was denied ({denied.ErrorCode}). "
+                + $"Check the account key, or give the identity the role Storage {service} Data Contributor.",
             RequestFailedException { Status: 400, ErrorCode: "InvalidHeaderValue" } =>
                 "it does not support this client's API version. Start Azurite with --skipApiVersionCheck.",
             OperationCanceledException => $"no response within {Duration.Format(s_checkTimeout)}. {check}",

@@ -69,7 +69,8 @@ internal sealed class ClusterStore(BlobServiceClient blobs, string hubName)
     public Task WriteAsync<T>(string path, T document, CancellationToken cancellationToken) =>
         WriteAsync(path, document, WriteCondition.None, cancellationToken);
 
-    public Task DeleteAsync(string path, CancellationToken cancellationToken) => _store.DeleteAsync(Container.Name, path, cancellationToken);
+    public Task DeleteAsync(string path, CancellationToken cancellationToken) =>
+        _store.DeleteAsync(Container.Name, path, cancellationToken);
 
     private async Task WriteAsync<T>(string path, T document, WriteCondition condition, CancellationToken cancellationToken)
     {

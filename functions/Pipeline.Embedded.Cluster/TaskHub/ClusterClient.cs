@@ -6,6 +6,7 @@ using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Pipeline.Embedded.Durable;
 using Pipeline.Jobs;
+using static Microsoft.DurableTask.Client.OrchestrationRuntimeStatus;
 using static Pipeline.Embedded.Cluster.EngineErrors;
 using EngineEvent = DurableTask.Core.History.HistoryEvent;
 using EngineInstance = DurableTask.Core.OrchestrationInstance;
@@ -29,11 +30,11 @@ internal sealed class ClusterClient(AzureStorageOrchestrationService service, Ta
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan s_maxPause = TimeSpan.FromSeconds(1);
 
-    private static readonly OrchestrationRuntimeStatus[] s_live =
-        [OrchestrationRuntimeStatus.Pending, OrchestrationRuntimeStatus.Running, OrchestrationRuntimeStatus.Suspended];
+    private static readonly OrchestrationRuntimeStatus[] s_live = [Pending, Running, Suspended];
 
     public override Task<string> ScheduleNewOrchestrationInstanceAsync(
-        TaskName orchestratorName, object? input = null, StartOrchestrationOptions? options = null, CancellationToken cancellation = default)
+        TaskName orchestratorName, object? input = null, StartOrchestrationOptions? options = null,
+        CancellationToken cancellation = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(orchestratorName.Name, nameof(orchestratorName));
         var tags = options?.Tags.ToDictionary() ?? [];
@@ -81,25 +82,21 @@ internal sealed class ClusterClient(AzureStorageOrchestrationService service, Ta
     public Task TerminateAsync(string instanceId, string? output, CancellationToken cancellation) =>
         SendAsync(instanceId, new ExecutionTerminatedEvent(-1, output), "terminate", status => status.IsLive(), cancellation);
 
-    public override Task SuspendInstanceAsync(string instanceId, string? reason = null, CancellationToken cancellation = default) => SendAsync(
-        instanceId,
-        new ExecutionSuspendedEvent(-1, reason),
-        "suspend",
-        status => status is OrchestrationRuntimeStatus.Running or OrchestrationRuntimeStatus.Pending,
-        cancellation);
+    public override Task SuspendInstanceAsync(string instanceId, string? reason = null, CancellationToken cancellation = default) =>
+        SendAsync(instanceId, new ExecutionSuspendedEvent(-1, reason), "suspend", status => status is Running or Pending, cancellation);
 
-    public override Task ResumeInstanceAsync(string instanceId, string? reason = null, CancellationToken cancellation = default) => SendAsync(
-        instanceId, new ExecutionResumedEvent(-1, reason), "resume", status => status is OrchestrationRuntimeStatus.Suspended, cancellation);
+    public override Task ResumeInstanceAsync(string instanceId, string? reason = null, CancellationToken cancellation = default) =>
+        SendAsync(instanceId, new ExecutionResumedEvent(-1, reason), "resume", status => status is Suspended, cancellation);
 
     public override async Task RewindInstanceAsync(string instanceId, string reason, CancellationToken cancellation = default)
     {
-        await RequireAsync(instanceId, "rewind", status => status is OrchestrationRuntimeStatus.Failed, cancellation);
+        await RequireAsync(instanceId, "rewind", status => status is Failed, cancellation);
         await TranslateAsync(service.RewindTaskOrchestrationAsync(instanceId, reason), cancellation);
     }
 
     public override Task<OrchestrationMetadata> WaitForInstanceStartAsync(
         string instanceId, bool getInputsAndOutputs = false, CancellationToken cancellation = default) =>
-        WaitAsync(instanceId, status => status != OrchestrationRuntimeStatus.Pending, getInputsAndOutputs, cancellation);
+        WaitAsync(instanceId, status => status != Pending, getInputsAndOutputs, cancellation);
 
     public override Task<OrchestrationMetadata> WaitForInstanceCompletionAsync(
         string instanceId, bool getInputsAndOutputs = false, CancellationToken cancellation = default) =>
@@ -126,7 +123,8 @@ internal sealed class ClusterClient(AzureStorageOrchestrationService service, Ta
             };
             var page = await TranslateAsync(service.GetOrchestrationWithQueryAsync(query, cancellation), cancellation);
             return new Page<OrchestrationMetadata>(
-                [.. page.OrchestrationState.Select(state => EngineModels.Metadata(state, filter.FetchInputsAndOutputs))], page.ContinuationToken);
+                [.. page.OrchestrationState.Select(state => EngineModels.Metadata(state, filter.FetchInputsAndOutputs))],
+                page.ContinuationToken);
         });
     }
 
@@ -184,7 +182,8 @@ internal sealed class ClusterClient(AzureStorageOrchestrationService service, Ta
     }
 
     private async Task SendAsync(
-        string instanceId, EngineEvent @event, string verb, Func<OrchestrationRuntimeStatus, bool> isAllowed, CancellationToken cancellation)
+        string instanceId, EngineEvent @event, string verb, Func<OrchestrationRuntimeStatus, bool> isAllowed,
+        CancellationToken cancellation)
     {
         await RequireAsync(instanceId, verb, isAllowed, cancellation);
         var message = new TaskMessage { Event = @event, OrchestrationInstance = new EngineInstance { InstanceId = instanceId } };
@@ -200,7 +199,8 @@ internal sealed class ClusterClient(AzureStorageOrchestrationService service, Ta
     }
 
     private Task<OrchestrationState?> FindAsync(string instanceId, CancellationToken cancellation) =>
-        TranslateAsync<OrchestrationState?>(service.GetOrchestrationStateAsync(InstanceId.Valid(instanceId), executionId: null), cancellation);
+        TranslateAsync<OrchestrationState?>(
+            service.GetOrchestrationStateAsync(InstanceId.Valid(instanceId), executionId: null), cancellation);
 
     private async Task<OrchestrationMetadata> WaitAsync(
         string instanceId, Func<OrchestrationRuntimeStatus, bool> isReached, bool payloads, CancellationToken cancellation)

@@ -24,8 +24,8 @@ internal static class EngineErrors
         catch (Exception e) when (Cause(e) is { } cause)
         {
             var reason = cause.Message.Split('\n')[0].TrimEnd('\r', '.', ' ');
-            throw new StorageException(
-                $"The task hub is unavailable: {reason}. Check that the queues and tables of {ObjectStoreFactory.HostAccount} are reachable.", e)
+            var advice = $"Check that the queues and tables of {ObjectStoreFactory.HostAccount} are reachable.";
+            throw new StorageException($"The task hub is unavailable: {reason}. {advice}", e)
             {
                 IsUnavailable = true,
                 MayHeal = cause is RequestFailedException { Status: 0 or 408 or 429 or >= 500 },

@@ -24,18 +24,19 @@ internal static class EngineModels
     public static OrchestrationStatus[] Statuses(IEnumerable<OrchestrationRuntimeStatus> statuses) =>
         [.. Enum.GetValues<OrchestrationStatus>().Where(status => statuses.Contains(Status(status)))];
 
-    public static OrchestrationMetadata Metadata(OrchestrationState state, bool payloads) => new(state.Name, state.OrchestrationInstance.InstanceId)
-    {
-        DataConverter = payloads ? PayloadCodec.Converter : null,
-        RuntimeStatus = Status(state.OrchestrationStatus),
-        CreatedAt = DateTime.SpecifyKind(state.CreatedTime, DateTimeKind.Utc),
-        LastUpdatedAt = DateTime.SpecifyKind(state.LastUpdatedTime, DateTimeKind.Utc),
-        SerializedInput = payloads ? state.Input : null,
-        SerializedOutput = payloads ? state.Output : null,
-        SerializedCustomStatus = payloads ? state.Status : null,
-        Tags = state.Tags?.AsReadOnly() ?? (IReadOnlyDictionary<string, string>)new Dictionary<string, string>(),
-        FailureDetails = state.OrchestrationStatus == OrchestrationStatus.Failed ? Failure(state.Output) : null,
-    };
+    public static OrchestrationMetadata Metadata(OrchestrationState state, bool payloads) =>
+        new(state.Name, state.OrchestrationInstance.InstanceId)
+        {
+            DataConverter = payloads ? PayloadCodec.Converter : null,
+            RuntimeStatus = Status(state.OrchestrationStatus),
+            CreatedAt = DateTime.SpecifyKind(state.CreatedTime, DateTimeKind.Utc),
+            LastUpdatedAt = DateTime.SpecifyKind(state.LastUpdatedTime, DateTimeKind.Utc),
+            SerializedInput = payloads ? state.Input : null,
+            SerializedOutput = payloads ? state.Output : null,
+            SerializedCustomStatus = payloads ? state.Status : null,
+            Tags = state.Tags?.AsReadOnly() ?? (IReadOnlyDictionary<string, string>)new Dictionary<string, string>(),
+            FailureDetails = state.OrchestrationStatus == OrchestrationStatus.Failed ? Failure(state.Output) : null,
+        };
 
     /// <summary>A history as the Durable HTTP API shows it: a step and its outcome are one entry.</summary>
     /// <param name="json">The engine's events.</param>

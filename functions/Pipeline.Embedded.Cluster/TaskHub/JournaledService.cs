@@ -35,7 +35,8 @@ internal sealed class JournaledService(IOrchestrationService inner, TaskJournal 
         string? job = null;
         message.OrchestrationExecutionContext?.OrchestrationTags?.TryGetValue(ClusterClient.JobTag, out job);
         journal.Start(item.Id, job, task.Name ?? "", task.EventId);
-        logger.LogTrace("Activity '{Name}' of '{Id}' started (task {TaskId}).", task.Name, message.OrchestrationInstance.InstanceId, task.EventId);
+        logger.LogTrace(
+            "Activity '{Name}' of '{Id}' started (task {TaskId}).", task.Name, message.OrchestrationInstance.InstanceId, task.EventId);
         return item;
     }
 
@@ -61,7 +62,8 @@ internal sealed class JournaledService(IOrchestrationService inner, TaskJournal 
     public Task<TaskActivityWorkItem> RenewTaskActivityWorkItemLockAsync(TaskActivityWorkItem workItem) =>
         inner.RenewTaskActivityWorkItemLockAsync(workItem);
 
-    public Task<TaskOrchestrationWorkItem> LockNextTaskOrchestrationWorkItemAsync(TimeSpan receiveTimeout, CancellationToken cancellationToken) =>
+    public Task<TaskOrchestrationWorkItem> LockNextTaskOrchestrationWorkItemAsync(
+        TimeSpan receiveTimeout, CancellationToken cancellationToken) =>
         inner.LockNextTaskOrchestrationWorkItemAsync(receiveTimeout, cancellationToken);
 
     public Task RenewTaskOrchestrationWorkItemLockAsync(TaskOrchestrationWorkItem workItem) =>
@@ -75,7 +77,8 @@ internal sealed class JournaledService(IOrchestrationService inner, TaskJournal 
         IList<TaskMessage> timerMessages,
         TaskMessage continuedAsNewMessage,
         OrchestrationState orchestrationState) => inner.CompleteTaskOrchestrationWorkItemAsync(
-            workItem, newOrchestrationRuntimeState, outboundMessages, orchestratorMessages, timerMessages, continuedAsNewMessage, orchestrationState);
+            workItem, newOrchestrationRuntimeState, outboundMessages, orchestratorMessages, timerMessages, continuedAsNewMessage,
+            orchestrationState);
 
     public Task AbandonTaskOrchestrationWorkItemAsync(TaskOrchestrationWorkItem workItem) =>
         inner.AbandonTaskOrchestrationWorkItemAsync(workItem);

@@ -6,7 +6,7 @@ using Pipeline.Storage;
 
 namespace Pipeline.Embedded.Cluster;
 
-/// <summary>Keeps a standalone app off a cluster's account, where its timers and blob triggers would start every job a second time.</summary>
+/// <summary>Keeps a standalone app off a cluster's account, where its timers and blob triggers would start jobs twice.</summary>
 internal static class ClusterGuard
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
@@ -42,8 +42,8 @@ internal static class ClusterGuard
         if (cluster.Members.FirstOrDefault(member => member.Status != MemberStatus.Down) is { } live)
         {
             throw new EmbeddedHostException(
-                $"{account.Name} belongs to a running cluster. Use a member, by its folder (--root DIR) or with --url {live.Url} --key KEY; "
-                + "or join with 'serve --cluster'.");
+                $"{account.Name} belongs to a running cluster. Use a member, by its folder (--root DIR) or with --url {live.Url} "
+                + "--key KEY; or join with 'serve --cluster'.");
         }
     }
 }

@@ -75,7 +75,8 @@ internal sealed class EventHubsRelay : IAsyncDisposable
             throw new ClusterException($"member {location.Member} listens on its loopback address only. Restart it with --listen 0.0.0.0.");
 
         // That member's port may have become this relay's since it stopped.
-        var unreachable = $"member {location.Member} is not reachable at {location.Host}:{location.Port}. Start it, or check its --advertise.";
+        var unreachable =
+            $"member {location.Member} is not reachable at {location.Host}:{location.Port}. Start it, or check its --advertise.";
         if (location.Machine == Environment.MachineName && location.Port == Port)
             throw new ClusterException(unreachable);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);

@@ -38,7 +38,7 @@ internal sealed record Membership(
     /// <summary>What the members report.</summary>
     public ClusterDirectory Directory { get; } = new(Store, Settings.FailoverTimeout, HasEmbeddedHubs, TimeProvider.System);
 
-    /// <summary>Checks the account, creates the cluster if this is its first member, and copies the keys into the member's folder.</summary>
+    /// <summary>Checks the account, creates the cluster if needed, and copies its keys into the member's folder.</summary>
     /// <exception cref="EmbeddedHostException">It cannot join.</exception>
     public static async Task<Membership> JoinAsync(EmbeddedHostOptions host, MemberOptions member, CancellationToken cancellationToken)
     {
@@ -55,7 +55,8 @@ internal sealed record Membership(
             var keysAreNew = await AgreeAsync(store, root, settings.Partitions, cancellationToken);
             var (name, address) = (member.Name ?? DefaultName(root), member.Address ?? DefaultAddress(host.Url));
             var hubs = embedded && member.Roles.HasFlag(MemberRoles.Hubs)
-                ? await ClaimHubsAsync(store, new(EventHubsEndpoint.IdOf(root), name, Environment.MachineName, address, 0), cancellationToken)
+                ? await ClaimHubsAsync(
+                    store, new(EventHubsEndpoint.IdOf(root), name, Environment.MachineName, address, 0), cancellationToken)
                 : null;
             return new Membership(name, member.Roles, address, account, store, settings, embedded, hubs, keysAreNew);
         }
@@ -86,12 +87,16 @@ internal sealed record Membership(
         return areNew && shared.Keys == own.Keys;
     }
 
-    private static async Task<EventHubsLocation?> ClaimHubsAsync(ClusterStore store, EventHubsLocation own, CancellationToken cancellationToken) =>
+    private static async Task<EventHubsLocation?> ClaimHubsAsync(
+        ClusterStore store, EventHubsLocation own, CancellationToken cancellationToken) =>
         (await store.GetOrAddAsync(EventHubsLocation.Path, own, cancellationToken)).Id == own.Id ? own : null;
 
     // The same after a restart, so that the member replaces its entry in the list.
-    private static string DefaultName(string root) =>
-        $"{string.Concat(Environment.MachineName.Where(c => char.IsAsciiLetterOrDigit(c) || c == '-').Take(MaxMachineName))}-{Fingerprint.Of(root)[..4]}";
+    private static string DefaultName(string root)
+    {
+        var machine = string.Concat(Environment.MachineName.Where(c => char.IsAsciiLetterOrDigit(c) || c == '-').Take(MaxMachineName));
+        return $"{machine}-{Fingerprint.Of(root)[..4]}";
+    }
 
     private static string DefaultAddress(Uri listen) =>
         IPAddress.TryParse(listen.IdnHost, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any))

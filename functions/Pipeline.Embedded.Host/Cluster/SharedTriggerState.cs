@@ -12,10 +12,12 @@ namespace Pipeline.Embedded.Cluster;
 /// </summary>
 internal sealed class SharedTriggerState(ClusterStore store) : ITriggerState
 {
-    public async Task<Dictionary<string, BlobReceipt>> LoadReceiptsAsync(string function, string container, CancellationToken cancellationToken)
+    public async Task<Dictionary<string, BlobReceipt>> LoadReceiptsAsync(
+        string function, string container, CancellationToken cancellationToken)
     {
         var receipts = new Dictionary<string, BlobReceipt>(StringComparer.Ordinal);
-        await foreach (var blob in store.Container.GetBlobsAsync(BlobTraits.Metadata, BlobStates.None, Prefix(function, container), cancellationToken))
+        await foreach (var blob in store.Container.GetBlobsAsync(
+            BlobTraits.Metadata, BlobStates.None, Prefix(function, container), cancellationToken))
         {
             // Accounts with a hierarchical namespace list folders too.
             if (!blob.Metadata.TryGetValue("path", out var path))
@@ -42,16 +44,19 @@ internal sealed class SharedTriggerState(ClusterStore store) : ITriggerState
             },
         });
 
-    public Task DeleteReceiptAsync(string function, string container, string path) => Receipt(function, container, path).DeleteIfExistsAsync();
+    public Task DeleteReceiptAsync(string function, string container, string path) =>
+        Receipt(function, container, path).DeleteIfExistsAsync();
 
     public Task<TimerStatus?> LoadTimerAsync(string function, CancellationToken cancellationToken) =>
         store.ReadAsync<TimerStatus>($"timers/{function}.json", cancellationToken);
 
-    public Task SaveTimerAsync(string function, TimerStatus status) => store.WriteAsync($"timers/{function}.json", status, CancellationToken.None);
+    public Task SaveTimerAsync(string function, TimerStatus status) =>
+        store.WriteAsync($"timers/{function}.json", status, CancellationToken.None);
 
     private static string Prefix(string function, string container) => $"receipts/{function}/{container}/";
 
     // Hashed, as the path itself may be as long as a blob's name can be.
     private BlobClient Receipt(string function, string container, string path) =>
-        store.Container.GetBlobClient(Prefix(function, container) + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path))));
+        store.Container.GetBlobClient(
+            Prefix(function, container) + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path))));
 }

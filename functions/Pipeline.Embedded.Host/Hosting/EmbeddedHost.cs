@@ -357,7 +357,8 @@ public sealed class EmbeddedHost : IAsyncDisposable
             VerifyReplay = _options.VerifyReplay,
             TimeProvider = _options.TimeProvider,
         };
-        var slots = _settings.MaxConcurrentActivities ?? (_options.Member is null ? hub.MaxConcurrentActivities : MemberRuntime.DefaultSlots);
+        var slots = _settings.MaxConcurrentActivities
+            ?? (_options.Member is null ? hub.MaxConcurrentActivities : MemberRuntime.DefaultSlots);
         return hub with { MaxConcurrentActivities = slots };
     }
 

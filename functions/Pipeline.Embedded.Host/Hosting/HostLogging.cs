@@ -14,7 +14,7 @@ internal static class HostLogging
         logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning).AddFilter("Microsoft.Hosting", LogLevel.Warning).AddFilter("Yarp", LogLevel.Warning);
         // Why the server cannot start comes back as an answer, without a trace.
         logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None);
-        // The engine's shims log every activity, and its storage provider warns of every timer that fires after its orchestration has ended.
+        // The engine's shims log every activity, and its storage provider warns of every timer that outlives its orchestration.
         logging.AddFilter("DurableTask.AzureStorage", LogLevel.Error);
         if (options.Member is not null) logging.AddFilter("Microsoft.DurableTask", LogLevel.Warning);
         logging.AddConfiguration(settings.Logging);

@@ -25,8 +25,9 @@ internal sealed class CommandLine
         [
             new ServeCommand(_globals), new RunCommand(), new QueryCommand(), new PlanCommand(), new SubmitCommand(), new JobsCommand(), new JobCommand(),
             new ResultCommand(), new CancelCommand(), new RestartCommand(), new SchedulesCommand(), new DatasetsCommand(), new UploadCommand(), new PreviewCommand(), new GenerateCommand(),
-            new StreamCommand(), new SendCommand(), new VolunteerCommand(), new NewCommand(), new UsersCommand(), new AuditCommand(), new SubjectCommand(), new PseudonymCommand(), new ReleaseCommand(),
-            new ClusterCommand(), new DoctorCommand(), new CompletionCommand(),
+            new StreamCommand(), new SendCommand(), new VolunteerCommand(), new NewCommand(), new UsersCommand(), new AuditCommand(),
+            new SubjectCommand(), new PseudonymCommand(), new ReleaseCommand(), new ClusterCommand(), new DoctorCommand(),
+            new CompletionCommand(),
         ];
         foreach (var verb in verbs)
             _root.Subcommands.Add(verb);

@@ -30,7 +30,8 @@ internal sealed class LocalCluster(AzuriteAccount account) : IAsyncDisposable
             : throw new BenchmarkException($"Job {id} is {job.Status}: {job.Error}");
 
     /// <summary>Runs a job, from its submission to its rows.</summary>
-    public static async Task<(JobView Job, double Seconds)> RunAsync(PipelineClient client, string spec, CancellationToken cancellationToken)
+    public static async Task<(JobView Job, double Seconds)> RunAsync(
+        PipelineClient client, string spec, CancellationToken cancellationToken)
     {
         var clock = Stopwatch.StartNew();
         var job = await CompletedAsync(client, (await client.SubmitAsync(spec, cancellationToken)).Id, cancellationToken);

@@ -31,7 +31,8 @@ internal sealed class MemberMeasurements(LocalCluster cluster, Run run, Figures 
         (_front, _workers, _client) = (members[0], members[1..], new PipelineClient(members[0].Http));
         var files = Enumerable.Range(0, Files).Select(i => $"select {i} as id, random() as x from range(1000)");
         await cluster.UploadAsync(_client, "numbers", files, cancellationToken);
-        await cluster.UploadAsync(_client, "points", ["select sin(range) as x, cos(range) as y, x * y as z from range(640)"], cancellationToken);
+        await cluster.UploadAsync(
+            _client, "points", ["select sin(range) as x, cos(range) as y, x * y as z from range(640)"], cancellationToken);
         await LocalCluster.RunAsync(_client, Batch(Files), cancellationToken);
 
         var table = new MarkdownTable("storage requests", "app's blobs", "task hub", "polls and leases", "all");
@@ -167,7 +168,8 @@ internal sealed class MemberMeasurements(LocalCluster cluster, Run run, Figures 
 
     private void Add(MarkdownTable table, string title, string key, Requests requests)
     {
-        table.Row(title, Figures.Number(requests.Data), Figures.Number(requests.Hub), Figures.Number(requests.Background), Figures.Number(requests.Total));
+        table.Row(title, Figures.Number(requests.Data), Figures.Number(requests.Hub), Figures.Number(requests.Background),
+            Figures.Number(requests.Total));
         figures.Add($"{key}_requests", key.StartsWith("idle", StringComparison.Ordinal) ? requests.Total : requests.Data + requests.Hub);
     }
 }

@@ -3,7 +3,7 @@ namespace Pipeline.Benchmarks.Cluster;
 /// <summary>Storage requests by purpose.</summary>
 /// <param name="Data">The app's own blobs: data, messages, checkpoints, state.</param>
 /// <param name="Hub">The task hub's queue messages, history and status.</param>
-/// <param name="Background">Queue polls, leases, heartbeats, blob trigger listings and status polls, which follow time more than work.</param>
+/// <param name="Background">Queue polls, leases, heartbeats, trigger listings and status polls, which grow with time.</param>
 internal readonly record struct Requests(double Data, double Hub, double Background)
 {
     public double Total => Data + Hub + Background;

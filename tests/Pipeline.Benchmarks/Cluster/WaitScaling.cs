@@ -28,7 +28,8 @@ internal static class WaitScaling
             foreach (var workers in (int[])[1, 2, 4, 8, 16])
             {
                 while (hosts.Count < workers)
-                    hosts.Add(await EmbeddedHost.StartAsync(Member(Path.Combine(folder.Path, $"{hosts.Count}"), storage), cancellationToken));
+                    hosts.Add(
+                        await EmbeddedHost.StartAsync(Member(Path.Combine(folder.Path, $"{hosts.Count}"), storage), cancellationToken));
                 await FanOutAsync(hosts[0], workers, 0, cancellationToken);
                 var (tasks, before) = (workers * (run.Quick ? 4 : 20), counter.Total);
                 var perSecond = tasks / await FanOutAsync(hosts[0], tasks, 1000, cancellationToken);
@@ -64,7 +65,8 @@ internal static class WaitScaling
     private static async Task<double> FanOutAsync(EmbeddedHost host, int tasks, int milliseconds, CancellationToken cancellationToken)
     {
         var (client, clock) = (host.Member!.Hub.Client, Stopwatch.StartNew());
-        var id = await client.ScheduleNewOrchestrationInstanceAsync(nameof(WaitingFunctions.FanOut), (int[])[tasks, milliseconds], cancellationToken);
+        var id = await client.ScheduleNewOrchestrationInstanceAsync(
+            nameof(WaitingFunctions.FanOut), (int[])[tasks, milliseconds], cancellationToken);
         while (await client.GetInstanceAsync(id, cancellationToken) is not { IsCompleted: true })
             await Task.Delay(TimeSpan.FromMilliseconds(100), cancellationToken);
         return clock.Elapsed.TotalSeconds;
@@ -81,5 +83,6 @@ public static class WaitingFunctions
 
     /// <summary>Waits.</summary>
     [Function(nameof(Wait))]
-    public static Task Wait([ActivityTrigger] int milliseconds, CancellationToken cancellationToken) => Task.Delay(milliseconds, cancellationToken);
+    public static Task Wait([ActivityTrigger] int milliseconds, CancellationToken cancellationToken) =>
+        Task.Delay(milliseconds, cancellationToken);
 }

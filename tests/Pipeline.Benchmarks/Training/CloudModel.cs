@@ -13,9 +13,9 @@ internal static class CloudModel
     private const double HopMs = 26;
     private const double ActivityMs = 20;
 
-    // A worker that waits looks for the others' blobs this often, and workers report once in so many rounds.
+    // A worker that waits looks for the others' blobs this often, and a synchronous worker's activity lasts this long.
     private const double PauseMs = 50;
-    private const int CheckpointEvery = 20;
+    private const double TaskMs = 60_000;
 
     // Of a round: a write, eight reads, and some looks for what is not there yet.
     private const double RequestsAWorker = 16;
@@ -33,7 +33,7 @@ internal static class CloudModel
                 // side by side. Workers of one leg wait for each other by themselves; those that average are led round by round.
                 var exchange = Math.Max((4 * transfer) + (averages ? 2 * transfer : PauseMs), Instances * RequestsAWorker / AccountRequestsPerSecond.High * 1000);
                 var leg = ((averages ? 3 : 2) * HopMs) + ((Instances + (Instances / 8)) * ActivityMs);
-                var rounds = averages ? 1 : Math.Clamp(Math.Floor(10 * leg / (compute + exchange)), 1, CheckpointEvery);
+                var rounds = averages ? 1 : Math.Max(1, Math.Floor(TaskMs / (compute + exchange)));
                 var orchestration = leg / rounds;
                 var perSecond = Instances * samples * steps / (compute + exchange + orchestration) * 1000;
                 table.Row(
@@ -48,7 +48,6 @@ internal static class CloudModel
         output.WriteLine();
         output.WriteLine($"Calculated from {Figures.Number(computeMsPerSample)} ms of compute a sample (measured above), {Figures.Readable(bytes / 1024)} KB a worker and round, the published "
             + $"figures, {HopMs} ms a hop and {ActivityMs} ms an activity of the Azure Storage task hub (the official host with Azurite, measured on two cores), {PauseMs} ms in which two waits "
-            + "end. Synchronous workers report after ten times as long as giving 64 tasks out takes, or after "
-            + $"{CheckpointEvery} rounds; larger batches pay.");
+            + "end. Synchronous workers report once a minute, if an epoch is that long; larger batches pay.");
     }
 }

@@ -28,7 +28,8 @@ internal sealed class AzuriteAccount : IAsyncDisposable
             "--blobPort", "0", "--queuePort", "0", "--tablePort", "0",
             "--inMemoryPersistence", "--skipApiVersionCheck", "--silent", "--disableTelemetry",
         ];
-        var process = HostProcess.Start(command, Path.GetTempPath(), new Dictionary<string, string> { ["AZURITE_ACCOUNTS"] = $"pipeline:{key}" });
+        var process =
+            HostProcess.Start(command, Path.GetTempPath(), new Dictionary<string, string> { ["AZURITE_ACCOUNTS"] = $"pipeline:{key}" });
         var ports = new int[3];
         for (var i = 0; i < ports.Length; i++)
             ports[i] = new Uri(await process.HearAsync("is successfully listening at ", cancellationToken)).Port;

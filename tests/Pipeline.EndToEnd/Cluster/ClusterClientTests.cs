@@ -36,7 +36,8 @@ public sealed class ClusterClientTests(HostedMembers members) : IClassFixture<Ho
                 .Select(e => $"{e.GetProperty("EventType")} {(e.TryGetProperty("FunctionName", out var name) ? name : "")}"));
         var listed = await client.GetAllInstancesAsync(new OrchestrationQuery(Statuses: [Completed], PageSize: 1)).ToListAsync();
         Assert.Equal(["greeting", "list"], listed.Select(instance => instance.InstanceId));
-        Assert.Equal(2, (await client.PurgeAllInstancesAsync(new PurgeInstancesFilter(DateTimeOffset.UtcNow.AddDays(-1)))).PurgedInstanceCount);
+        Assert.Equal(
+            2, (await client.PurgeAllInstancesAsync(new PurgeInstancesFilter(DateTimeOffset.UtcNow.AddDays(-1)))).PurgedInstanceCount);
         Assert.Null(await client.GetInstanceAsync("greeting"));
     }
 
@@ -58,7 +59,8 @@ public sealed class ClusterClientTests(HostedMembers members) : IClassFixture<Ho
         Assert.Equal("now", (await UntilAsync(client, id, Completed)).ReadOutputAs<string>());
 
         // The engine would drop these silently.
-        Assert.Equal(HttpStatusCode.Gone, (await host.Client.PostAsJsonAsync(Url(host, $"instances/{id}/raiseEvent/go"), "late")).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.Gone, (await host.Client.PostAsJsonAsync(Url(host, $"instances/{id}/raiseEvent/go"), "late")).StatusCode);
         Assert.Equal(HttpStatusCode.NotFound, (await host.Client.PostAsync(Url(host, "instances/none/terminate"), null)).StatusCode);
         var again = await client.RestartAsync(id, restartWithNewInstanceId: true);
         await UntilAsync(client, again, Running);
@@ -84,7 +86,8 @@ public sealed class ClusterClientTests(HostedMembers members) : IClassFixture<Ho
     private static string Url(TestHost host, string path) => $"runtime/webhooks/durabletask/{path}?code={host.Host.DurableKey}";
 
     private static async Task<OrchestrationMetadata> UntilAsync(DurableTaskClient client, string id, OrchestrationRuntimeStatus status) =>
-        (await RunningApp.UntilAsync(() => client.GetInstanceAsync(id, getInputsAndOutputs: true), instance => instance?.RuntimeStatus == status))!;
+        (await RunningApp.UntilAsync(
+            () => client.GetInstanceAsync(id, getInputsAndOutputs: true), instance => instance?.RuntimeStatus == status))!;
 
     private Task<TestHost> StartAsync(string hub) => members.StartAsync(hub, new MemberOptions { Roles = MemberRoles.Tasks }, _switchboard);
 }

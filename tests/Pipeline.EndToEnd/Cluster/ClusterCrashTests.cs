@@ -6,7 +6,8 @@ using Xunit.Abstractions;
 namespace Pipeline.EndToEnd.Cluster;
 
 /// <summary>Members are killed with SIGKILL, and the results are still those of one process.</summary>
-public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOutputHelper output) : IClassFixture<ClusterCrashTests.Fixture>
+public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOutputHelper output)
+    : IClassFixture<ClusterCrashTests.Fixture>
 {
     [SkippableFact]
     public async Task BatchAndStream_WorkerKilledInATaskAndHubsRestarted_LoseAndDoubleNothing()
@@ -39,7 +40,8 @@ public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOu
         foreach (var (index, proxy) in cluster.Proxies.Index())
         {
             // The engine queues a turn's activities before it saves the turn. That save never arrives.
-            proxy.Holds = sent => sent.Contains("pipelineHistory") && sent.Contains("\"PartitionKey\":\"turn\"") && held.TrySetResult(index);
+            proxy.Holds = sent =>
+                sent.Contains("pipelineHistory") && sent.Contains("\"PartitionKey\":\"turn\"") && held.TrySetResult(index);
             proxy.OnRequest = (_, line) =>
             {
                 if (Uri.UnescapeDataString(line).Split('/') is [_, _, "jobs", "turn", var run, "plan.json HTTP", _])
@@ -54,7 +56,8 @@ public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOu
         await victim.StartAsync(cluster.Token);
 
         await cluster.CompareAsync("turn", ClusterWorkload.Shuffle);
-        await cluster.UntilAsync(() => Task.FromResult(cluster.Workers.Sum(worker => worker.Started("turn", "PlanBatch"))), plans => plans >= 2);
+        await cluster.UntilAsync(
+            () => Task.FromResult(cluster.Workers.Sum(worker => worker.Started("turn", "PlanBatch"))), plans => plans >= 2);
         Assert.Single(runs);
     }
 

@@ -26,7 +26,8 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         // Any member answers, and verbs find it by its folder.
         var started = cluster.Workers.ToDictionary(worker => worker.Name, worker => worker.Started("shuffle"));
         var tasks = await cluster.UntilAsync(
-            async () => JsonSerializer.Deserialize<MemberTaskList>(await VerbAsync(cluster.Workers[1], "cluster", "--job", "shuffle"), Responses.Json)!,
+            async () => JsonSerializer.Deserialize<MemberTaskList>(
+                await VerbAsync(cluster.Workers[1], "cluster", "--job", "shuffle"), Responses.Json)!,
             list => list.Tasks.Count(task => task.Status == MemberTaskStatus.Completed) == started.Values.Sum());
         Assert.Equal(started.OrderBy(pair => pair.Key), tasks.Tasks.CountBy(task => task.Member).OrderBy(pair => pair.Key));
         Assert.Equal(0, cluster.Front.Started("shuffle"));
@@ -66,7 +67,8 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         await cluster.CompletedAsync("train");
 
         await ClusterWorkload.AssertSameWeightsAsync(cluster);
-        await cluster.RunAndCompareAsync("score", """{ "kind": "scoring", "name": "s", "model": "shapes", "dataset": "shapes", "output": "scored" }""");
+        await cluster.RunAndCompareAsync(
+            "score", """{ "kind": "scoring", "name": "s", "model": "shapes", "dataset": "shapes", "output": "scored" }""");
     }
 
     [SkippableFact]
@@ -74,7 +76,8 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
     {
         const string Spec = """
             { "kind": "grid", "name": "reads", "application": "alignment", "minQuorum": 1, "adaptive": false,
-              "parameters": { "reference": "genes/reference.fasta", "readsPerUnit": 20, "reads": { "count": 60, "length": 80, "seed": 4 } } }
+              "parameters": { "reference": "genes/reference.fasta", "readsPerUnit": 20,
+                "reads": { "count": 60, "length": 80, "seed": 4 } } }
             """;
         var cluster = await fixture.GetAsync();
         var random = new Random(11);
@@ -98,7 +101,8 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
     public async Task ImportAndErasure_OfACsvFile_LeaveTheSameRows()
     {
         var cluster = await fixture.GetAsync();
-        var csv = Encoding.UTF8.GetBytes("email,visits\n" + string.Concat(Enumerable.Range(0, 50).Select(i => $"p{i % 10}@example.org,{i}\n")));
+        var csv =
+            Encoding.UTF8.GetBytes("email,visits\n" + string.Concat(Enumerable.Range(0, 50).Select(i => $"p{i % 10}@example.org,{i}\n")));
         var single = new DirectoryObjectStore(Path.Combine(cluster.Single.Root, "store"));
         (IObjectStore Store, HttpClient Http)[] apps = [(cluster.Store, cluster.Front.Http), (single, cluster.Single.Http)];
 
@@ -116,7 +120,8 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
             await cluster.UntilAsync(() => http.FindAsync(id, cluster.Token), job => job!.Status == JobStatus.Completed);
         }
 
-        var job = await cluster.RunAndCompareAsync("people", """{ "kind": "batch", "name": "p", "tables": { "p": "people" }, "query": "from p" }""");
+        var job = await cluster.RunAndCompareAsync(
+            "people", """{ "kind": "batch", "name": "p", "tables": { "p": "people" }, "query": "from p" }""");
         Assert.Equal(45, job.Output!.Rows);
     }
 
@@ -150,7 +155,8 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
 
         await cluster.SendAsync(cluster.Front, TradeStream.Flush(4));
         await cluster.UntilAsync(() => TradeStream.RowsAsync(cluster.Front.Http, "totals"), rows => rows.SequenceEqual(expected));
-        await cluster.UntilAsync(() => TradeStream.StateAsync(cluster.Front.Http, "totals"), state => state.Partitions.All(p => p.Pending == 0));
+        await cluster.UntilAsync(
+            () => TradeStream.StateAsync(cluster.Front.Http, "totals"), state => state.Partitions.All(p => p.Pending == 0));
 
         Assert.Equal(expected.Count, receiver.Calls.Sum(call => JsonElement.Parse(call.Body).GetProperty("rows").GetArrayLength()));
         Assert.Distinct(receiver.Calls.Select(call => call.Key));

@@ -40,7 +40,8 @@ internal static class ClusterWorkload
         foreach (var http in new[] { cluster.Front.Http, cluster.Single.Http })
         {
             foreach (var dataset in (string[])["sales", "shapes"])
-                (await http.PostAsync(new Uri($"api/datasets/{dataset}/complete", UriKind.Relative), null, cluster.Token)).EnsureSuccessStatusCode();
+                (await http.PostAsync(new Uri($"api/datasets/{dataset}/complete", UriKind.Relative), null, cluster.Token))
+                    .EnsureSuccessStatusCode();
         }
     }
 

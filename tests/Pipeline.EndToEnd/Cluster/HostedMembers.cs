@@ -65,7 +65,8 @@ public sealed class HostedMembers : IAsyncLifetime
     public sealed class Triggers(Calls calls)
     {
         [Function("Tick")]
-        public void Tick([TimerTrigger("* * * * * *", UseMonitor = true)] TimerInfo timer) => calls.Ticks.Enqueue(timer.ScheduleStatus!.Next);
+        public void Tick([TimerTrigger("* * * * * *", UseMonitor = true)] TimerInfo timer) =>
+            calls.Ticks.Enqueue(timer.ScheduleStatus!.Next);
 
         [Function("Blob")]
         public void Blob([BlobTrigger("%Container%/{name}")] string content, string name) => calls.Blobs.Enqueue($"{name}={content}");

@@ -4,11 +4,12 @@ using Pipeline.EndToEnd.Faults;
 
 namespace Pipeline.EndToEnd.Cluster;
 
-/// <summary><c>serve --cluster</c> of the real executable, which can be killed and restarted. It logs each activity that it starts.</summary>
+/// <summary><c>serve --cluster</c> of the real executable, which can be killed and restarted. It logs its activities.</summary>
 /// <param name="root">Its folder; the last part is the member's name.</param>
 /// <param name="environment">Its settings.</param>
 /// <param name="arguments">Further options.</param>
-internal sealed class MemberProcess(string root, IReadOnlyDictionary<string, string> environment, params string[] arguments) : IAsyncDisposable
+internal sealed class MemberProcess(string root, IReadOnlyDictionary<string, string> environment, params string[] arguments)
+    : IAsyncDisposable
 {
     private string _earlierOutput = "";
     private HostProcess? _process;
@@ -33,8 +34,12 @@ internal sealed class MemberProcess(string root, IReadOnlyDictionary<string, str
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await DisposeAsync();
-        var command = HostProcess.Command("Pipeline.Embedded", ["serve", "--cluster", "--port", "0", "--root", root, "--name", Name, .. arguments]);
-        var variables = new Dictionary<string, string>(environment) { ["AzureFunctionsJobHost__logging__logLevel__Pipeline.Durable"] = "Trace" };
+        var command =
+            HostProcess.Command("Pipeline.Embedded", ["serve", "--cluster", "--port", "0", "--root", root, "--name", Name, .. arguments]);
+        var variables = new Dictionary<string, string>(environment)
+        {
+            ["AzureFunctionsJobHost__logging__logLevel__Pipeline.Durable"] = "Trace",
+        };
         _process = HostProcess.Start([.. Launcher, .. command], AppContext.BaseDirectory, variables);
         var serving = await _process.HearAsync("Serving ", cancellationToken);
         using var keys = JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(root, "keys.json"), cancellationToken));

@@ -62,7 +62,8 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
         var account = await members.AccountAsync();
         using var proxy = new StorageProxy(account.Ports);
         await using var a = await members.StartAsync(
-            "cutoff", new MemberOptions { Name = "a", Roles = MemberRoles.Timers }, first, ("AzureWebJobsStorage", account.Through(proxy.Ports)));
+            "cutoff", new MemberOptions { Name = "a", Roles = MemberRoles.Timers }, first,
+            ("AzureWebJobsStorage", account.Through(proxy.Ports)));
         await UntilAsync(() => !first.Ticks.IsEmpty);
         await using var b = await members.StartAsync("cutoff", new MemberOptions { Name = "b", Roles = MemberRoles.Timers }, second);
 
@@ -84,14 +85,16 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
         await switchboard.Entered.Task.WaitAsync(TimeSpan.FromMinutes(2));
 
         var stopped = worker.DisposeAsync().AsTask();
-        await RunningApp.UntilAsync(() => ViewAsync(api), view => view.Members[^1] is { Status: MemberStatus.Draining, Tasks: [{ Activity: "SlowStep" }] });
+        await RunningApp.UntilAsync(
+            () => ViewAsync(api), view => view.Members[^1] is { Status: MemberStatus.Draining, Tasks: [{ Activity: "SlowStep" }] });
         switchboard.Leave.SetResult();
         await stopped;
 
         Assert.DoesNotContain((await ViewAsync(api)).Members, member => member.Name == "worker");
         // This member's SlowStep would never end, so the result is the one that was drained.
         await using var successor = await StartAsync("drain", "successor", MemberRoles.Tasks);
-        var ended = await RunningApp.UntilAsync(() => client.GetInstanceAsync(id, getInputsAndOutputs: true), instance => instance!.IsCompleted);
+        var ended =
+            await RunningApp.UntilAsync(() => client.GetInstanceAsync(id, getInputsAndOutputs: true), instance => instance!.IsCompleted);
         Assert.Equal("ended", ended!.ReadOutputAs<string>());
     }
 
@@ -105,18 +108,21 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
         await first.Entered.Task.WaitAsync(TimeSpan.FromMinutes(2));
 
         await leaving.Host.StopAsync(new CancellationToken(canceled: true));
-        await using var successor = await members.StartAsync("handover", new MemberOptions { Name = "b", Roles = MemberRoles.Tasks }, second);
+        await using var successor =
+            await members.StartAsync("handover", new MemberOptions { Name = "b", Roles = MemberRoles.Tasks }, second);
 
         // The orchestrator has no retry policy, so a reported failure would have failed it.
         var client = successor.Host.Member!.Hub.Client;
-        var ended = await RunningApp.UntilAsync(() => client.GetInstanceAsync(id, getInputsAndOutputs: true), instance => instance!.IsCompleted);
+        var ended =
+            await RunningApp.UntilAsync(() => client.GetInstanceAsync(id, getInputsAndOutputs: true), instance => instance!.IsCompleted);
         Assert.Equal("\"ended\"", ended!.SerializedOutput);
     }
 
     [SkippableTheory]
     [InlineData("AzureWebJobsStorage", "", "needs a storage account")]
     [InlineData("AzureWebJobsStorage", "nonsense", "is not a storage connection string")]
-    [InlineData("AzureWebJobsStorage", "BlobEndpoint=http://127.0.0.1:1/a;AccountName=a;AccountKey=YQ==", "no QueueEndpoint or TableEndpoint")]
+    [InlineData(
+        "AzureWebJobsStorage", "BlobEndpoint=http://127.0.0.1:1/a;AccountName=a;AccountKey=YQ==", "no QueueEndpoint or TableEndpoint")]
     [InlineData("Pipeline:Cluster:FailoverTimeout", "5s", "between 15s and 1m")]
     [InlineData("Pipeline:Cluster:PolingInterval", "1s", "PollingInterval")]
     [InlineData("AzureFunctionsJobHost:extensions:durableTask:storageProvider:partitionCount", "4", "has 1 partitions")]
@@ -124,7 +130,8 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
     {
         await using var first = await StartAsync("settings", "first", MemberRoles.Api);
 
-        var refused = await Assert.ThrowsAsync<EmbeddedHostException>(() => StartAsync("settings", "second", MemberRoles.Api, (name, value)));
+        var refused =
+            await Assert.ThrowsAsync<EmbeddedHostException>(() => StartAsync("settings", "second", MemberRoles.Api, (name, value)));
 
         Assert.Contains(message, refused.Message);
     }
@@ -137,7 +144,8 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
         using var closed = new Socket(SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var noTables = account.Through([account.Ports[0], account.Ports[1], ((IPEndPoint)closed.LocalEndPoint!).Port]);
-        var wrongKey = string.Join(';', account.ConnectionString.Split(';').Select(part => part.StartsWith("AccountKey", StringComparison.Ordinal) ? "AccountKey=YQ==" : part));
+        var wrongKey = string.Join(';', account.ConnectionString.Split(';')
+            .Select(part => part.StartsWith("AccountKey", StringComparison.Ordinal) ? "AccountKey=YQ==" : part));
 
         Assert.Matches("Table service .* Azurite must run all three", await RefusalAsync(noTables));
         Assert.Matches("Blob service .* access was denied", await RefusalAsync(wrongKey));
@@ -165,7 +173,8 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
         await ClusterGuard.EnsureNoClusterAsync(standalone, default);
     }
 
-    private static Task<ClusterView> ViewAsync(TestHost host) => host.Host.Services.GetRequiredService<IClusterDirectory>().GetAsync(default);
+    private static Task<ClusterView> ViewAsync(TestHost host) =>
+        host.Host.Services.GetRequiredService<IClusterDirectory>().GetAsync(default);
 
     private static Task<bool> UntilAsync(Func<bool> condition) => RunningApp.UntilAsync(() => Task.FromResult(condition()), holds => holds);
 

@@ -161,8 +161,10 @@ internal sealed class ThreeMembers : IAsyncDisposable
         Store = new BlobObjectStore(new BlobServiceClient(_account.ConnectionString));
         Proxies = [new StorageProxy(_account.Ports), new StorageProxy(_account.Ports)];
         Front = Member("front", _account.ConnectionString, "--role", "timers,hubs");
-        Workers = [.. Proxies.Select((proxy, i) => Member($"worker{i}", _account.Through(proxy.Ports), "--role", "tasks,streams", "--slots", "1"))];
-        Single = await RunningApp.StartAsync(settings: settings.ToDictionary(pair => pair.Key.Replace("__", ":"), string? (pair) => pair.Value));
+        Workers = [.. Proxies.Select(
+            (proxy, i) => Member($"worker{i}", _account.Through(proxy.Ports), "--role", "tasks,streams", "--slots", "1"))];
+        Single = await RunningApp.StartAsync(
+            settings: settings.ToDictionary(pair => pair.Key.Replace("__", ":"), string? (pair) => pair.Value));
         await Task.WhenAll(Workers.Append(Front).Select(member => member.StartAsync(Token)));
 
         MemberProcess Member(string name, string account, params string[] arguments) => new(

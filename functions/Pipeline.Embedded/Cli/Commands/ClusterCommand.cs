@@ -6,7 +6,8 @@ namespace Pipeline.Embedded.Cli.Commands;
 /// <summary><c>cluster</c>: the members of a cluster, or the tasks of a job with their members.</summary>
 internal sealed class ClusterCommand : Verb
 {
-    private readonly Option<string?> _job = new("--job") { Description = "List this job's tasks and the members that ran them", HelpName = "ID" };
+    private readonly Option<string?> _job =
+        new("--job") { Description = "List this job's tasks and the members that ran them", HelpName = "ID" };
     private readonly Option<int?> _top = CommonArguments.Number("--top", "N", "Maximum number of tasks [default: 100]", 1, 10_000);
 
     public ClusterCommand()
@@ -24,7 +25,8 @@ internal sealed class ClusterCommand : Verb
         if (context.Settings.Url is null && RootClaim.Served(context.Settings.Root) is null)
         {
             throw new CliException(CliFault.Conflict(
-                $"No member is running on {context.Settings.Root}.", "Start one with 'serve --cluster', or name one with --root DIR or --url URL."));
+                $"No member is running on {context.Settings.Root}.",
+                "Start one with 'serve --cluster', or name one with --root DIR or --url URL."));
         }
 
         await using var app = await context.ConnectAsync();

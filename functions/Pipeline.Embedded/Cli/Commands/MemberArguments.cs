@@ -56,11 +56,13 @@ internal sealed class MemberArguments
 
         var (name, address) = (parsed.GetValue(_name), parsed.GetValue(_advertise));
         if (name is not null && !IsName(name))
-            throw Usage($"--name must have 1 to {MaxNameLength} letters, digits, '-', '_' or '.', and start with a letter or digit; got '{name}'.");
+            throw Usage(
+                $"--name must have 1 to {MaxNameLength} letters, digits, '-', '_' or '.', and start with a letter or digit; got '{name}'.");
         if (address is not null && Uri.CheckHostName(address) == UriHostNameType.Unknown)
             throw Usage($"--advertise must be a host name or IP address, without scheme or port; got '{address}'.");
-        var roles = (parsed.GetValue(_roles) ?? []).SelectMany(list => list.Split(',', StringSplitOptions.TrimEntries)).Select(Role).ToList();
-        return new MemberOptions { Roles = roles.DefaultIfEmpty(MemberRoles.Worker).Aggregate((a, b) => a | b), Name = name, Address = address };
+        var roles = (parsed.GetValue(_roles) ?? []).SelectMany(list => list.Split(',', StringSplitOptions.TrimEntries)).Select(Role)
+            .DefaultIfEmpty(MemberRoles.Worker).Aggregate((a, b) => a | b);
+        return new MemberOptions { Roles = roles, Name = name, Address = address };
     }
 
     private static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength && char.IsAsciiLetterOrDigit(name[0])

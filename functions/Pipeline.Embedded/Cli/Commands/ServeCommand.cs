@@ -28,7 +28,7 @@ internal sealed class ServeCommand : Verb
     private readonly MemberArguments _member = new();
 
     private readonly Option<int?> _slots = CommonArguments.Number(
-        "--slots", "N", "Maximum number of tasks at a time [default: 4 per core, at least 8; with --cluster 1 per core, at least 2]", 1, 1000);
+        "--slots", "N", "Max concurrent tasks [default: 4 per core, at least 8; with --cluster 1 per core, at least 2]", 1, 1000);
 
     public ServeCommand(GlobalOptions globals)
         : base("serve", "Start the app on this machine and keep it running")
@@ -53,7 +53,8 @@ internal sealed class ServeCommand : Verb
             "serve starts an app on this machine; --url is for commands that use a running one. Set its address with --listen and --port.");
         var member = _member.Read(parsed);
         if (member is not null && parsed.GetResult(_worker) is not null)
-            throw new CliException(CliFault.Usage("--worker runs the official worker on one machine only. In a cluster, use --role worker."));
+            throw new CliException(
+                CliFault.Usage("--worker runs the official worker on one machine only. In a cluster, use --role worker."));
         var settings = new Dictionary<string, string?>(context.Settings.App.Settings);
         if (parsed.GetValue(_slots) is { } slots)
             settings[HostSettings.SlotsKey] = slots.ToString(CultureInfo.InvariantCulture);

@@ -22,7 +22,8 @@ public sealed class CommitRaceTests : IDisposable
         await AppendAsync(_bed, "two", "SELECT 2 AS id");
         using var writer = new DatasetBed(shared: _bed.Folder);
         var eraser = new TableEraser(
-            _bed.Store, _bed.Tables, _bed.Listing, _bed.Catalog, _bed.Footers, new ParquetFetcher(_bed.Store, _bed.Footers), TimeProvider.System);
+            _bed.Store, _bed.Tables, _bed.Listing, _bed.Catalog, _bed.Footers, new ParquetFetcher(_bed.Store, _bed.Footers),
+            TimeProvider.System);
         var erasure = new Lazy<Task>(() => eraser.EraseAsync("d", new DataSubject([new SubjectKey("id", "1")]), default));
         writer.Store.Before = call => call.Path.StartsWith("d/one", StringComparison.Ordinal) ? erasure.Value : Task.CompletedTask;
 
