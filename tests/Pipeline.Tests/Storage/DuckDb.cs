@@ -12,6 +12,8 @@ internal sealed class DuckDb : IDisposable
     {
         _connection.Open();
         Run("SET TimeZone = 'UTC'");
+        // Tests rewrite files in place, and the cache can mistake a new file for the one that it has read.
+        Run("SET enable_external_file_cache = false");
     }
 
     public void Run(string sql)
