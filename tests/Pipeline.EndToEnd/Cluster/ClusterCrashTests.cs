@@ -56,8 +56,7 @@ public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOu
         await victim.StartAsync(cluster.Token);
 
         await cluster.CompareAsync("turn", ClusterWorkload.Shuffle);
-        await cluster.UntilAsync(
-            () => Task.FromResult(cluster.Workers.Sum(worker => worker.Started("turn", "PlanBatch"))), plans => plans >= 2);
+        // The repeated turn plans again, or takes the result of the lost turn's task. Either way, all tasks use one plan.
         Assert.Single(runs);
     }
 

@@ -51,8 +51,8 @@ internal sealed class MemberProcess(string root, IReadOnlyDictionary<string, str
         };
     }
 
-    /// <summary>How many activities of an orchestration it has started; with a name, only those.</summary>
-    public int Started(string instance, string activity = @"\w+") => Regex.Count(Output, $"Activity '{activity}' of '{instance}' started");
+    /// <summary>How many activities of an orchestration it has started.</summary>
+    public int Started(string instance) => Regex.Count(Output, $@"Activity '\w+' of '{instance}' started");
 
     public async ValueTask DisposeAsync()
     {
