@@ -37,9 +37,11 @@ public sealed class FrameTests(DashboardSite site)
 
         await tab.SeesAsync("Your account has no role in this app.");
         await tab.LooksRightAsync("account");
-        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Sign in with Microsoft" }).ClickAsync();
+        var button = tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "Sign in with Microsoft" });
+        var request = await tab.Page.RunAndWaitForRequestAsync(() => button.ClickAsync(), "**/.auth/**");
 
-        await tab.Page.WaitForURLAsync("**/.auth/login/aad?post_login_redirect_uri=%2F%23%2Fjobs");
+        Assert.True(request.IsNavigationRequest);
+        Assert.EndsWith("/.auth/login/aad?post_login_redirect_uri=%2F%23%2Fjobs", request.Url);
     }
 
     [SkippableFact]
