@@ -44,6 +44,8 @@ public static class Responses
     {
         response.StatusCode = status;
         response.ContentType = ProblemContentType;
+        if (type == ProblemTypes.StorageUnavailable)
+            response.Headers.RetryAfter = Later.Seconds;
         return response.WriteAsync(Text(type, status, detail, null), response.HttpContext.RequestAborted);
     }
 
@@ -149,7 +151,7 @@ public static class Responses
     // A problem that may be over in a moment.
     private sealed class Later : ContentResult
     {
-        private const string Seconds = "10";
+        public const string Seconds = "10";
 
         public Later(string problem) => (StatusCode, ContentType, Content) = (StatusCodes.Status503ServiceUnavailable, ProblemContentType, problem);
 
