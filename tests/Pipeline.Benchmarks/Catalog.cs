@@ -1,3 +1,4 @@
+using Pipeline.Benchmarks.Backlog;
 using Pipeline.Benchmarks.Batch;
 using Pipeline.Benchmarks.Cluster;
 using Pipeline.Benchmarks.Dashboard;
@@ -18,6 +19,7 @@ internal static class Catalog
     [
         new DurableBenchmark(), new BatchBenchmark(), new TpchBenchmark(), new StreamsBenchmark(), new TrainingBenchmark(),
         new SimulationBenchmark(), new GridBenchmark(), new DashboardBenchmark(), new SubjectsBenchmark(), new ClusterBenchmark(),
+        new FlinkBenchmark(),
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =

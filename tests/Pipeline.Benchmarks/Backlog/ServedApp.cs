@@ -1,0 +1,101 @@
+using System.Diagnostics;
+using System.Text;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Pipeline.Benchmarks.Measuring;
+using Pipeline.Client;
+using Pipeline.Embedded.EventHubs;
+using Pipeline.EndToEnd.Faults;
+
+namespace Pipeline.Benchmarks.Backlog;
+
+/// <summary><c>pipeline serve</c> in its own process, with the hubs <c>bids</c> and <c>auctions</c>.</summary>
+internal sealed partial class ServedApp(string root, HostProcess process, PipelineClient client) : IAsyncDisposable
+{
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The connection string of its hubs.</summary>
+    public string ConnectionString => EventHubsKey.ConnectionString(
+        int.Parse(AmqpPort().Match(process.Said).Groups[1].ValueSpan, provider: null), EventHubsKey.LoadOrCreate(root));
+
+    /// <summary>Starts an app with hubs of its own, or one that reads those of another app over AMQP, as on Azure.</summary>
+    public static async Task<ServedApp> StartAsync(string root, ServedApp? hubs, CancellationToken cancellationToken)
+    {
+        var settings = new Dictionary<string, string> { ["PipelineHub1"] = "bids", ["PipelineHub2"] = "auctions" };
+        if (hubs is null)
+        {
+            foreach (var hub in (string[])["bids", "auctions", "flights", "pipeline-shuffle"])
+                settings[$"Pipeline__EventHubs__Hubs__{hub}__ConsumerGroups"] = "remote";
+            settings["Pipeline__EventHubs__Hubs__bids__Partitions"] =
+                settings["Pipeline__EventHubs__Hubs__auctions__Partitions"] = Figures.Whole(AuctionEvents.Partitions);
+        }
+        else
+        {
+            settings["EventHubsConnection"] = hubs.ConnectionString;
+            settings["PipelineConsumerGroup"] = "remote";
+            settings["AzureFunctionsJobHost__extensions__eventHubs__initialOffsetOptions__type"] = "fromEnd";
+        }
+
+        Directory.CreateDirectory(root);
+        var process = HostProcess.Start(HostProcess.Command("Pipeline.Embedded", "serve", "--port", "0", "--root", root), root, settings);
+        var address = new Uri((await process.HearAsync("Serving ", cancellationToken)).Split(" at ")[^1].Split(' ')[0]);
+        using var keys = JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(root, "keys.json"), cancellationToken));
+        return new ServedApp(root, process, new PipelineClient(address, keys.RootElement.GetProperty("function").GetString()));
+    }
+
+    /// <summary>Sends a table of events to its hub with <c>pipeline send</c>.</summary>
+    public Task SendAsync(AuctionEvents events, string table, CancellationToken cancellationToken) => RunAsync(
+        ["send", table, Path.Combine(events.Folder, $"{table}.jsonl"), "--partition-key", table == "bids" ? "auction" : "id"],
+        cancellationToken);
+
+    /// <summary>Runs a stream until its dataset has the rows of all events.</summary>
+    /// <param name="query">The stream's query.</param>
+    /// <param name="events">The events.</param>
+    /// <param name="name">The name of the stream and of its dataset.</param>
+    /// <param name="isLive">Whether the events are sent now, rather than being in the hub already.</param>
+    /// <param name="cancellationToken">Cancels the run.</param>
+    /// <returns>The seconds from applying the spec.</returns>
+    public async Task<double> RunAsync(
+        AuctionQuery query, AuctionEvents events, string name, bool isLive, CancellationToken cancellationToken)
+    {
+        var began = Stopwatch.GetTimestamp();
+        var spec = Encoding.UTF8.GetBytes(query.Spec(name, isLive ? "now" : "earliest"));
+        await client.PutStreamAsync(name, spec, cancellationToken: cancellationToken);
+        if (isLive && query.ReadsAuctions)
+            await SendAsync(events, "auctions", cancellationToken);
+        if (isLive)
+            await SendAsync(events, "bids", cancellationToken);
+        while (await client.GetStreamStateAsync(name, cancellationToken) is var state && state.Counters.Events < query.EventsOf(events))
+        {
+            if (state.Alarms is [var alarm, ..])
+                throw new BenchmarkException($"Stream {name}: {alarm.Message}");
+            await Task.Delay(s_pollInterval, cancellationToken);
+        }
+
+        // The end of the input, which Flink sees at the end of its files.
+        await client.FlushStreamAsync(name, cancellationToken);
+        var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        await client.DeleteStreamAsync(name, cancellationToken);
+        return seconds;
+    }
+
+    /// <summary>Saves a dataset's rows as a Parquet file.</summary>
+    public Task SaveAsync(string dataset, string file, CancellationToken cancellationToken) =>
+        RunAsync(["query", $"select * from \"{dataset}\"", "--save", file], cancellationToken);
+
+    public async ValueTask DisposeAsync()
+    {
+        client.Dispose();
+        await process.DisposeAsync();
+    }
+
+    private async Task RunAsync(string[] arguments, CancellationToken cancellationToken)
+    {
+        await using var command = HostProcess.Start(HostProcess.Command("Pipeline.Embedded", [.. arguments, "--root", root]), root);
+        if (await command.Ended.WaitAsync(cancellationToken) != 0)
+            throw new BenchmarkException($"pipeline {arguments[0]} failed: {command.Said}");
+    }
+
+    [GeneratedRegex(@"sb://localhost:(\d+)")]
+    private static partial Regex AmqpPort();
+}
