@@ -18,6 +18,9 @@ internal static class EventBody
     /// </summary>
     public static ReadOnlyMemory<byte> Find(ReadOnlyMemory<byte> sections)
     {
+        // Nearly every event is one data section and nothing else.
+        var bytes = sections.Span;
+        if (bytes is [0, 0x53, DataSection, 0xa0, var small, ..] && small == bytes.Length - 5) return sections[5..];
         var body = ReadOnlyMemory<byte>.Empty;
         ArrayBufferWriter<byte>? joined = null;
         while (!sections.IsEmpty && AmqpValues.TryReadSection(sections.Span, out var code, out var before))
@@ -41,6 +44,14 @@ internal static class EventBody
             if (joined is null) (joined = new ArrayBufferWriter<byte>()).Write(body.Span);
             joined.Write(data.Span);
         }
+    }
+
+    /// <summary>The sections of an event that has only a body.</summary>
+    public static byte[] Encode(ReadOnlySpan<byte> body)
+    {
+        byte[] sections = [0, 0x53, DataSection, 0xb0, 0, 0, 0, 0, .. body];
+        BinaryPrimitives.WriteInt32BigEndian(sections.AsSpan(4), body.Length);
+        return sections;
     }
 
     /// <summary>The sections as the AMQP library decodes them.</summary>

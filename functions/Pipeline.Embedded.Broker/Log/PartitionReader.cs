@@ -5,15 +5,17 @@ internal sealed class PartitionReader
 {
     private readonly PartitionLog _log;
     private readonly int _readBytes;
+    private readonly int _maxEvents;
     private readonly List<StoredEvent> _events = [];
     private byte[] _buffer = [];
     private LogCursor _next;
 
-    internal PartitionReader(PartitionLog log, LogCursor next, int readBytes)
+    internal PartitionReader(PartitionLog log, LogCursor next, int readBytes, int maxEvents = int.MaxValue)
     {
         _log = log;
         _next = next;
         _readBytes = readBytes;
+        _maxEvents = maxEvents;
     }
 
     /// <summary>The sequence number of the event that comes next.</summary>
@@ -72,7 +74,7 @@ internal sealed class PartitionReader
         if (_buffer.Length == 0) _buffer = new byte[_readBytes];
         var read = segment.Read(_next.GroupOffset, _buffer);
         var at = 0;
-        while (GroupHeader.TryRead(_buffer.AsSpan(at, read - at), _next.GroupOffset, out var header))
+        while (_events.Count < _maxEvents && GroupHeader.TryRead(_buffer.AsSpan(at, read - at), _next.GroupOffset, out var header))
         {
             if (header.End > segment.End) throw segment.Damaged(header.Offset);
             var length = GroupHeader.Size + header.PayloadLength;

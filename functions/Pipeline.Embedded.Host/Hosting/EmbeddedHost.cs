@@ -64,6 +64,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         builder.Services.AddSingleton(membership is null ? Topology.SingleProcess : Topology.Distributed);
         if (membership is not null) builder.Services.AddSingleton<IClusterDirectory>(membership.Directory);
         builder.Services.AddSingleton<IConfiguration>(builder.Configuration);
+        builder.Services.AddSingleton<ILocalHubs>(new LocalHubs(() => _eventHubs, builder.Configuration));
         // The official worker's code runs entities with it.
         builder.Services.AddSingleton(services => new DurableTaskShimFactory(
             new DurableTaskWorkerOptions { DataConverter = PayloadCodec.Converter }, services.GetRequiredService<ILoggerFactory>()));

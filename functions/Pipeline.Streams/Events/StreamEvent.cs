@@ -7,6 +7,16 @@ namespace Pipeline.Streams;
 /// <param name="Offset">The hub's own name of its place, for people.</param>
 public readonly record struct StreamEvent(ReadOnlyMemory<byte> Body, long SequenceNumber, long Enqueued, string? Offset)
 {
+    /// <summary>The hub's own name of its place, for people.</summary>
+    public string? Offset { get => field ?? (Carrier as IEventOffset)?.OffsetString; init; } = Offset;
+
     /// <summary>What knows the properties beside the body: an AMQP message, or <see cref="IEventProperties"/>.</summary>
     internal object? Carrier { get; init; }
+}
+
+/// <summary>A carrier that formats its event's offset on demand: only dead letters need it.</summary>
+internal interface IEventOffset
+{
+    /// <summary>The offset.</summary>
+    string OffsetString { get; }
 }

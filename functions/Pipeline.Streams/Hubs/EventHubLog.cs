@@ -8,13 +8,19 @@ using Microsoft.Extensions.Configuration;
 
 namespace Pipeline.Streams;
 
-/// <summary>Reads hubs' logs over AMQP, in a consumer group of its own, so that it never takes a partition from the triggers.</summary>
-internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots, TimeProvider time) : IPartitionLog, IAsyncDisposable
+/// <summary>
+/// Reads hubs' logs: directly where this process hosts them, and otherwise over AMQP, in a consumer group of its own, so that it never
+/// takes a partition from the triggers.
+/// </summary>
+internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots, TimeProvider time, ILocalHubs? local = null)
+    : IPartitionLog, IAsyncDisposable
 {
     // The hub admits five readers of a partition in a group, across all instances. One that it rejects waits for a free slot.
     private const int ReadersOfAPartition = 2;
-    private const int Prefetch = 5_000;
-    private const int BatchEvents = 10_000;
+
+    // The client allocates 5 KB for each message. The fewer are alive at a time, the less the garbage collector has to promote.
+    private const int Prefetch = 500;
+    private const int BatchEvents = 100;
 
     private static readonly TimeSpan s_firstBackoff = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_maxBackoff = TimeSpan.FromSeconds(2);
@@ -23,11 +29,14 @@ internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots, 
     private readonly ConcurrentDictionary<(string Hub, int Partition), SemaphoreSlim> _readers = new();
 
     /// <inheritdoc/>
-    public async Task<int> CountPartitionsAsync(string hub, CancellationToken cancellationToken) => (await _hubs.PartitionsAsync(hub, cancellationToken)).Length;
+    public async Task<int> CountPartitionsAsync(string hub, CancellationToken cancellationToken) =>
+        local?.Find(hub)?.PartitionCount ?? (await _hubs.PartitionsAsync(hub, cancellationToken)).Length;
 
     /// <inheritdoc/>
     public async Task<LogRange> RangeAsync(string hub, int partition, CancellationToken cancellationToken)
     {
+        if (local?.Find(hub) is { } own)
+            return own.Range(partition);
         var log = await _hubs.AskAsync(hub, producer => producer.GetPartitionPropertiesAsync(Id(partition), cancellationToken), cancellationToken);
         // Of a partition without events the hub may say -1 and -1.
         var first = Math.Max(log.BeginningSequenceNumber, 0);
@@ -65,6 +74,13 @@ internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots, 
             readers.Release();
         }
     }
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<IReadOnlyList<StreamEvent>> ScanAsync(
+        string hub, int partition, long first, long last, bool withProperties, CancellationToken cancellationToken) =>
+        local?.Find(hub) is { } own
+            ? own.Scan(partition, first, last).ToAsyncEnumerable()
+            : EventBuffer.BatchAsync(ReadAsync(hub, partition, first, last, cancellationToken), withProperties, time);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _hubs.DisposeAsync();

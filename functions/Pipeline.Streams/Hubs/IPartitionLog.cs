@@ -19,6 +19,17 @@ internal interface IPartitionLog
     /// <param name="last">The last one.</param>
     /// <param name="cancellationToken">Stops reading.</param>
     IAsyncEnumerable<IReadOnlyList<StreamEvent>> ReadAsync(string hub, int partition, long first, long last, CancellationToken cancellationToken);
+
+    /// <summary>Like <see cref="ReadAsync"/>, for a backlog: batches are large, and valid only until the next one is requested.</summary>
+    /// <param name="hub">The hub.</param>
+    /// <param name="partition">The partition.</param>
+    /// <param name="first">The first sequence number.</param>
+    /// <param name="last">The last one.</param>
+    /// <param name="withProperties">Whether the caller reads the events' properties.</param>
+    /// <param name="cancellationToken">Stops reading.</param>
+    IAsyncEnumerable<IReadOnlyList<StreamEvent>> ScanAsync(
+        string hub, int partition, long first, long last, bool withProperties, CancellationToken cancellationToken) =>
+        ReadAsync(hub, partition, first, last, cancellationToken);
 }
 
 /// <summary>How far a partition's log goes.</summary>

@@ -15,18 +15,21 @@ internal interface IShuffleChannel
     Task SendAsync(int partition, IReadOnlyList<ReadOnlyMemory<byte>> messages, CancellationToken cancellationToken);
 }
 
-/// <summary>The shuffle hub over AMQP.</summary>
-internal sealed class ShuffleChannel(IEventHubSender sender, HubSlots hubs) : IShuffleChannel
+/// <summary>The shuffle hub: in this process, or over AMQP.</summary>
+internal sealed class ShuffleChannel(IEventHubSender sender, HubSlots hubs, ILocalHubs? local = null) : IShuffleChannel
 {
     /// <inheritdoc/>
     public string Hub => hubs.ShuffleHub;
 
     /// <inheritdoc/>
-    public Task<int> CountPartitionsAsync(CancellationToken cancellationToken) => sender.CountPartitionsAsync(Hub, cancellationToken);
+    public Task<int> CountPartitionsAsync(CancellationToken cancellationToken) =>
+        local?.Find(Hub) is { } own ? Task.FromResult(own.PartitionCount) : sender.CountPartitionsAsync(Hub, cancellationToken);
 
     /// <inheritdoc/>
     public Task SendAsync(int partition, IReadOnlyList<ReadOnlyMemory<byte>> messages, CancellationToken cancellationToken)
     {
+        if (local?.Find(Hub) is { } own)
+            return own.AppendAsync(partition, messages);
         var id = partition.ToString(CultureInfo.InvariantCulture);
         return sender.SendAsync(Hub, [.. messages.Select(m => new OutgoingEvent(m) { PartitionId = id })], cancellationToken);
     }

@@ -7,7 +7,7 @@ namespace Pipeline.Embedded.EventHubs.Trigger;
 /// What the host has received of an event. Streams take events by the hundred thousand in a second and look at little more than
 /// their bodies, so that everything else is worked out when it is first asked for.
 /// </summary>
-internal abstract class ReceivedEvent : IEventProperties
+internal abstract class ReceivedEvent : IEventProperties, IEventOffset
 {
     public abstract ReadOnlyMemory<byte> Body { get; }
 
@@ -41,7 +41,7 @@ internal abstract class ReceivedEvent : IEventProperties
     }
 
     /// <summary>The event as the app's streams take it: what <see cref="StreamEventConverter"/> makes of the official host's messages.</summary>
-    public StreamEvent ToStreamEvent() => new(Body, SequenceNumber, Micros.Of(EnqueuedTime), OffsetString) { Carrier = this };
+    public StreamEvent ToStreamEvent() => new(Body, SequenceNumber, Micros.Of(EnqueuedTime), null) { Carrier = this };
 
     /// <inheritdoc/>
     public object? Find(string name) => name == EventProperties.PartitionKey ? PartitionKey
