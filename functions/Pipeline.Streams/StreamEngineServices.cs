@@ -26,6 +26,7 @@ internal static class StreamEngineServices
             .AddSingleton<StateSubjects>()
             .AddSingleton<ISubjectKeeper, StreamSubjects>()
             .AddSingleton<StateStore>()
+            .AddSingleton<StateCompactor>()
             .AddSingleton<ReferenceTables>()
             .AddSingleton<StreamCompiler>()
             .AddSingleton<ISpecKinds, StreamSpecKind>()

@@ -38,6 +38,8 @@ internal sealed class EventDeduplicator
 
     public int Count => _kept.Count;
 
+    public int Unflushed => _new.Count;
+
     /// <summary>The places of the events that are kept.</summary>
     public (int[] Selection, int Count) Select(EventBatch batch)
     {

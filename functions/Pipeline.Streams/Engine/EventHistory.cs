@@ -38,6 +38,9 @@ internal sealed class EventHistory : IDisposable
     /// <summary>How many there are.</summary>
     public long Count { get; private set; }
 
+    /// <summary>At most how many are in no file yet.</summary>
+    public long Undelivered { get; private set; }
+
     /// <summary>How far time has gone on: an event that it has passed by more than its reach is late.</summary>
     public StreamPosition Position => new(_horizon, _settled, _horizon);
 
@@ -57,6 +60,7 @@ internal sealed class EventHistory : IDisposable
         var batch = ++_batch;
         var events = _inserts[table].Run(cancellationToken, batch);
         Count += events;
+        Undelivered += events;
         try
         {
             foreach (var (_, sql) in _plan.OnArrival.Where(a => a.Table == table)) _output.Append(HistoryPlan.Fill(sql, batch, _horizon, _settled), cancellationToken);
@@ -96,14 +100,14 @@ internal sealed class EventHistory : IDisposable
     /// <summary>Says that all events are in files; those that no other can belong to any more may go.</summary>
     public void Deliver()
     {
-        _delivered = _batch;
+        (_delivered, Undelivered) = (_batch, 0);
         if (Count <= FewEvents || Count <= 2 * _kept) return;
         foreach (var (i, table) in _plan.Tables.Index())
         {
             const string Kept = SplitNames.Prefix + "kept";
-            var (name, time, horizon) = (HistoryPlan.TableName(i), SqlText.Name(table.Events.TimeColumn), $"make_timestamp({SqlText.Number(_horizon)})");
+            var name = HistoryPlan.TableName(i);
             var last = table.KeptSql is { } kept ? $" OR rowid IN ({HistoryPlan.Fill(kept, _horizon)})" : "";
-            _session.Execute($"CREATE TABLE {Kept} AS SELECT * FROM {name} WHERE {time} >= {horizon} - to_microseconds({SqlText.Number(table.Keep)}){last}");
+            _session.Execute($"CREATE TABLE {Kept} AS SELECT * FROM {name} WHERE {IsRecent(table)}{last}");
             _session.Execute($"DROP TABLE {name}; ALTER TABLE {Kept} RENAME TO {name}");
         }
 
@@ -138,8 +142,13 @@ internal sealed class EventHistory : IDisposable
 
     private IEnumerable<ColumnSchema> Columns(int table) => _plan.Tables[table].Events.Schema.Columns.Append(new ColumnSchema(HistoryPlan.Batch, "BIGINT"));
 
-    private IEnumerable<string> FileSql(string condition) => _plan.Tables.Select((_, i) =>
-        $"SELECT {string.Join(", ", Columns(i).Select(c => $"{SqlText.Name(c.Name)} AS {SqlText.Name(FileName(i, c.Name))}"))} FROM {HistoryPlan.TableName(i)} WHERE {condition}");
+    private string IsRecent(RememberedEvents table) =>
+        $"{SqlText.Name(table.Events.TimeColumn)} >= make_timestamp({SqlText.Number(_horizon)}) - to_microseconds({SqlText.Number(table.Keep)})";
+
+    // In a backlog, most events expire before the next commit, and are never written.
+    private IEnumerable<string> FileSql(string condition) => _plan.Tables.Select((table, i) =>
+        $"SELECT {string.Join(", ", Columns(i).Select(c => $"{SqlText.Name(c.Name)} AS {SqlText.Name(FileName(i, c.Name))}"))} FROM {HistoryPlan.TableName(i)} WHERE {condition}"
+        + (table.KeptSql is null && _horizon > -Farthest ? $" AND {IsRecent(table)}" : ""));
 
     private void GiveOut(long horizon, CancellationToken cancellationToken)
     {

@@ -13,8 +13,9 @@ internal static class ShuffleHash
         _ => Hash(plan.Keys.Select(k => Text(plan.StateColumns.First(c => c.Name == k))), partitions),
     };
 
-    private static string Hash(IEnumerable<string> texts, int partitions) =>
-        $"CAST(md5_number_lower(concat_ws('|', {string.Join(", ", texts)})) % {SqlText.Number(partitions)} AS INTEGER)";
+    /// <summary>The partition of some strings. It equals <c>md5_number_lower</c>, a slow macro that goes through a string of bits.</summary>
+    internal static string Hash(IEnumerable<string> texts, int partitions) =>
+        $"CAST(CAST(md5_number(concat_ws('|', {string.Join(", ", texts)})) >> 64 AS UBIGINT) % {SqlText.Number(partitions)} AS INTEGER)";
 
     /// <summary>Equal keys have equal texts: -0.0 equals 0.0. A length before each text keeps keys of several columns apart.</summary>
     private static string Text(ColumnSchema column)

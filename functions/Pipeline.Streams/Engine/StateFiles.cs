@@ -15,6 +15,11 @@ internal sealed class StateFiles(DuckDbSession session, WindowState? state, Even
 
     private bool IsPlain => deduplicator is null && history is null;
 
+    /// <summary>At most how many rows a snapshot and a delta would have.</summary>
+    public (long All, long New) CountRows() => (
+        (state?.Rows ?? 0) + (deduplicator?.Count ?? 0) + (history?.Count ?? 0),
+        (state?.Undelivered ?? 0) + (deduplicator?.Unflushed ?? 0) + (history?.Undelivered ?? 0));
+
     /// <summary>Writes what is new since the last file; gives its rows, and no file if there are none.</summary>
     public long WriteDelta(string path, CancellationToken cancellationToken)
     {

@@ -28,9 +28,7 @@ public sealed class StreamTask : IDisposable
     private readonly RowOutput? _rows;
     private readonly EventHistory? _history;
     private readonly PreparedSql? _writeClosed;
-    private PreparedSql? _shuffle;
-    private PreparedSql? _present;
-    private string? _shuffleHash;
+    private ShuffleWriter? _shuffle;
     private readonly int _timeColumn;
     private (long Bytes, long At)? _memory;
 
@@ -184,30 +182,13 @@ public sealed class StreamTask : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(partitions, 1);
         var state = Windowed();
-        var plan = Query.Plan.Windowed!;
         if (state.Rows == 0)
         {
             return [];
         }
 
-        var hash = ShuffleHash.Of(plan, by, partitions) ?? "0";
-        if (_shuffle is null || hash != _shuffleHash)
-        {
-            _shuffle?.Dispose();
-            IReadOnlyList<ColumnSchema> columns = [.. plan.StateColumns, new(WindowSql.Horizon, "BIGINT")];
-            _shuffle = _session.PrepareExact($"SELECT {string.Join(", ", columns.Select(c => c.Name))} FROM {WindowSql.State} WHERE {hash} = {StatementValues.First} ORDER BY {WindowSql.Batch}", columns, FileOf("shuffle"));
-            _present?.Dispose();
-            _present = _session.Prepare($"SELECT DISTINCT CAST({hash} AS BIGINT) FROM {WindowSql.State} ORDER BY 1");
-            _shuffleHash = hash;
-        }
-
-        var parts = new List<ShufflePart>();
-        foreach (var partition in _present!.Read(cancellationToken).Select(row => (int)row[0]))
-        {
-            var rows = _shuffle.Run(cancellationToken, partition);
-            parts.Add(new ShufflePart(partition, await File.ReadAllBytesAsync(FileOf("shuffle"), cancellationToken), rows));
-        }
-
+        _shuffle ??= new ShuffleWriter(_session, Query.Plan.Windowed!, FileOf("shuffle"));
+        var parts = await _shuffle.WriteAsync(partitions, by, cancellationToken);
         state.Clear();
         return parts;
     }
@@ -227,6 +208,9 @@ public sealed class StreamTask : IDisposable
 
     /// <summary>Whether next a snapshot is worth more than a delta: most of what the files hold is forgotten.</summary>
     internal bool IsMostlyForgotten => _files.IsMostlyForgotten;
+
+    /// <summary>At most how many rows a snapshot and a delta would have.</summary>
+    internal (long All, long New) CountRows() => _files.CountRows();
 
     /// <summary>Writes all that is remembered, merged.</summary>
     /// <param name="path">The file, within the task's folders.</param>
@@ -332,7 +316,6 @@ public sealed class StreamTask : IDisposable
         _rows?.Dispose();
         _writeClosed?.Dispose();
         _shuffle?.Dispose();
-        _present?.Dispose();
         _session.Dispose();
         _scans.ForEach(scan => scan.Dispose());
     }

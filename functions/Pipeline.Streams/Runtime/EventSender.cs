@@ -17,6 +17,9 @@ internal sealed class EventSender(ActiveStream stream, int source)
     private readonly List<string> _columns = RoutingColumns(stream, source);
     private readonly (MemoryStream Bytes, int Events)[] _parts = [.. Enumerable.Range(0, stream.Definition.ShufflePartitions).Select(_ => (new MemoryStream(), 0))];
 
+    /// <summary>The size of what was added and not taken yet.</summary>
+    public long Bytes => _parts.Sum(part => part.Bytes.Length);
+
     /// <summary>Adds the events of a batch.</summary>
     /// <param name="batch">Their values.</param>
     /// <param name="events">What was sent.</param>
@@ -41,7 +44,7 @@ internal sealed class EventSender(ActiveStream stream, int source)
         }
     }
 
-    /// <summary>Takes what was added, by the partitions of the shuffle.</summary>
+    /// <summary>Takes what was added, by the partitions of the shuffle. The parts are valid until more is added.</summary>
     public IReadOnlyList<ShufflePart> Take()
     {
         var taken = new List<ShufflePart>();
@@ -50,7 +53,7 @@ internal sealed class EventSender(ActiveStream stream, int source)
             var (bytes, events) = _parts[partition];
             if (events == 0)
                 continue;
-            taken.Add(new ShufflePart(partition, bytes.ToArray(), events));
+            taken.Add(new ShufflePart(partition, bytes.GetBuffer().AsMemory(0, (int)bytes.Length), events));
             bytes.SetLength(0);
             _parts[partition] = (bytes, 0);
         }

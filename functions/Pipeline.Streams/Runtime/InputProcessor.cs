@@ -17,13 +17,19 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
     public static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(50);
 
     // More at a time costs memory, and all of it again should the commit fail.
-    private const int MaxEventsAtOnce = 50_000;
+    private const int MaxEventsAtOnce = 131_072;
     private const long MaxBytesAtOnce = 64L << 20;
 
     // A query over many events costs little more than over few, and so does a commit. So the query runs where a window ends, or at intervals. A
     // commit follows where it has output, or at longer intervals: after a crash, uncommitted events are read from the log again.
     private const int MaxUncommitted = 200_000;
     private static readonly TimeSpan CommitInterval = TimeSpan.FromMilliseconds(250);
+
+    // Behind the hub, throughput matters more than latency: commits are rarer, and windows close only for a commit.
+    private const int MaxUncommittedInBacklog = 500_000;
+    private const int MinBacklogDelivery = 1_000;
+    private static readonly TimeSpan BacklogCommitInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinBacklogAge = TimeSpan.FromMilliseconds(250);
 
     private readonly ActiveStream _stream = session.Stream;
     private readonly EventIntake _intake = new(
@@ -38,6 +44,7 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
     private long _committedAt;
     private long _steppedAt;
     private long _bytes;
+    private long? _backlogAt;
     private DateTimeOffset _arrivedAt = session.State.LastArrival;
 
     // Rows of events, and partial rows for the shuffle, are wanted at once; windows when they end.
@@ -45,7 +52,7 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
 
     private bool IsFull => _intake.Batch.Count >= MaxEventsAtOnce || _bytes >= MaxBytesAtOnce;
 
-    private bool IsWaiting => _intake.Batch.Count > 0 || (GivesAtOnce && _intake.IsDirty);
+    private bool IsWaiting => _intake.Batch.Count > 0 || ((GivesAtOnce || _backlogAt is not null) && _intake.IsDirty);
 
     /// <summary>Takes events as the hub's trigger delivers them, in order. Known ones are skipped; missing ones before them are read from the
     /// log first.</summary>
@@ -54,11 +61,27 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
         if (events.Count == 0)
             return;
         await CatchUpAsync(events[0], cancellationToken);
-        await TakeAsync(events, cancellationToken);
+        var isBacklog = events.Count >= MinBacklogDelivery && services.Time.GetUtcNow() - Micros.ToTime(events[^1].Enqueued) >= MinBacklogAge;
+        await TakeAsync(events, isBacklog, cancellationToken);
+        if (!_intake.IsDirty)
+            return;
+        var endsWindow = EndsWindow();
+        if (session.State.Commit == 0 || (!isBacklog && (services.Time.GetElapsedTime(_steppedAt) >= StepInterval || endsWindow)))
+            await StepAsync(mustCommit: endsWindow && _stream.Compiled.IsShuffled, cancellationToken);
+        if (IsWaiting)
+            flushLater();
     }
 
-    /// <summary>Processes the events that still wait for the query.</summary>
-    public Task FlushAsync(CancellationToken cancellationToken) => IsWaiting ? StepAsync(mustCommit: GivesAtOnce, cancellationToken) : Task.CompletedTask;
+    /// <summary>Processes the events that still wait for the query, unless a backlog is still arriving.</summary>
+    public Task FlushAsync(CancellationToken cancellationToken)
+    {
+        if (_backlogAt is { } at && services.Time.GetElapsedTime(at) < StepInterval && IsWaiting && !IsCommitDue())
+        {
+            flushLater();
+            return Task.CompletedTask;
+        }
+        return IsWaiting ? StepAsync(mustCommit: GivesAtOnce || _backlogAt is not null, cancellationToken) : Task.CompletedTask;
+    }
 
     /// <inheritdoc/>
     public async Task TickAsync(bool isFirst, bool isBehind, CancellationToken cancellationToken)
@@ -104,7 +127,7 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
         await CommitIntakeAsync(idle: true, cancellationToken);
     }
 
-    private async Task TakeAsync(IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken)
+    private async Task TakeAsync(IReadOnlyList<StreamEvent> events, bool isBacklog, CancellationToken cancellationToken)
     {
         session.EnsureRoom();
         await session.RefreshReferencesAsync(cancellationToken);
@@ -112,22 +135,17 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
             events = _pseudonyms.Replace(events, await services.Keys.GetAsync(cancellationToken));
         session.Times?.Read(events);
         _arrivedAt = services.Time.GetUtcNow();
+        _backlogAt = isBacklog ? services.Time.GetTimestamp() : null;
         for (var i = 0; i < events.Count; i++)
         {
-            _intake.Take(events[i]);
-            _bytes += events[i].Body.Length;
+            var one = events[i];
+            _intake.Take(one);
+            _bytes += one.Body.Length;
             if (!IsFull)
                 continue;
             await StepAsync(mustCommit: false, cancellationToken);
             session.EnsureRoom();
         }
-        if (!_intake.IsDirty)
-            return;
-        var endsWindow = EndsWindow();
-        if (session.State.Commit == 0 || services.Time.GetElapsedTime(_steppedAt) >= StepInterval || endsWindow)
-            await StepAsync(mustCommit: endsWindow && _stream.Compiled.IsShuffled, cancellationToken);
-        if (IsWaiting)
-            flushLater();
     }
 
     // Sessions and sliding windows may end at any time: they wait for the next step. So do windows of the past where a step sends a message to
@@ -152,6 +170,11 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
         }
         _steppedAt = services.Time.GetTimestamp();
         _bytes = 0;
+        if (!mustCommit && CanDefer())
+        {
+            _intake.ClearBatch();
+            return;
+        }
         if (session.OldestToClose() is { } oldest)
             _intake.CloseTo(oldest);
         if (!_stream.Query.IsWindowed && _intake.Batch.Count > 0 && _sender is null)
@@ -171,8 +194,19 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
         await CommitIntakeAsync(idle: false, cancellationToken);
     }
 
-    private bool IsCommitDue() =>
-        session.State.Commit == 0 || _intake.Uncommitted >= MaxUncommitted || services.Time.GetElapsedTime(_committedAt) >= (GivesAtOnce ? StepInterval : CommitInterval);
+    // The rows of a query without windows are written by each step, and are not worth merging.
+    private bool CanDefer() =>
+        _backlogAt is not null && (_stream.Query.IsWindowed || _sender is not null) && _intake.Poison.Count == 0 && !IsCommitDue();
+
+    private bool IsCommitDue()
+    {
+        // The limit of the state is checked at commits.
+        var (maxEvents, interval) = _backlogAt is null
+            ? (MaxUncommitted, GivesAtOnce ? StepInterval : CommitInterval)
+            : (Math.Min(MaxUncommittedInBacklog, _stream.Spec.State.MaxKeys / 10), BacklogCommitInterval);
+        return session.State.Commit == 0 || _intake.Uncommitted >= maxEvents || _sender?.Bytes >= MaxBytesAtOnce / 2
+            || services.Time.GetElapsedTime(_committedAt) >= interval;
+    }
 
     private Task CommitIntakeAsync(bool idle, CancellationToken cancellationToken)
     {
@@ -201,14 +235,8 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
         var parts = _sender?.Take() ?? await session.Task.TakeShuffleAsync(targets, _stream.Query.Shuffle(_stream.Spec.PartitionKey), cancellationToken);
         for (var target = 0; target < targets; target++)
         {
-            string? file = null;
-            var part = parts.FirstOrDefault(p => p.Partition == target && p.Parquet.Length > 0);
-            if (part is not null)
-            {
-                file = session.NewFile("parquet");
-                await File.WriteAllBytesAsync(file, part.Parquet.ToArray(), cancellationToken);
-            }
-            await session.AddAsync(OutboxKind.Shuffle, file, part?.Rows ?? 0, e => e with { Target = target, Watermark = watermark, Idle = idle }, cancellationToken);
+            var part = parts.FirstOrDefault(p => p.Partition == target) ?? new ShufflePart(target, default, 0);
+            await session.AddShuffleAsync(part, watermark, idle, cancellationToken);
         }
     }
 
@@ -260,10 +288,14 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
         }
         if (first > last)
             return false;
-        await foreach (var events in services.Log.ReadAsync(hub, partition, first, last, cancellationToken))
+        await foreach (var events in services.Log.ScanAsync(hub, partition, first, last, session.Spec.Properties.Count > 0, cancellationToken))
         {
             throwIfInterrupted();
-            await TakeAsync(events, cancellationToken);
+            var isLast = events.Count > 0 && events[^1].SequenceNumber >= last;
+            await TakeAsync(events, isBacklog: !isLast, cancellationToken);
+            // The next batch overwrites these events.
+            if (_intake.IsDirty)
+                await StepAsync(mustCommit: isLast, cancellationToken);
         }
         return true;
     }

@@ -163,7 +163,11 @@ internal sealed class Outbox(ActiveStream stream, StreamPlace place, WorkerServi
     private async Task SendAsync(OutboxEntry entry, CancellationToken cancellationToken)
     {
         var message = new ShuffleMessage(place.Stream, place.Generation, place.Partition, entry.Commit, entry.Watermark, entry.Idle, null, default);
-        if (entry.Blob is { } blob)
+        if (entry.IsHandedOver)
+        {
+            message = message with { Reference = entry.Blob!.Path };
+        }
+        else if (entry.Blob is { } blob)
         {
             await using var content = await services.States.OpenAsync(blob, cancellationToken);
             if (blob.Bytes <= ShuffleMessage.MaxInlineBytes)
@@ -174,7 +178,7 @@ internal sealed class Outbox(ActiveStream stream, StreamPlace place, WorkerServi
             }
             else
             {
-                // The receiver removes this copy; our own goes with the next commit.
+                // Committed by an earlier version. The receiver removes this copy; our own goes with the next commit.
                 var path = $"{place.Stream}/{place.Generation}/handover/{place.Partition}-{entry.Commit:D12}-{entry.Target}.parquet";
                 await services.Store.WriteAsync(StateStore.Container, path, content, WriteCondition.None, cancellationToken);
                 message = message with { Reference = path };

@@ -11,26 +11,28 @@ namespace Pipeline.Streams;
 /// </summary>
 internal sealed class PartitionSession : IStreamFence, IDisposable
 {
-    // Beyond either, one snapshot costs less than another delta.
-    private const int MaxDeltas = 64;
-    private const int MaxInlineBytes = 256 * 1024;
+    private const int MaxInlineBytes = CheckpointWriter.MaxInlineBytes;
 
     // A deletion costs as much as a write, so files are deleted in groups.
     private const int GarbageAtOnce = 32;
 
     private readonly WorkerServices _services;
     private readonly Outbox _outbox;
+    private readonly CheckpointWriter _checkpoints;
     private readonly List<OutboxEntry> _output = [];
     private readonly List<string> _garbage;
     private readonly Dictionary<string, string> _references = new(StringComparer.OrdinalIgnoreCase);
+    private List<string> _abandoned = [];
     private string? _etag;
     private readonly long? _replayedSince;
     private StreamAlarm? _sinkAlarm;
     private StreamAlarm? _referenceAlarm;
 
     private PartitionSession(
-        ActiveStream stream, StreamPlace place, WorkerServices services, List<string> garbage, PartitionState state, string? etag, StreamTask task, TaskFolder folder, long? replayedSince)
+        ActiveStream stream, StreamPlace place, WorkerServices services, List<string> garbage, PartitionState state, string? etag,
+        StreamTask task, StreamTaskOptions options, TaskFolder folder, long? replayedSince)
     {
+        _checkpoints = new CheckpointWriter(place, task, options, services);
         (Stream, Place, State, Task) = (stream, place, state, task);
         (_services, _garbage, _etag, Folder) = (services, garbage, etag, folder);
         _replayedSince = replayedSince;
@@ -111,7 +113,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
                 Deduplicate = place.Stage == (stream.Compiled.GathersEvents ? StreamStage.Shuffle : StreamStage.Input) ? stream.Spec.Deduplicate : null,
             };
             task = await StreamTask.OpenAsync(stream.Query, options, cancellationToken);
-            var session = new PartitionSession(stream, place, services, garbage, state, etag, task, folder, replayedSince);
+            var session = new PartitionSession(stream, place, services, garbage, state, etag, task, options, folder, replayedSince);
             await session.RestoreAsync(cancellationToken);
             return session;
         }
@@ -217,6 +219,27 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         _output.Add(describe(new OutboxEntry(kind, commit, blob, rows)));
     }
 
+    /// <summary>Adds a message for a partition of the shuffle to the next commit.</summary>
+    /// <param name="part">Its target and its rows, if any.</param>
+    /// <param name="watermark">The sender's watermark.</param>
+    /// <param name="idle">Whether the sender is idle.</param>
+    /// <param name="cancellationToken">Cancels the work.</param>
+    public async Task AddShuffleAsync(ShufflePart part, long? watermark, bool idle, CancellationToken cancellationToken)
+    {
+        var (commit, isLarge) = (State.Commit + 1, part.Parquet.Length > ShuffleMessage.MaxInlineBytes);
+        await using var content = BinaryData.FromBytes(part.Parquet).ToStream();
+        var blob = part.Parquet.IsEmpty ? null
+            : isLarge ? await _services.States.HandOverAsync(Place, commit, part.Partition, content, cancellationToken)
+            : await _services.States.PutAsync(Place, $"{commit:D12}-shuffle", ".parquet", content, MaxInlineBytes, cancellationToken);
+        _output.Add(new OutboxEntry(OutboxKind.Shuffle, commit, blob, part.Rows)
+        {
+            Target = part.Partition,
+            Watermark = watermark,
+            Idle = idle,
+            IsHandedOver = isLarge,
+        });
+    }
+
     /// <summary>Adds the rows of a query without windows to the next commit.</summary>
     /// <param name="watermark">How far event time has come; null for not yet.</param>
     /// <param name="describe">Sets what else is known of them.</param>
@@ -273,7 +296,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         var hasSentAll = State.Outbox.Count > 0 && _outbox.Unsent.Count == 0;
         var hasOtherAlarms = State.Alarms.Any(a => a.Kind is StreamAlarm.Failing or StreamAlarm.OutOfMemory) || HubAlarm is null == State.Alarms.Any(a => a.Kind == StreamAlarm.OtherHub);
         // The commit's number stays, as the shuffle expects a message for each.
-        if (hasSentAll || hasOtherAlarms)
+        if (hasSentAll || hasOtherAlarms || _checkpoints.HasCompacted || (_abandoned.Count > 0 && State.Commit > 0))
             await SaveAsync(State, cancellationToken);
         await DeleteGarbageAsync(0, cancellationToken);
     }
@@ -331,6 +354,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        _checkpoints.Dispose();
         Task.Dispose();
         Times?.Dispose();
         Folder.Dispose();
@@ -339,14 +363,15 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     private async Task RestoreAsync(CancellationToken cancellationToken)
     {
         await RefreshReferencesAsync(cancellationToken);
-        var files = new List<string>();
-        foreach (var blob in new[] { State.Snapshot }.Concat(State.Deltas).OfType<StateBlob>())
-            files.Add(await _services.States.CopyAsync(blob, Folder, cancellationToken));
+        var files = await _services.States.CopyAsync(State.RowFiles(), Folder, cancellationToken);
         await Task.RestoreAsync(files, State.Position, cancellationToken);
         files.ForEach(File.Delete);
         if (State.Commit == 0 && Stream.Definition.IsReplay)
             await _outbox.ResetAsync(this, cancellationToken);
-        await _services.States.SweepAsync(Place, State, cancellationToken);
+        // Garbage once this session has committed: until then, their writer may still do so.
+        _abandoned = await _services.States.SweepAsync(Place, State, cancellationToken);
+        if (Place.Stage == StreamStage.Input && Stream.Compiled.IsShuffled)
+            _abandoned.AddRange(await _services.States.HandedOverAsync(Place, State.Commit + 1, cancellationToken));
     }
 
     private async Task SaveAsync(PartitionState position, CancellationToken cancellationToken)
@@ -354,7 +379,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         var now = _services.Time.GetUtcNow();
         if (State.Commit == 0 && position.Commit == 1 && _outbox.Begins)
             _output.AddRange(new[] { OutboxKind.Results, OutboxKind.Late }.Where(kind => !_output.Exists(e => e.Kind == kind)).Select(kind => new OutboxEntry(kind, 1, null, 0)));
-        var (snapshot, deltas) = await SaveRowsAsync(position.Commit, cancellationToken);
+        var files = await _checkpoints.WriteAsync(State, position.Commit, cancellationToken);
         Task.Compact(Stream.Spec.State.MaxKeys, forgets: Stream.Spec.State.WhenFull == FullStatePolicy.CloseOldest && IsFull);
         var size = Task.Measure(Stream.Spec.State.MaxKeys);
         if (size.Keys > Stream.Spec.State.MaxKeys && Place.Stage == StreamStage.Shuffle)
@@ -369,8 +394,8 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         {
             CommittedAt = now,
             ReplayedSince = _replayedSince,
-            Snapshot = snapshot,
-            Deltas = deltas,
+            Snapshot = files.Snapshot,
+            Deltas = files.Deltas,
             Outbox = [.. _outbox.Unsent, .. _output],
             Results = KeptResult.Latest([.. State.Results, .. _output.Where(e => e is { Kind: OutboxKind.Results, Blob: not null }).Select(e => new KeptResult(position.Commit, e.Blob!, e.Rows, e.Windows, now))]),
             Rate = position.Rate.At(now, position.Counters.Events),
@@ -382,8 +407,9 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         var raised = new[] { _sinkAlarm, _referenceAlarm, HubAlarm }.OfType<StreamAlarm>();
         next = next with { Alarms = [.. PartitionAlarms.Of(Place, Stream.Spec.State, State, next), .. raised] };
         _etag = await _services.States.SaveAsync(Place, next, _etag, cancellationToken);
-        _garbage.AddRange(State.Files().Except(next.Files()));
-        State = next;
+        _garbage.AddRange(State.Files().Except(next.Files()).Concat(_abandoned));
+        (State, _abandoned) = (next, []);
+        _checkpoints.Compact(State);
         _outbox.Add(_output);
         _output.Clear();
         await PublishAsync(cancellationToken);
@@ -399,39 +425,6 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
             return;
         var packed = held.Zip(await _services.States.PackAsync(Place, $"{State.Commit:D12}-results", held, cancellationToken)).ToDictionary(pair => pair.First, pair => pair.Second);
         State = State with { Results = [.. State.Results.Select(r => packed.TryGetValue(r.Blob, out var file) ? r with { Blob = file } : r)] };
-    }
-
-    // Deltas are cheap to write and expensive to load; a snapshot is the opposite.
-    private async Task<(StateBlob? Snapshot, IReadOnlyList<StateBlob> Deltas)> SaveRowsAsync(long commit, CancellationToken cancellationToken)
-    {
-        if (Task.IsMostlyForgotten)
-            return await SaveSnapshotAsync(commit, cancellationToken);
-        var added = await Task.WriteDeltaAsync(Task.RowsFile, cancellationToken);
-        if (added == 0)
-            return (State.Snapshot, State.Deltas);
-        var inline = State.Deltas.Sum(d => d.InlineBytes) + (State.Snapshot?.InlineBytes ?? 0);
-        var bytes = State.Deltas.Sum(d => d.Bytes);
-        if (State.Deltas.Count < MaxDeltas && inline < MaxInlineBytes && bytes <= Math.Max(State.Snapshot?.Bytes ?? 0, 1 << 20))
-        {
-            var blob = await PutRowsAsync($"{commit:D12}-delta", MaxInlineBytes - inline, cancellationToken);
-            return (State.Snapshot, [.. State.Deltas, blob]);
-        }
-        return await SaveSnapshotAsync(commit, cancellationToken);
-    }
-
-    private async Task<(StateBlob? Snapshot, IReadOnlyList<StateBlob> Deltas)> SaveSnapshotAsync(long commit, CancellationToken cancellationToken)
-    {
-        if (await Task.WriteSnapshotAsync(Task.RowsFile, cancellationToken) == 0)
-            return (null, []);
-        return (await PutRowsAsync($"{commit:D12}-snapshot", MaxInlineBytes / 4, cancellationToken), []);
-    }
-
-    private async Task<StateBlob> PutRowsAsync(string name, int inlineLeft, CancellationToken cancellationToken)
-    {
-        var blob = await _services.States.PutAsync(Place, name, Task.RowsFile, inlineLeft, cancellationToken);
-        if (blob.Path is not null)
-            File.Delete(Task.RowsFile); // A small one is written over.
-        return blob;
     }
 
     private async Task DeleteGarbageAsync(int atLeast, CancellationToken cancellationToken)

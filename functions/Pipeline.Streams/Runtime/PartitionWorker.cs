@@ -374,4 +374,4 @@ internal interface IPartitionProcessor
 /// <summary>What the workers of all streams share.</summary>
 internal sealed record WorkerServices(
     DefinitionStore Definitions, StateStore States, ReferenceTables References, IObjectStore Store, IPartitionLog Log, IShuffleChannel Shuffle, TimeProvider Time, ILogger<StreamRuntime> Logger,
-    PseudonymKeys Keys);
+    PseudonymKeys Keys, StateCompactor Compactor);

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Pipeline.Storage;
 
 namespace Pipeline.Streams;
 
@@ -15,9 +14,13 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     // Nothing is settled.
     private const long Never = long.MinValue / 2;
 
+    // A backlog of messages is committed in pieces, so that windows close and buffered events expire on the way.
+    private const long MaxUncommittedBytes = 32 << 20;
+
     private readonly Dictionary<int, SourceState> _sources = new(session.State.Sources);
     private readonly List<EventReceiver> _receivers = session.Stream.Compiled.GathersEvents ? [.. session.Stream.Spec.Sources.Select((_, i) => new EventReceiver(session.Stream, i))] : [];
     private readonly List<PoisonEvent> _poison = [];
+    private long _uncommittedBytes;
     private StreamCounters _counters = session.State.Counters;
     private DateTimeOffset? _wokeAt = session.State.WokeAt;
 
@@ -42,7 +45,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
             _wokeAt = null;
             await GoOnAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
         }
-        if (session.Totals.IsOwing && Latest() is { } now && await session.CloseWindowsAsync(now, now, now, cancellationToken))
+        if (session.Totals.IsOwing && Latest() is { } now && await session.CloseWindowsAsync(now, now, Settled(now), cancellationToken))
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
         // Where all senders are idle, windows come early, as if event time went on with the clock.
         if (_sources.Count < sources || _sources.Values.Any(s => !s.Idle) || Latest() is not { } latest || !session.Stream.Query.IsWindowed)
@@ -67,10 +70,19 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
 
     private async Task TakeAsync(IReadOnlyList<ShuffleMessage> messages, CancellationToken cancellationToken)
     {
+        for (var taken = 0; taken < messages.Count;)
+            taken += await CommitSomeAsync(messages.Skip(taken), cancellationToken);
+    }
+
+    /// <summary>Takes the first messages, commits, and returns how many they were.</summary>
+    private async Task<int> CommitSomeAsync(IEnumerable<ShuffleMessage> waiting, CancellationToken cancellationToken)
+    {
         session.EnsureRoom();
-        var isDirty = false;
-        foreach (var message in messages)
+        var (messages, isDirty) = (new List<ShuffleMessage>(), false);
+        _uncommittedBytes = 0;
+        foreach (var message in waiting.TakeWhile(_ => _uncommittedBytes < MaxUncommittedBytes))
         {
+            messages.Add(message);
             // A sender that crashed sends the same commit again under another sequence number.
             var known = _sources.GetValueOrDefault(message.Source);
             if (message.Commit <= (known?.Commit ?? 0))
@@ -95,6 +107,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         }
         foreach (var path in messages.Select(m => m.Reference).OfType<string>())
             await services.Store.DeleteAsync(StateStore.Container, path, cancellationToken);
+        return messages.Count;
     }
 
     /// <summary>Gives out what the senders' watermarks allow, and commits.</summary>
@@ -113,9 +126,22 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
 
     private async Task ApplyAsync(ShuffleMessage message, CancellationToken cancellationToken)
     {
-        var rows = message.Reference is { } path ? await services.Store.ReadAllAsync(StateStore.Container, path, cancellationToken) : message.Rows;
+        if (message.Reference is not { } path)
+        {
+            await ApplyAsync(message.Rows, message.Source, cancellationToken);
+            return;
+        }
+        await using var content = await services.Store.OpenReadAsync(StateStore.Container, path, cancellationToken);
+        using var rows = await PooledBytes.ReadAsync(content, cancellationToken);
+        await ApplyAsync(rows.Memory, message.Source, cancellationToken);
+    }
+
+    private async Task ApplyAsync(ReadOnlyMemory<byte> rows, int source, CancellationToken cancellationToken)
+    {
+        _uncommittedBytes += rows.Length;
         var mark = session.Task.Mark;
-        var late = _receivers.Count == 0 ? await session.Task.ApplyPartialsAsync(rows, message.Source, cancellationToken) : await ApplyEventsAsync(rows, message.Source, cancellationToken);
+        var late = _receivers.Count == 0 ? await session.Task.ApplyPartialsAsync(rows, source, cancellationToken)
+            : await ApplyEventsAsync(rows, source, cancellationToken);
         var rejected = session.RejectsNewKeys ? session.Task.RejectNewKeys(mark) : 0;
         _counters = _counters with { Late = _counters.Late + late, Dropped = _counters.Dropped + late + rejected };
     }
@@ -151,7 +177,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         (first, last) = (Math.Max(first, range.First), Math.Min(last, range.Last));
         if (first > last)
             return;
-        await foreach (var events in services.Log.ReadAsync(hub, place.Partition, first, last, cancellationToken))
+        await foreach (var events in services.Log.ScanAsync(hub, place.Partition, first, last, withProperties: false, cancellationToken))
         {
             var own = events.Select(ShuffleMessage.Decode).OfType<ShuffleMessage>().Where(m => m.Stream == place.Stream && m.Generation == place.Generation).ToList();
             if (own.Count > 0)
@@ -183,8 +209,12 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         return _sources.Count < sources || active.Exists(s => s.Watermark is null) ? null : active.Count > 0 ? active.Min(s => s.Watermark) : Latest();
     }
 
-    // A sender that is idle goes on where it stood: until then, windows that closed without it are kept to be corrected. So are all while it is expected.
+    // Totals are emitted ahead of the slowest sender, but the events of their joins must still wait for it.
     private long Settled(long watermark) =>
+        !session.Stream.Query.IsTotal ? SettledAt(watermark) : Watermark() is { } slowest ? SettledAt(slowest) : Never;
+
+    // A sender that is idle goes on where it stood: until then, windows that closed without it are kept to be corrected. So are all while it is expected.
+    private long SettledAt(long watermark) =>
         !HasRoomForEvents ? watermark
         : ExpectsIdle ? Never
         : Math.Min(Math.Min(watermark, OfSlowestHub()), _sources.Values.Where(s => s.Watermark > watermark - Micros.Of(Kept)).Min(s => s.Watermark) ?? watermark);

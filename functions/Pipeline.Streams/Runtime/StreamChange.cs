@@ -158,10 +158,7 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
     {
         using var folder = TaskFolder.Create();
         using var task = await StreamTask.OpenAsync(stream.Query, new StreamTaskOptions { Folder = folder.Path }, cancellationToken);
-        var files = new List<string>();
-        foreach (var blob in new[] { state.Snapshot }.Concat(state.Deltas).OfType<StateBlob>())
-            files.Add(await states.CopyAsync(blob, folder, cancellationToken));
-        await task.RestoreAsync(files, state.Position, cancellationToken);
+        await task.RestoreAsync(await states.CopyAsync(state.RowFiles(), folder, cancellationToken), state.Position, cancellationToken);
         return task.OldestOpen();
     }
 

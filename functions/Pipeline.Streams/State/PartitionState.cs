@@ -80,9 +80,12 @@ internal sealed record PartitionState
     /// <summary>Whether the generation has ended: who changed the stream sends what is left in the outbox, and nobody commits any more.</summary>
     public bool HasEnded { get; init; }
 
-    /// <summary>Every file that this state refers to.</summary>
-    public IEnumerable<string> Files() => new[] { Snapshot }.Concat(Deltas).Concat(Outbox.Select(e => e.Blob)).Concat(Results.Select(r => r.Blob))
-        .Select(blob => blob?.Path).OfType<string>();
+    /// <summary>The snapshot and the deltas, in the order in which they are restored.</summary>
+    public IEnumerable<StateBlob> RowFiles() => Snapshot is null ? Deltas : Deltas.Prepend(Snapshot);
+
+    /// <summary>Every file that this state refers to and owns.</summary>
+    public IEnumerable<string> Files() => RowFiles().Concat(Outbox.Where(e => !e.IsHandedOver).Select(e => e.Blob))
+        .Concat(Results.Select(r => r.Blob)).Select(blob => blob?.Path).OfType<string>();
 }
 
 /// <summary>Bytes that a state refers to: a file of the place, or within the state itself where they are few.</summary>
@@ -123,6 +126,10 @@ internal sealed record OutboxEntry(OutboxKind Kind, long Commit, StateBlob? Blob
 
     /// <summary>Whether the sender of a message of the shuffle is idle, so that it holds nobody back.</summary>
     public bool Idle { get; init; }
+
+    /// <summary>Whether a message of the shuffle names its file instead of holding the rows. The receiver deletes that file.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsHandedOver { get; init; }
 
     /// <summary>The sequence number of the first event in it.</summary>
     public long FirstSequence { get; init; }

@@ -12,6 +12,9 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
     /// <summary>The container of states.</summary>
     public const string Container = "stream-state";
 
+    /// <summary>Part of the name of a file that is written in the background, before a commit refers to it.</summary>
+    public const string Compacted = "-compacted-";
+
     // Small files go into the state itself: one write less a commit.
     private const int InlineBytes = 32 * 1024;
 
@@ -56,16 +59,30 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
     public async Task<StateBlob> PutAsync(StreamPlace place, string name, string localFile, int inlineLeft, CancellationToken cancellationToken)
     {
         await using var content = new FileStream(localFile, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.Asynchronous);
+        return await PutAsync(place, name, System.IO.Path.GetExtension(localFile), content, inlineLeft, cancellationToken);
+    }
+
+    /// <summary>Keeps the content of a seekable stream for a commit, like a local file with that extension.</summary>
+    public async Task<StateBlob> PutAsync(
+        StreamPlace place, string name, string extension, Stream content, int inlineLeft, CancellationToken cancellationToken)
+    {
         if (content.Length <= Math.Min(inlineLeft, InlineBytes))
         {
             var bytes = new byte[content.Length];
             await content.ReadExactlyAsync(bytes, cancellationToken);
             return new StateBlob(null, bytes.Length, bytes);
         }
-        var path = NewPath(place, name, System.IO.Path.GetExtension(localFile));
-        var written = await store.WriteAsync(Container, path, content, WriteCondition.IfAbsent, cancellationToken);
-        return new StateBlob(path, written.Length, null);
+        return await WriteAsync(NewPath(place, name, extension), content, cancellationToken);
     }
+
+    /// <summary>Writes rows for a partition of the shuffle, outside the sender's folder: they may wait there after it has moved on.</summary>
+    public Task<StateBlob> HandOverAsync(StreamPlace place, long commit, int target, Stream content, CancellationToken cancellationToken) =>
+        WriteAsync($"{HandoverPrefix(place, commit)}{target}-{Guid.NewGuid():N}.parquet", content, cancellationToken);
+
+    /// <summary>The files that attempts at a commit have written with <see cref="HandOverAsync"/>.</summary>
+    public async Task<List<string>> HandedOverAsync(StreamPlace place, long commit, CancellationToken cancellationToken) =>
+        await store.ListAsync(Container, HandoverPrefix(place, commit), cancellationToken).Select(file => file.Path)
+            .ToListAsync(cancellationToken);
 
     /// <summary>Moves bytes that a state holds itself into one file.</summary>
     /// <param name="place">Whose they are.</param>
@@ -88,9 +105,10 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
         return packed;
     }
 
-    /// <summary>The files of <see cref="PackAsync"/>, also those that no state refers to.</summary>
+    /// <summary>The files that an owner writes between its commits, also those that no state refers to.</summary>
     public async Task<IReadOnlyList<string>> PacksAsync(StreamPlace place, CancellationToken cancellationToken) =>
-        await store.ListAsync(Container, place.Folder, cancellationToken).Select(file => file.Path).Where(path => path.EndsWith(PackExtension, StringComparison.Ordinal)).ToListAsync(cancellationToken);
+        await store.ListAsync(Container, place.Folder, cancellationToken).Select(file => file.Path)
+            .Where(path => path.EndsWith(PackExtension, StringComparison.Ordinal) || IsCompacted(path)).ToListAsync(cancellationToken);
 
     /// <summary>Opens what a state refers to.</summary>
     public async Task<Stream> OpenAsync(StateBlob blob, CancellationToken cancellationToken)
@@ -119,6 +137,15 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
         return local;
     }
 
+    /// <summary>Makes local copies, in the same order.</summary>
+    public async Task<List<string>> CopyAsync(IEnumerable<StateBlob> blobs, TaskFolder folder, CancellationToken cancellationToken)
+    {
+        var files = new List<string>();
+        foreach (var blob in blobs)
+            files.Add(await CopyAsync(blob, folder, cancellationToken));
+        return files;
+    }
+
     /// <summary>Removes files that a state no longer refers to. One that is gone already is no fault.</summary>
     public async Task RemoveAsync(IEnumerable<string> paths, CancellationToken cancellationToken)
     {
@@ -127,15 +154,20 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
     }
 
     /// <summary>Removes what attempts left that failed before their commit.</summary>
-    public async Task SweepAsync(StreamPlace place, PartitionState state, CancellationToken cancellationToken)
+    /// <returns>Recent compacted files that the state does not refer to. Their writer may still commit, until the caller has.</returns>
+    public async Task<List<string>> SweepAsync(StreamPlace place, PartitionState state, CancellationToken cancellationToken)
     {
         var used = state.Files().Append(PathOf(place)).ToHashSet(StringComparer.Ordinal);
         var before = time.GetUtcNow() - OrphanAge;
-        await foreach (var file in store.ListAsync(Container, place.Folder, cancellationToken))
+        var recent = new List<string>();
+        await foreach (var file in store.ListAsync(Container, place.Folder, cancellationToken).Where(file => !used.Contains(file.Path)))
         {
-            if (file.LastModified < before && !used.Contains(file.Path))
+            if (file.LastModified < before)
                 await store.DeleteAsync(Container, file.Path, cancellationToken);
+            else if (IsCompacted(file.Path))
+                recent.Add(file.Path);
         }
+        return recent;
     }
 
     /// <summary>Removes all states of a stream, or of its generations before one. States go first: who still writes is fenced.</summary>
@@ -172,6 +204,14 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
 
     private const string StateFile = "state.json";
     private const string PackExtension = ".pack";
+
+    private async Task<StateBlob> WriteAsync(string path, Stream content, CancellationToken cancellationToken) =>
+        new(path, (await store.WriteAsync(Container, path, content, WriteCondition.IfAbsent, cancellationToken)).Length, null);
+
+    private static bool IsCompacted(string path) => System.IO.Path.GetFileName(path).Contains(Compacted, StringComparison.Ordinal);
+
+    private static string HandoverPrefix(StreamPlace place, long commit) =>
+        $"{place.Stream}/{place.Generation}/handover/{place.Partition}-{commit:D12}-";
 
     private static string NewPath(StreamPlace place, string name, string extension) =>
         $"{place.Folder}{name}-{Guid.NewGuid().ToString("N", CultureInfo.InvariantCulture)[..12]}{extension}";

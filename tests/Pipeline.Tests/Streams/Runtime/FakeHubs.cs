@@ -18,6 +18,9 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
     /// <summary>Runs before each batch that is read from a log; tests make it wait here.</summary>
     public Func<Task> BeforeBatch { get; set; } = () => Task.CompletedTask;
 
+    /// <summary>How many events a log gives at a time.</summary>
+    public int BatchSize { get; set; } = 100;
+
     /// <summary>How often a log was read beside the trigger.</summary>
     public int Reads { get; private set; }
 
@@ -65,10 +68,22 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
     public async IAsyncEnumerable<IReadOnlyList<StreamEvent>> ReadAsync(string hub, int partition, long first, long last, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         Reads++;
-        foreach (var batch in Log(hub, partition).Where(e => e.SequenceNumber >= first && e.SequenceNumber <= last).Chunk(100))
+        foreach (var batch in Log(hub, partition).Where(e => e.SequenceNumber >= first && e.SequenceNumber <= last).Chunk(BatchSize))
         {
             await BeforeBatch();
             yield return batch;
+        }
+    }
+
+    /// <summary>Overwrites each batch once the next is requested, as the real logs do.</summary>
+    public async IAsyncEnumerable<IReadOnlyList<StreamEvent>> ScanAsync(
+        string hub, int partition, long first, long last, bool withProperties, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (var events in ReadAsync(hub, partition, first, last, cancellationToken))
+        {
+            var bodies = events.Select(e => e.Body.ToArray()).ToList();
+            yield return [.. events.Zip(bodies, (e, body) => e with { Body = body, Carrier = withProperties ? e.Carrier : null })];
+            bodies.ForEach(body => Array.Fill(body, (byte)'?'));
         }
     }
 
