@@ -27,6 +27,7 @@ internal static class StreamEngineServices
             .AddSingleton<ISubjectKeeper, StreamSubjects>()
             .AddSingleton<StateStore>()
             .AddSingleton<StateCompactor>()
+            .AddSingleton<BacklogSlots>()
             .AddSingleton<ReferenceTables>()
             .AddSingleton<StreamCompiler>()
             .AddSingleton<ISpecKinds, StreamSpecKind>()

@@ -10,8 +10,9 @@ namespace Pipeline.Streams;
 /// <param name="services">What all workers share.</param>
 /// <param name="flushLater">Has <see cref="FlushAsync"/> called after <see cref="StepInterval"/>.</param>
 /// <param name="throwIfInterrupted">Called between the batches that are read from the log.</param>
-internal sealed class InputProcessor(PartitionSession session, WorkerServices services, Action flushLater, Action throwIfInterrupted)
-    : IPartitionProcessor
+/// <param name="catchUpLater">Has <see cref="CatchUpAsync(CancellationToken)"/> called in the background.</param>
+internal sealed class InputProcessor(
+    PartitionSession session, WorkerServices services, Action flushLater, Action throwIfInterrupted, Action catchUpLater) : IPartitionProcessor
 {
     /// <summary>How long events may wait for the query.</summary>
     public static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(50);
@@ -30,6 +31,9 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
     private const int MinBacklogDelivery = 1_000;
     private static readonly TimeSpan BacklogCommitInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinBacklogAge = TimeSpan.FromMilliseconds(250);
+
+    // A delivery or a tick serves other streams too, so it leaves longer backlogs to the background.
+    private const int MaxEventsInCall = 50_000;
 
     private readonly ActiveStream _stream = session.Stream;
     private readonly EventIntake _intake = new(
@@ -58,9 +62,8 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
     /// log first.</summary>
     public async Task ProcessAsync(IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken)
     {
-        if (events.Count == 0)
+        if (events.Count == 0 || !await CatchUpAsync(events[0], cancellationToken))
             return;
-        await CatchUpAsync(events[0], cancellationToken);
         var isBacklog = events.Count >= MinBacklogDelivery && services.Time.GetUtcNow() - Micros.ToTime(events[^1].Enqueued) >= MinBacklogAge;
         await TakeAsync(events, isBacklog, cancellationToken);
         if (!_intake.IsDirty)
@@ -71,6 +74,9 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
         if (IsWaiting)
             flushLater();
     }
+
+    /// <summary>Reads all that the log has beyond the state.</summary>
+    public Task CatchUpAsync(CancellationToken cancellationToken) => CatchUpAsync(long.MaxValue, cancellationToken);
 
     /// <summary>Processes the events that still wait for the query, unless a backlog is still arriving.</summary>
     public Task FlushAsync(CancellationToken cancellationToken)
@@ -92,7 +98,7 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
         if (still < _stream.Spec.Watermark.Idle && !isFirst && !isBehind)
             return;
         // Events that wait in the log come before any passing of time.
-        var caughtUp = await CatchUpAsync(cancellationToken);
+        var caughtUp = await CatchUpAsync(MaxEventsInCall, cancellationToken) != CatchUp.Nothing;
         // A partition that has had no event yet holds back no windows: they are kept to be corrected by it.
         var isIdle = still >= _stream.Spec.Watermark.Idle;
         if (caughtUp || (!isIdle && (_intake.LastEnqueued is not null || !_stream.Compiled.IsShuffled)))
@@ -257,25 +263,26 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
     private OutboxEntry OfEvents(OutboxEntry entry) => entry with { EventTime = _intake.MaxEventTime ?? 0, Enqueued = _intake.LastEnqueued ?? 0 };
 
     /// <summary>Reads what the log has between the state and an event.</summary>
-    private async Task CatchUpAsync(StreamEvent next, CancellationToken cancellationToken)
+    /// <returns>False if that is left to the background, which reads the event too.</returns>
+    private async Task<bool> CatchUpAsync(StreamEvent next, CancellationToken cancellationToken)
     {
         if (next.SequenceNumber <= _intake.LastSequence + 1)
-            return;
+            return true;
         if (IsNew() && _stream.Definition.From.Time is { } time && Micros.ToTime(next.Enqueued) < time)
-            return; // The stream begins after this event.
-        await CatchUpAsync(await services.Log.RangeAsync(session.Spec.Hub, session.Partition, cancellationToken), next.SequenceNumber - 1, cancellationToken);
+            return true; // The stream begins after this event.
+        var range = await services.Log.RangeAsync(session.Spec.Hub, session.Partition, cancellationToken);
+        return await CatchUpAsync(range, next.SequenceNumber - 1, MaxEventsInCall, cancellationToken) != CatchUp.Deferred;
     }
 
     /// <summary>Reads what the log has beyond the state.</summary>
-    /// <returns>Whether there was anything.</returns>
-    private async Task<bool> CatchUpAsync(CancellationToken cancellationToken)
+    private async Task<CatchUp> CatchUpAsync(long maxEvents, CancellationToken cancellationToken)
     {
         var range = await services.Log.RangeAsync(session.Spec.Hub, session.Partition, cancellationToken);
         session.HubAlarm = range.Last >= range.First && range.Last < _intake.LastSequence ? OtherHub(range.Last) : null;
-        return range.Last > _intake.LastSequence && await CatchUpAsync(range, range.Last, cancellationToken);
+        return range.Last > _intake.LastSequence ? await CatchUpAsync(range, range.Last, maxEvents, cancellationToken) : CatchUp.Nothing;
     }
 
-    private async Task<bool> CatchUpAsync(LogRange range, long last, CancellationToken cancellationToken)
+    private async Task<CatchUp> CatchUpAsync(LogRange range, long last, long maxEvents, CancellationToken cancellationToken)
     {
         var (hub, partition) = (session.Spec.Hub, session.Partition);
         var first = IsNew() ? await ReplayStart.FirstAsync(_stream.Definition.From, hub, session.Place.Partition, range, services.Log, cancellationToken) : _intake.LastSequence + 1;
@@ -287,7 +294,13 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
             services.Logger.LogError("Stream '{Stream}': the hub deleted {Lost} events of partition {Partition} before they were read", _stream.Name, lost, partition);
         }
         if (first > last)
-            return false;
+            return CatchUp.Nothing;
+        if (last - first >= maxEvents)
+        {
+            session.EnsureRoom();
+            catchUpLater();
+            return CatchUp.Deferred;
+        }
         await foreach (var events in services.Log.ScanAsync(hub, partition, first, last, session.Spec.Properties.Count > 0, cancellationToken))
         {
             throwIfInterrupted();
@@ -297,7 +310,7 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
             if (_intake.IsDirty)
                 await StepAsync(mustCommit: isLast, cancellationToken);
         }
-        return true;
+        return CatchUp.Done;
     }
 
     // The sequence numbers have started again, so events that were read cannot be told from those that were not.
@@ -308,4 +321,11 @@ internal sealed class InputProcessor(PartitionSession session, WorkerServices se
 
     // It may have committed that no event has come.
     private bool IsNew() => _intake is { LastSequence: < 0, BeginsAfter: null };
+
+    private enum CatchUp
+    {
+        Nothing,
+        Done,
+        Deferred,
+    }
 }

@@ -29,6 +29,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     private long _behindAt;
     private bool _retired;
     private int _flushing;
+    private int _catchingUp;
     private volatile bool _hasLease;
     private volatile bool _isInterrupted;
     private bool _awaitsHandover;
@@ -46,7 +47,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     public bool IsLoaded => _session is not null;
 
     /// <summary>Whether <see cref="TickAsync(CancellationToken)"/> may have something to do.</summary>
-    public bool IsTickDue => !_hasTicked || IsLoaded || Behind is not null || services.Time.GetElapsedTime(UsedAt) >= ColdTickInterval;
+    public bool IsTickDue =>
+        !IsCatchingUp && (!_hasTicked || IsLoaded || Behind is not null || services.Time.GetElapsedTime(UsedAt) >= ColdTickInterval);
 
     /// <summary>The stream, at one version of its definition.</summary>
     public ActiveStream Stream => stream;
@@ -62,6 +64,9 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
 
     /// <summary>Whether deliveries should skip it: it has just failed, or its ticks are waiting for a handover.</summary>
     public bool IsResting => Behind is not null && (_awaitsHandover || services.Time.GetElapsedTime(_behindAt) < Rest);
+
+    /// <summary>Whether it reads a backlog in the background. Deliveries and ticks may skip it meanwhile.</summary>
+    public bool IsCatchingUp => Volatile.Read(ref _catchingUp) == 1;
 
     /// <summary>Runs a call of the processor in its turn, once it owns the partition and the outbox is empty.</summary>
     public Task RunAsync<TProcessor>(Func<TProcessor, Task> work, CancellationToken cancellationToken) where TProcessor : IPartitionProcessor =>
@@ -177,6 +182,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        if (IsCatchingUp)
+            Interrupt();
         await _turn.WaitAsync();
         _retired = true;
         await CloseAsync();
@@ -279,7 +286,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             {
                 var session = _session ??= await PartitionSession.OpenAsync(stream, place, services, _garbage, cancellationToken);
                 var processor = _processor ??= place.Stage == StreamStage.Input
-                    ? new InputProcessor(session, services, FlushLater, ThrowIfInterrupted)
+                    ? new InputProcessor(session, services, FlushLater, ThrowIfInterrupted, CatchUpLater)
                     : new ShuffleProcessor(session, services, (await stream.InputsAsync(services.Log, cancellationToken)).Count);
                 await session.PublishAsync(cancellationToken);
                 await work(session, processor);
@@ -330,6 +337,42 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         }
     }
 
+    private void CatchUpLater()
+    {
+        if (Interlocked.Exchange(ref _catchingUp, 1) == 1)
+            return;
+        using (ExecutionContext.SuppressFlow())
+            _ = Task.Run(RunAsync);
+
+        async Task RunAsync()
+        {
+            try
+            {
+                try
+                {
+                    await services.Backlogs.RunAsync(() => CatchUpAsync(processor => processor.CatchUpAsync(CancellationToken.None)));
+                }
+                finally
+                {
+                    Volatile.Write(ref _catchingUp, 0);
+                }
+                // For the deliveries that skipped it. If they are a backlog again, this starts over.
+                await CatchUpAsync(processor => processor.TickAsync(isFirst: false, isBehind: true, CancellationToken.None));
+            }
+            catch (Exception e)
+            {
+                var level = e is PartitionInterruptedException || IsRetired ? LogLevel.Debug : LogLevel.Warning;
+                services.Logger.Log(level, e, "{Place} of stream '{Stream}' could not catch up; retrying", place.Origin(0).Place, place.Stream);
+            }
+        }
+
+        Task CatchUpAsync(Func<InputProcessor, Task> work) => InTurnAsync(acquires: false, (_, processor) =>
+        {
+            _isActive = true;
+            return work((InputProcessor)processor);
+        }, CancellationToken.None);
+    }
+
     // No commit of the processor can show this alarm.
     private async Task RaiseAsync(string kind, string reason, CancellationToken cancellationToken)
     {
@@ -374,4 +417,4 @@ internal interface IPartitionProcessor
 /// <summary>What the workers of all streams share.</summary>
 internal sealed record WorkerServices(
     DefinitionStore Definitions, StateStore States, ReferenceTables References, IObjectStore Store, IPartitionLog Log, IShuffleChannel Shuffle, TimeProvider Time, ILogger<StreamRuntime> Logger,
-    PseudonymKeys Keys, StateCompactor Compactor);
+    PseudonymKeys Keys, StateCompactor Compactor, BacklogSlots Backlogs);

@@ -205,7 +205,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         {
             if (!isAlone && worker.IsResting)
                 skipped = worker.Behind;
-            else
+            else if (isAlone || !worker.IsCatchingUp)
                 await worker.RunAsync((TProcessor processor) => process(processor, worker.Behind is not null), cancellationToken);
         }, cancellationToken);
         return skipped;
@@ -249,7 +249,9 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     private async Task TickAsync(ActiveStream stream, StreamPlace place, bool isWarm, bool isFirst, CancellationToken cancellationToken)
     {
         var worker = await Workers.GetAsync(stream, place, cancellationToken);
-        var commits = await worker.TickAsync(isFirst, cancellationToken);
+        if (worker.IsCatchingUp)
+            return;
+        var commits = await worker.TickAsync(isFirst, cancellationToken) || worker.IsCatchingUp;
         _looks[place] = (stream.ETag, _services.Time.GetTimestamp());
         // A partition with nothing to do need not stay in memory.
         if (!isWarm && !commits)

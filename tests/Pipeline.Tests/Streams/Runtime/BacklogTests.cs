@@ -34,6 +34,39 @@ public sealed class BacklogTests : IDisposable
         Assert.All((await host.StateAsync("bars")).Partitions, partition => Assert.InRange(partition.Commit, 1, 3));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Backlog_OfOneStream_DoesNotHoldUpAnother(bool isTickFirst)
+    {
+        const int Backlog = 60_000;
+        for (var i = 0; i < Backlog; i++)
+            _bed.Hubs.Append("trades", 0, """{ "symbol": "old", "time": "2026-01-31T12:00:00Z" }""");
+        _bed.Time.Advance(TimeSpan.FromSeconds(1));
+        var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        (_bed.Hubs.BatchSize, _bed.Hubs.BeforeBatch) = (20_000, () => release.Task);
+        await using var host = _bed.Host();
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        await using var unblock = timeout.Token.Register(() => release.TrySetResult());
+        await host.PutAsync("old", StreamBed.Spec(StreamBed.Bars, StreamBed.Local));
+        await host.PutAsync("new", StreamBed.Spec("select id from trades").Replace("earliest", "now", StringComparison.Ordinal));
+
+        if (isTickFirst)
+            await host.TickAsync();
+        for (var id = 0; id < 3; id++)
+        {
+            _bed.Trade(0, id, "new", 1, 1);
+            await host.DeliverAsync(0, Backlog + id, 1);
+            await host.TickAsync();
+        }
+
+        Assert.True(release.TrySetResult());
+        Assert.Equal(["[0]", "[1]", "[2]"], _bed.Sink.Rows());
+        // No further delivery or tick is needed for the events that it skipped.
+        while ((await host.StateAsync("old")).Counters.Events < Backlog + 3)
+            await Task.Delay(TimeSpan.FromMilliseconds(10), timeout.Token);
+    }
+
     [Fact]
     public async Task DeadLetters_OfABacklog_HaveTheirOwnBodies()
     {
