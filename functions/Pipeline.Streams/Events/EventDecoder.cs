@@ -40,7 +40,7 @@ internal abstract class EventDecoder
     public static List<EventColumnSchema> SchemaOf(StreamSpec spec) =>
     [
         .. ColumnsOf(spec),
-        .. spec.Properties.Select(p => new EventColumnSchema(p.Key, EventColumnType.Varchar)),
+        .. EventProperties.SchemaOf(spec),
         .. spec.TimeExpression is null ? Array.Empty<EventColumnSchema>() : [new EventColumnSchema(EventTimes.Column, EventColumnType.Timestamp)],
     ];
 

@@ -243,10 +243,9 @@ internal sealed class EventIntake
         time = taken.Enqueued;
         if (taken.Body.Length > MaxEventBytes)
             return $"the event is {ByteSize.Format(taken.Body.Length)}; the limit is {ByteSize.Format(MaxEventBytes)}";
-        if (_decoder.Decode(taken.Body.Span, Batch) is { } reason)
+        if ((_decoder.Decode(taken.Body.Span, Batch) ?? _properties.Append(taken, Batch)) is { } reason)
             return reason;
-        _properties.Append(taken, Batch);
-        var own = _times is null ? _decoder.EventTime : _times.Of(taken.SequenceNumber, record);
+        var own = _times is null ? _decoder.EventTime ?? _properties.EventTime : _times.Of(taken.SequenceNumber, record);
         if (_times is not null)
             AppendTime(Batch, own);
         if (!_hasTime)

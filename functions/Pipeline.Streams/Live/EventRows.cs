@@ -19,13 +19,12 @@ internal static class EventRows
 
         bool TryAdd(in StreamEvent one, ReadOnlyMemory<byte> body)
         {
-            if (decoder.Decode(body.Span, batch) is not null)
+            if ((decoder.Decode(body.Span, batch) ?? properties.Append(one, batch)) is not null)
             {
                 batch.Discard();
                 return false;
             }
 
-            properties.Append(one, batch);
             batch.Add(one.SequenceNumber, one.Enqueued);
             return true;
         }

@@ -37,6 +37,9 @@ public sealed record StreamSpec(
     /// <summary>Columns whose values stand beside the bodies of events: their names, and those of the properties.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Properties { get; init; } = [];
 
+    /// <summary>The types of the columns of <see cref="Properties"/>, by name; VARCHAR where there is none.</summary>
+    internal IReadOnlyDictionary<string, PropertyType> PropertyTypes { get; init; } = new Dictionary<string, PropertyType>();
+
     /// <summary>The columns whose values become pseudonyms before anything else sees them.</summary>
     public IReadOnlyList<string> Pseudonyms { get; init; } = [];
 
@@ -52,6 +55,7 @@ public sealed record StreamSpec(
         {
             Hub = j.Events.Hub, Format = j.Events.Format, Columns = j.Events.Columns, EventTime = j.Events.EventTime, TimeExpression = j.Events.TimeExpression,
             Properties = j.Events.Properties, Pseudonyms = j.Events.Pseudonyms,
+            PropertyTypes = j.Events.PropertyTypes,
             PartitionKey = [], Joins = [], Deduplicate = null, Late = Late with { Dataset = null },
         }),
     ];
@@ -69,6 +73,9 @@ public sealed record EventsSpec(
 {
     /// <summary>The columns whose values become pseudonyms before anything else sees them.</summary>
     public IReadOnlyList<string> Pseudonyms { get; init; } = [];
+
+    /// <summary>The types of the columns of <see cref="Properties"/>, by name; VARCHAR where there is none.</summary>
+    internal IReadOnlyDictionary<string, PropertyType> PropertyTypes { get; init; } = new Dictionary<string, PropertyType>();
 }
 
 /// <summary>Events that a query joins with those of its stream.</summary>

@@ -61,6 +61,7 @@ internal static class StreamSpecReader
         {
             TimeExpression = events.TimeExpression,
             Properties = events.Properties,
+            PropertyTypes = events.PropertyTypes,
             Pseudonyms = events.Pseudonyms,
             Joins = joins,
         };
@@ -79,21 +80,13 @@ internal static class StreamSpecReader
         }
         var format = ReadFormat(reader, fields);
         var columns = ReadColumns(reader, fields, format);
-        var (eventTime, timeExpression) = ReadEventTime(reader, fields, columns);
-        return new EventsSpec(hub ?? "", format, columns, eventTime, timeExpression, ReadProperties(reader, fields, columns)) { Pseudonyms = EventPseudonyms.Check(reader, reader.Read(fields.Pseudonyms), columns) };
-    }
-
-    private static IReadOnlyList<KeyValuePair<string, string>> ReadProperties(SpecReader reader, EventFields fields, List<StreamColumn> columns)
-    {
-        var properties = reader.Read(fields.Properties);
-        foreach (var (name, _) in properties)
+        var properties = fields.Properties.Read(reader, [.. Reserved, EventTimes.Column, .. columns.Select(c => c.Name)]);
+        var (eventTime, timeExpression) = ReadEventTime(reader, fields, [.. columns, .. properties.Select(p => p.ToColumn())]);
+        return new EventsSpec(hub ?? "", format, columns, eventTime, timeExpression, [.. properties.Select(p => KeyValuePair.Create(p.Name, p.Property))])
         {
-            if (Reserved.Contains(name, StringComparer.OrdinalIgnoreCase) || name.Equals(EventTimes.Column, StringComparison.OrdinalIgnoreCase) || columns.Exists(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
-                reader.Fault("properties", $"A column '{name}' already exists. Rename the property's column.");
-        }
-        if (properties.GroupBy(p => p.Key, StringComparer.OrdinalIgnoreCase).FirstOrDefault(g => g.Count() > 1) is { } twice)
-            reader.Fault("properties", $"'{twice.Key}' is listed twice; SQL names are case-insensitive.");
-        return properties;
+            Pseudonyms = EventPseudonyms.Check(reader, reader.Read(fields.Pseudonyms), columns),
+            PropertyTypes = properties.DistinctBy(p => p.Name).ToDictionary(p => p.Name, p => p.Type),
+        };
     }
 
     private static List<JoinedEvents> ReadJoins(SpecReader reader, IReadOnlyCollection<string> hubs)
@@ -368,8 +361,7 @@ internal static class StreamSpecReader
 
         public SpecField<SpecReader?> Columns { get; } = table.Section("columns", ColumnsTable, "The event columns: maps each name to a type, or to a type and a path.", required: true);
 
-        public SpecField<IReadOnlyList<KeyValuePair<string, string>>> Properties { get; } = table.TextMap("properties",
-            "Columns read from event properties: maps each name to a property set by the sender or the hub; partition-key is the event's partition key.", maxCount: 50);
+        public PropertyFields Properties { get; } = new(table);
 
         public SpecField<IReadOnlyList<string>> Pseudonyms { get; } = table.Texts("pseudonyms",
             "Event columns that are pseudonymised before any other processing.", maxCount: 50);

@@ -9,6 +9,9 @@ internal static class AmqpEncoding
     /// <summary>The annotation that Event Hubs keeps a record's key in. Its partition key is another thing: that chooses the partition.</summary>
     public static ReadOnlySpan<byte> KafkaKey => "x-opt-kafka-key"u8;
 
+    /// <summary>The annotation with the producer's timestamp, which Event Hubs on Azure does not keep.</summary>
+    public static ReadOnlySpan<byte> KafkaTimestamp => "x-opt-kafka-timestamp"u8;
+
     public const byte ApplicationPropertiesSection = 0x74;
     public const byte DataSection = 0x75;
     public const byte Null = 0x40;
@@ -20,6 +23,7 @@ internal static class AmqpEncoding
     private const byte Symbol8 = 0xa3;
     private const byte Map32 = 0xd1;
     private const byte Long64 = 0x81;
+    private const byte Milliseconds64 = 0x83;
     // A type whose length takes four bytes instead of one.
     private const byte Wide = 0x10;
 
@@ -35,6 +39,12 @@ internal static class AmqpEncoding
     {
         to.Raw([Long64]);
         to.Int64(value);
+    }
+
+    public static void Timestamp(MessageWriter to, long milliseconds)
+    {
+        to.Raw([Milliseconds64]);
+        to.Int64(milliseconds);
     }
 
     /// <summary>The bytes that a binary, string or symbol of some bytes takes.</summary>

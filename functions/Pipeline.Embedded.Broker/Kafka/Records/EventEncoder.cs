@@ -7,10 +7,13 @@ namespace Pipeline.Embedded.EventHubs.Kafka.Records;
 
 /// <summary>
 /// Makes events of a producer's records, as Event Hubs does: the value is the body, headers are application properties of bytes,
-/// and the key is an annotation. A null value is an event without a body.
+/// and the key and timestamp are annotations. A null value is an event without a body.
 /// </summary>
 internal static class EventEncoder
 {
+    // The end of the year 9999: AMQP clients cannot decode an event with a later time.
+    private const long MaxTimestamp = 253_402_300_799_999;
+
     /// <summary>The events of a batch.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="to">Where the events are encoded; they point there, so that it must stay as it is until they are stored.</param>
@@ -26,7 +29,7 @@ internal static class EventEncoder
             var start = to.Length;
             var annotations = 0;
             if (i == batch.Count - 1 && batch.ProducerId >= 0) annotations += EncodeSequence(batch, to);
-            places.Add(Encode(records.Take(records.Number()), start, annotations, to));
+            places.Add(Encode(records.Take(records.Number()), batch.BaseTimestamp, start, annotations, to));
             if (to.Length - start > ProducerLink.LargestMessage)
                 throw new RefusedException(
                     ErrorCode.MessageTooLarge, $"An event has {to.Length - start} bytes; the maximum is {ProducerLink.LargestMessage}.");
@@ -49,11 +52,19 @@ internal static class EventEncoder
         return 3;
     }
 
-    private static Place Encode(ReadOnlySpan<byte> record, int start, int annotations, MessageWriter to)
+    private static Place Encode(ReadOnlySpan<byte> record, long baseTimestamp, int start, int annotations, MessageWriter to)
     {
         var from = new RecordReader(record);
         from.Take(1); // Attributes, of which there are none.
-        _ = (from.Number(), from.Number()); // Time and offset: the log gives its own.
+        var timestamp = baseTimestamp + from.Number();
+        _ = from.Number(); // The offset: the log gives its own.
+        if (timestamp is >= 0 and <= MaxTimestamp)
+        {
+            AmqpEncoding.Symbol(to, AmqpEncoding.KafkaTimestamp);
+            AmqpEncoding.Timestamp(to, timestamp);
+            annotations++;
+        }
+
         if (from.TryBytes(out var key))
         {
             AmqpEncoding.Symbol(to, AmqpEncoding.KafkaKey);

@@ -32,6 +32,9 @@ internal readonly record struct RecordBatch(
     private const int TransactionalBit = 0x10;
     private const int ControlBit = 0x20;
 
+    /// <summary>The time from which the records count their own, in milliseconds since 1970; -1 where they have none.</summary>
+    public long BaseTimestamp { get; init; } = -1;
+
     /// <summary>Reads a batch that fills some bytes.</summary>
     /// <exception cref="RefusedException">It is not what it should be, or has been changed on its way.</exception>
     public static RecordBatch Read(ReadOnlyMemory<byte> bytes)
@@ -51,6 +54,9 @@ internal readonly record struct RecordBatch(
         if (count < 1) throw new RefusedException(ErrorCode.InvalidRecord, "The batch contains no records.");
         return new RecordBatch(
             (Compression)(attributes & CompressionMask), BinaryPrimitives.ReadInt64BigEndian(header[43..]),
-            BinaryPrimitives.ReadInt16BigEndian(header[51..]), BinaryPrimitives.ReadInt32BigEndian(header[53..]), count, bytes[HeaderSize..]);
+            BinaryPrimitives.ReadInt16BigEndian(header[51..]), BinaryPrimitives.ReadInt32BigEndian(header[53..]), count, bytes[HeaderSize..])
+        {
+            BaseTimestamp = BinaryPrimitives.ReadInt64BigEndian(header[27..]),
+        };
     }
 }

@@ -38,7 +38,7 @@ internal static class RecordDecoder
             {
                 var (name, value) = TakePair(ref pairs);
                 if (name.Span.SequenceEqual(AmqpEncoding.KafkaKey)) key = AmqpValues.Content(value);
-                else count += Header(headers, name.Span, value);
+                else if (!name.Span.SequenceEqual(AmqpEncoding.KafkaTimestamp)) count += Header(headers, name.Span, value);
             }
 
             if (!properties.IsEmpty) count += Headers(headers, properties);
