@@ -42,6 +42,9 @@ internal sealed class EventHub : IDisposable
     /// <summary>Who reads it.</summary>
     public PartitionConsumers Consumers { get; } = new();
 
+    /// <summary>Whether it was deleted, so that its links must close.</summary>
+    public bool IsDeleted { get; set; }
+
     /// <summary>Opens a hub below a folder, or makes it.</summary>
     /// <exception cref="BrokerException">It had another number of partitions before.</exception>
     /// <exception cref="LogDamagedException">Acknowledged events are missing or not intact.</exception>

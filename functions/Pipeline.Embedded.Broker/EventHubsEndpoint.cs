@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Pipeline.Embedded.EventHubs.Amqp;
 using Pipeline.Embedded.EventHubs.Kafka;
 using Pipeline.Embedded.EventHubs.Log;
@@ -11,17 +10,16 @@ namespace Pipeline.Embedded.EventHubs;
 /// </summary>
 internal sealed class EventHubsEndpoint : IAsyncDisposable
 {
-    private readonly Dictionary<string, EventHub> _hubs;
     private readonly FileStream _claim;
     private readonly AmqpServer _server;
     private readonly KafkaServer _kafka;
     private readonly string _key;
     private int _disposed;
 
-    private EventHubsEndpoint(string id, Dictionary<string, EventHub> hubs, FileStream claim, AmqpServer server, KafkaServer kafka, string key)
+    private EventHubsEndpoint(string id, HubStore store, FileStream claim, AmqpServer server, KafkaServer kafka, string key)
     {
         Id = id;
-        _hubs = hubs;
+        Store = store;
         _claim = claim;
         _server = server;
         _kafka = kafka;
@@ -32,7 +30,10 @@ internal sealed class EventHubsEndpoint : IAsyncDisposable
     public string Id { get; }
 
     /// <summary>The hubs by name; without regard to case.</summary>
-    public IReadOnlyDictionary<string, EventHub> Hubs => _hubs;
+    public IReadOnlyDictionary<string, EventHub> Hubs => Store.Hubs;
+
+    /// <summary>Creates and deletes hubs.</summary>
+    public HubStore Store { get; }
 
     /// <summary>The port that it listens on for AMQP.</summary>
     public int Port => _server.Port;
@@ -59,29 +60,23 @@ internal sealed class EventHubsEndpoint : IAsyncDisposable
         var folder = Path.Combine(root, "eventhubs");
         Directory.CreateDirectory(folder);
         var claim = Claim(folder);
-        var opened = new ConcurrentDictionary<string, EventHub>(StringComparer.OrdinalIgnoreCase);
+        var store = new HubStore(folder, options);
         AmqpServer? server = null;
         try
         {
             var key = options.Key ?? EventHubsKey.LoadOrCreate(root);
-            await Parallel.ForEachAsync(options.Hubs, cancellationToken, (declaration, _) =>
-            {
-                var name = declaration.Name;
-                opened[name] = EventHub.Open(Path.Combine(folder, name.ToLowerInvariant()), declaration, options.TimeProvider, options.Logger);
-                return ValueTask.CompletedTask;
-            });
-            var hubs = new Dictionary<string, EventHub>(opened, StringComparer.OrdinalIgnoreCase);
+            await store.OpenAsync(cancellationToken);
             var id = IdOf(root);
             var tokens = new SharedAccessTokens(EventHubsKey.Name, key, options.TimeProvider);
             server = Listen(options.Port, options.PreferredPort, port =>
-                AmqpServer.Start(port, options.Address, hubs, tokens, options.TimeProvider, options.Logger));
-            var kafka = Listen(options.KafkaPort, options.PreferredKafkaPort, port => KafkaServer.Start(port, hubs, key, options.TimeProvider, options.Logger));
-            return new EventHubsEndpoint(id, hubs, claim, server, kafka, key);
+                AmqpServer.Start(port, options.Address, store.Hubs, tokens, options.TimeProvider, options.Logger));
+            var kafka = Listen(options.KafkaPort, options.PreferredKafkaPort, port => KafkaServer.Start(port, store, key, options.TimeProvider, options.Logger));
+            return new EventHubsEndpoint(id, store, claim, server, kafka, key);
         }
         catch
         {
             if (server is not null) await server.DisposeAsync();
-            foreach (var hub in opened.Values) hub.Dispose();
+            store.Dispose();
             await claim.DisposeAsync();
             throw;
         }
@@ -92,7 +87,7 @@ internal sealed class EventHubsEndpoint : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _disposed, 1) == 1) return;
         await Task.WhenAll(_server.DisposeAsync().AsTask(), _kafka.DisposeAsync().AsTask());
-        Parallel.ForEach(_hubs.Values, hub => hub.Dispose());
+        Store.Dispose();
         await _claim.DisposeAsync();
     }
 

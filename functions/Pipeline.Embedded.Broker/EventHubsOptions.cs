@@ -31,8 +31,11 @@ internal sealed record EventHubsOptions
     /// <summary>The port for Kafka clients to take where none is given; as <see cref="PreferredPort"/>.</summary>
     public int PreferredKafkaPort { get; init; }
 
-    /// <summary>The hubs to serve; any other name is not found.</summary>
+    /// <summary>The hubs to serve, besides those that were created on demand.</summary>
     public IReadOnlyList<HubDeclaration> Hubs { get; init; } = [];
+
+    /// <summary>The consumer groups of hubs that are created on demand, besides the default one.</summary>
+    public IReadOnlyList<string> ConsumerGroups { get; init; } = [];
 
     /// <summary>The shared access key. Null: the one that the first start made.</summary>
     public string? Key { get; init; }

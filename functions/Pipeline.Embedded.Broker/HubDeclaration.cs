@@ -35,6 +35,6 @@ internal sealed partial record HubDeclaration(string Name, int PartitionCount = 
                 $"The event hub '{Name}' would store nothing: retention, segment, commit and read sizes must be positive.");
     }
 
-    [GeneratedRegex("^[A-Za-z0-9]([A-Za-z0-9._-]{0,48}[A-Za-z0-9])?$")]
+    [GeneratedRegex("^[A-Za-z0-9]([A-Za-z0-9._-]{0,48}[A-Za-z0-9])?\\z")]
     private static partial Regex ValidName();
 }

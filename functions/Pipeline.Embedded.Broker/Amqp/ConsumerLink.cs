@@ -91,6 +91,8 @@ internal sealed class ConsumerLink : LinkEndpoint, IEventConsumer, IDisposable
         catch (Exception e) when (e is AmqpException or ObjectDisposedException)
         {
             _logger.LogDebug(e, "The consumer link {Link} was closed.", _link.Name);
+            if (e is ObjectDisposedException { ObjectName: nameof(PartitionLog) })
+                Close(ErrorCode.DetachForced, "The event hub was closed.");
         }
         catch (Exception e)
         {

@@ -60,6 +60,12 @@ internal sealed class ProducerLink
             return;
         }
 
+        if (_hub.IsDeleted)
+        {
+            Close(ErrorCode.DetachForced, $"The event hub '{_hub.Name}' was deleted.");
+            return;
+        }
+
         // Nor does the library hold a sender to its credit. Twice as much, since some may be on their way while credit is counted.
         if (Interlocked.Increment(ref _unacknowledged) > 2 * Credit)
         {

@@ -26,9 +26,10 @@ internal sealed class KafkaServer : IAsyncDisposable
 
     /// <summary>Listens.</summary>
     /// <exception cref="BrokerException">The port is in use.</exception>
-    public static KafkaServer Start(int port, IReadOnlyDictionary<string, EventHub> hubs, string key, TimeProvider time, ILogger logger) =>
+    public static KafkaServer Start(int port, HubStore store, string key, TimeProvider time, ILogger logger) =>
         new(new LoopbackListener(port, "Kafka endpoint", logger), new KafkaServices(
-            hubs, new TopicWriter(hubs, logger), new GroupCoordinator(time), new CommittedOffsets(hubs, logger), new PlainCredentials(key), time, logger));
+            store.Hubs, new TopicWriter(store.Hubs, logger), new GroupCoordinator(time), new CommittedOffsets(store.Hubs, logger),
+            new PlainCredentials(key), new TopicCreator(store), time, logger));
 
     /// <summary>Takes no more clients, and lets those that are there go, with an answer to what they have sent.</summary>
     public async ValueTask DisposeAsync()

@@ -10,8 +10,9 @@ namespace Pipeline.Embedded.EventHubs.Kafka;
 /// <param name="Groups">Looks after the consumer groups.</param>
 /// <param name="Offsets">Keeps how far the groups have read.</param>
 /// <param name="Credentials">Proves who may connect.</param>
+/// <param name="Creator">Creates topics.</param>
 /// <param name="Time">The clock of timeouts.</param>
 /// <param name="Logger">Where connections log.</param>
 internal sealed record KafkaServices(
     IReadOnlyDictionary<string, EventHub> Hubs, TopicWriter Writer, GroupCoordinator Groups, CommittedOffsets Offsets,
-    PlainCredentials Credentials, TimeProvider Time, ILogger Logger);
+    PlainCredentials Credentials, TopicCreator Creator, TimeProvider Time, ILogger Logger);

@@ -61,6 +61,10 @@ internal sealed class RequestHandler(KafkaServices services, int port) : IDispos
                 ListOffsets.Write(to, ListOffsets.Read(from).ConvertAll(
                     topic => topic.Select(query => OffsetFinder.Find(services.Hubs.FindPartition(topic.Topic, query.Partition), query))));
                 break;
+            case ApiKey.CreateTopics:
+                var creation = CreateTopics.Read(from);
+                CreateTopics.Write(to, creation.Topics.ConvertAll(topic => services.Creator.Create(topic, creation.ValidateOnly)));
+                break;
             case ApiKey.InitProducerId:
                 var isRefused = InitProducerId.ReadIsTransactional(from);
                 InitProducerId.Write(to, isRefused ? ErrorCode.TransactionalIdAuthorizationFailed : ErrorCode.None, isRefused ? -1 : services.Writer.ProducerIds.Next());

@@ -52,11 +52,17 @@ internal static class EventHubsSettings
         foreach (var hub in used ?? [])
         {
             var declared = hubs.GetValueOrDefault(hub.Name, hub with { ConsumerGroups = [] });
-            hubs[hub.Name] = declared with { ConsumerGroups = [.. declared.ConsumerGroups, .. hub.ConsumerGroups, .. beside] };
+            hubs[hub.Name] = declared with { ConsumerGroups = [.. declared.ConsumerGroups, .. hub.ConsumerGroups] };
         }
 
         if (hubs.Count == 0) return null;
-        return new EventHubsOptions { Port = Port(section, PortKey), KafkaPort = Port(section, KafkaPortKey), Hubs = [.. hubs.Values] };
+        return new EventHubsOptions
+        {
+            Port = Port(section, PortKey),
+            KafkaPort = Port(section, KafkaPortKey),
+            Hubs = [.. hubs.Values.Select(hub => hub with { ConsumerGroups = [.. hub.ConsumerGroups, .. beside] })],
+            ConsumerGroups = beside,
+        };
     }
 
     private static int? Port(IConfigurationSection section, string key) => section[key] is null ? null : Number(section, key, 0, 0, ushort.MaxValue);

@@ -16,7 +16,10 @@ public class KafkaProtocolTests
         var answer = await client.AskAsync(ApiKey.ApiVersions, 4, _ => { });
 
         Assert.Equal(ErrorCode.UnsupportedVersion, (ErrorCode)answer.Int16());
-        Assert.Contains((ApiKey.ApiVersions, 0, 0), answer.Array(from => ((ApiKey)from.Int16(), (int)from.Int16(), (int)from.Int16())));
+        var served = answer.Array(from => ((ApiKey)from.Int16(), (int)from.Int16(), (int)from.Int16()));
+        Assert.Contains((ApiKey.ApiVersions, 0, 0), served);
+        // librdkafka 2.0 does not authenticate unless version 0 is listed.
+        Assert.Contains((ApiKey.SaslHandshake, 0, 1), served);
     }
 
     [Theory]

@@ -17,6 +17,7 @@ internal enum ApiKey : short
     DescribeGroups = 15,
     SaslHandshake = 17,
     ApiVersions = 18,
+    CreateTopics = 19,
     InitProducerId = 22,
     SaslAuthenticate = 36,
 }

@@ -22,6 +22,8 @@ internal static class ApiVersions
         [ApiKey.DescribeGroups] = 0,
         [ApiKey.SaslHandshake] = 1,
         [ApiKey.ApiVersions] = 0,
+        // From this version on, a client may leave the partition count to the broker.
+        [ApiKey.CreateTopics] = 4,
         [ApiKey.InitProducerId] = 0,
         [ApiKey.SaslAuthenticate] = 0,
     };
@@ -36,7 +38,8 @@ internal static class ApiVersions
         to.Array(s_served, static (to, api) =>
         {
             to.Int16((short)api.Key);
-            to.Int16(api.Value);
+            // Clients take the highest version. Older releases of librdkafka use SASL, groups and batches only if the first is listed.
+            to.Int16(0);
             to.Int16(api.Value);
         });
     }

@@ -28,7 +28,8 @@ public sealed class RequestHandlerTests : IDisposable
         var hubs = new Dictionary<string, EventHub> { [Topic] = _hub };
         _handler = new RequestHandler(new KafkaServices(
             hubs, new TopicWriter(hubs, NullLogger.Instance), _groups, new CommittedOffsets(hubs, NullLogger.Instance),
-            new PlainCredentials(Key), new FakeTimeProvider(), NullLogger.Instance), 9093);
+            new PlainCredentials(Key), new TopicCreator(new HubStore(_folder.Path, new EventHubsOptions())),
+            new FakeTimeProvider(), NullLogger.Instance), 9093);
     }
 
     public void Dispose()
