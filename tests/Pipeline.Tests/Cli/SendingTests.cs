@@ -179,9 +179,10 @@ public sealed class SendingTests : IDisposable
     [Fact]
     public async Task Pacer_WithoutBounds_GivesFullBatches()
     {
-        var batches = await new Pacer(TimeProvider.System, null, null).BatchesAsync(Numbered(5_000), default).ToListAsync();
+        var batches = await new Pacer(TimeProvider.System, null, null).BatchesAsync(Numbered(25_000), default).Select(b => b.Count)
+            .ToListAsync();
 
-        Assert.Equal([2_000, 2_000, 1_000], batches.Select(b => b.Count));
+        Assert.Equal([10_000, 10_000, 5_000], batches);
     }
 
     [Theory]

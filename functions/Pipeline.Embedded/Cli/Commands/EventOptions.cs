@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Net.Sockets;
+using Azure.Messaging.EventHubs;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Embedded.Cli.Sending;
 using Pipeline.Streams;
@@ -69,25 +71,51 @@ internal sealed class EventOptions(string file)
     private static async Task<SendOutcome> SendAsync(
         CliContext context, string hub, IAsyncEnumerable<IReadOnlyList<EventToSend>> batches, IEventHubSender sender, IProgress<ProgressStep> progress)
     {
-        var (events, bytes) = (0L, 0L);
+        var (events, bytes, outgoing) = (0L, 0L, new List<OutgoingEvent>());
         var began = context.Time.GetTimestamp();
         try
         {
             await foreach (var batch in batches)
             {
-                await sender.SendAsync(hub, [.. batch.Select(e => new OutgoingEvent(e.Body, e.Key))], context.Interrupted);
+                bytes += Fill(outgoing, batch);
+                await sender.SendAsync(hub, outgoing, context.Interrupted);
                 events += batch.Count;
-                bytes += batch.Sum(e => (long)e.Body.Length);
                 var seconds = context.Time.GetElapsedTime(began).TotalSeconds;
                 progress.Report(new ProgressStep("sending", $"{Shown.Count(events, "event")}, {Shown.Number((long)(events / Math.Max(seconds, 0.001)))}/s", null));
             }
         }
         catch (EventHubException e)
         {
-            throw new CliException(CliFault.Unreachable(e.Message, events > 0 ? $"{Shown.Count(events, "event")} had already been sent." : null), e);
+            var sent = events > 0 ? $" At least {Shown.Count(events, "event")} had already been sent." : "";
+            throw new CliException(
+                CliFault.Unreachable(e.Message, (Advice(e, hub) + sent).Trim() is { Length: > 0 } hint ? hint : null), e);
         }
         return new SendOutcome(hub, events, bytes, Math.Round(context.Time.GetElapsedTime(began).TotalSeconds, 3));
     }
+
+    // Returns the bytes of the bodies.
+    private static long Fill(List<OutgoingEvent> outgoing, IReadOnlyList<EventToSend> batch)
+    {
+        var bytes = 0L;
+        outgoing.Clear();
+        for (var i = 0; i < batch.Count; i++)
+        {
+            var one = batch[i];
+            outgoing.Add(new OutgoingEvent(one.Body, one.Key));
+            bytes += one.Body.Length;
+        }
+        return bytes;
+    }
+
+    private static string Advice(EventHubException error, string hub) => error.InnerException switch
+    {
+        EventHubsException { Reason: EventHubsException.FailureReason.ResourceNotFound } =>
+            $"List the hubs with 'hubs'. In the local runtime, create it with 'hubs create {Shown.Text(hub)}'.",
+        SocketException or IOException or TimeoutException or OperationCanceledException or EventHubsException { IsTransient: true } =>
+            $"Check that 'serve' is running, and the host and port in --connection or {EventHubServices.ConnectionName}, if you set one.",
+        UnauthorizedAccessException => $"Check the key in --connection or {EventHubServices.ConnectionName}.",
+        _ => "",
+    };
 
     private IAsyncEnumerable<EventToSend> Source(CliContext context, ParseResult parsed, string? path)
     {
@@ -145,7 +173,7 @@ internal sealed class EventOptions(string file)
     {
         try
         {
-            return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1, FileOptions.Asynchronous | FileOptions.SequentialScan);
+            return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1, FileOptions.SequentialScan);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 
 namespace Pipeline.Embedded.Cli.Sending;
@@ -8,21 +9,23 @@ namespace Pipeline.Embedded.Cli.Sending;
 /// <param name="Time">The field with the time; null for none.</param>
 internal sealed record EventFields(string? Key, string? Time)
 {
+    private readonly byte[][]? _keyPath = Steps(Key);
+    private readonly byte[][]? _timePath = Steps(Time);
+
     /// <summary>Whether an event's fields need not be read at all.</summary>
     public bool AreNone => Key is null && Time is null;
 
     /// <summary>An event with a JSON object as its body.</summary>
     /// <exception cref="CliException">It is no object, or its time is none.</exception>
-    public EventToSend OfJson(ReadOnlyMemory<byte> body, string where)
+    public EventToSend OfJson(ReadOnlyMemory<byte> body, EventPlace where)
     {
         if (AreNone)
             return new EventToSend(body, null);
         try
         {
-            using var document = JsonDocument.Parse(body);
-            return new EventToSend(body, Text(document.RootElement, Key), ReadTime(Text(document.RootElement, Time), where));
+            return new EventToSend(body, Text(body.Span, _keyPath), ReadTime(Text(body.Span, _timePath), where));
         }
-        catch (JsonException e)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             throw new CliException(CliFault.InvalidInput($"{where} is not JSON, so it has no {(Key is null ? $"time '{Time}'" : $"key '{Key}'")}: {e.Message}"), e);
         }
@@ -30,29 +33,52 @@ internal sealed record EventFields(string? Key, string? Time)
 
     /// <summary>An event that is a record of CSV.</summary>
     /// <exception cref="CliException">Its time is none.</exception>
-    public EventToSend OfRecord(ReadOnlyMemory<byte> body, IReadOnlyList<string> fields, int keyAt, int timeAt, string where) => new(
+    public EventToSend OfRecord(ReadOnlyMemory<byte> body, IReadOnlyList<string> fields, int keyAt, int timeAt, EventPlace where) => new(
         body, Field(fields, keyAt), ReadTime(Field(fields, timeAt), where));
 
     private static string? Field(IReadOnlyList<string> fields, int at) => at >= 0 && at < fields.Count && fields[at].Length > 0 ? fields[at] : null;
 
-    private static string? Text(JsonElement element, string? path)
+    private static byte[][]? Steps(string? path) => path is null ? null : [.. path.Split('.').Select(Encoding.UTF8.GetBytes)];
+
+    // Reads to the end, so that an event that is not JSON is never sent.
+    private static string? Text(ReadOnlySpan<byte> json, byte[][]? path)
     {
         if (path is null)
             return null;
-        foreach (var name in path.Split('.'))
-        {
-            if (element.ValueKind != JsonValueKind.Object || !element.TryGetProperty(name, out element))
-                return null;
-        }
-        return element.ValueKind switch
-        {
-            JsonValueKind.Null => null,
-            JsonValueKind.String => element.GetString(),
-            _ => element.GetRawText(),
-        };
+        var reader = new Utf8JsonReader(json);
+        reader.Read();
+        var text = Text(ref reader, json, path);
+        reader.Read();
+        return text;
     }
 
-    private DateTimeOffset? ReadTime(string? text, string where)
+    // Leaves the reader at the end of the value at which it stands. Of a field that is repeated, the last counts.
+    private static string? Text(ref Utf8JsonReader reader, ReadOnlySpan<byte> json, ReadOnlySpan<byte[]> path)
+    {
+        string? text = null;
+        if (path.IsEmpty || reader.TokenType != JsonTokenType.StartObject)
+        {
+            var (start, token) = ((int)reader.TokenStartIndex, reader.TokenType);
+            reader.Skip();
+            return !path.IsEmpty || token == JsonTokenType.Null ? null
+                : token == JsonTokenType.String ? reader.GetString()
+                : Encoding.UTF8.GetString(json[start..(int)reader.BytesConsumed]);
+        }
+
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            var isNext = reader.ValueTextEquals(path[0]);
+            reader.Read();
+            if (isNext)
+                text = Text(ref reader, json, path[1..]);
+            else
+                reader.Skip();
+        }
+
+        return text;
+    }
+
+    private DateTimeOffset? ReadTime(string? text, EventPlace where)
     {
         if (Time is null)
             return null;
@@ -65,4 +91,11 @@ internal sealed record EventFields(string? Key, string? Time)
     }
 
     private static string Shown(string text) => Rendering.Shown.Text(text.Length > 40 ? text[..40] + "…" : text);
+}
+
+/// <summary>Where an event stands in its input. It becomes a string only for an error.</summary>
+internal readonly record struct EventPlace(string Kind, long Number, string Input)
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"{Kind} {Number} of {Input}";
 }

@@ -12,29 +12,38 @@ internal static class EventLines
     /// <param name="isCsv">Whether it is CSV. Its header is not sent.</param>
     /// <param name="fields">Where keys and times are.</param>
     /// <param name="cancellationToken">Stops.</param>
-    public static async IAsyncEnumerable<EventToSend> ReadAsync(
-        Stream stream, string name, bool isCsv, EventFields fields, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static IAsyncEnumerable<EventToSend> ReadAsync(
+        Stream stream, string name, bool isCsv, EventFields fields, CancellationToken cancellationToken) =>
+        isCsv ? ReadCsvAsync(stream, name, fields, cancellationToken) : ReadJsonAsync(stream, name, fields, cancellationToken);
+
+    private static async IAsyncEnumerable<EventToSend> ReadJsonAsync(
+        Stream stream, string name, EventFields fields, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var lines = new Utf8Lines(stream);
+        var number = 0L;
+        while (await lines.FillAsync(cancellationToken))
+        {
+            while (lines.TryRead(out var line))
+            {
+                number++;
+                if (!line.IsEmpty)
+                    yield return fields.OfJson(line, new EventPlace("Event", number, name));
+            }
+        }
+    }
+
+    private static async IAsyncEnumerable<EventToSend> ReadCsvAsync(
+        Stream stream, string name, EventFields fields, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var reader = new StreamReader(stream, new UTF8Encoding(false), detectEncodingFromByteOrderMarks: true, 64 << 10);
-        var (keyAt, timeAt) = (-1, -1);
-        if (isCsv)
+        var header = CsvRecords.Fields(await CsvRecords.ReadAsync(reader, cancellationToken) ?? "");
+        var (keyAt, timeAt) = (Find(header, fields.Key, name), Find(header, fields.Time, name));
+        for (var number = 1L; await CsvRecords.ReadAsync(reader, cancellationToken) is { } line; number++)
         {
-            var header = CsvRecords.Fields(await CsvRecords.ReadAsync(reader, cancellationToken) ?? "");
-            (keyAt, timeAt) = (Find(header, fields.Key, name), Find(header, fields.Time, name));
-        }
-
-        for (var number = 1L; ; number++)
-        {
-            var line = isCsv ? await CsvRecords.ReadAsync(reader, cancellationToken) : await reader.ReadLineAsync(cancellationToken);
-            if (line is null)
-                yield break;
             if (line.Length == 0)
                 continue;
-            var body = Encoding.UTF8.GetBytes(line);
-            var where = $"Event {number} of {name}";
-            yield return isCsv
-                ? fields.OfRecord(body, fields.AreNone ? [] : CsvRecords.Fields(line), keyAt, timeAt, where)
-                : fields.OfJson(body, where);
+            var values = fields.AreNone ? [] : CsvRecords.Fields(line);
+            yield return fields.OfRecord(Encoding.UTF8.GetBytes(line), values, keyAt, timeAt, new EventPlace("Event", number, name));
         }
     }
 

@@ -32,7 +32,7 @@ internal static class EventQuery
         for (var number = 1L; rows.Read(); number++)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            yield return fields.OfJson(Encoding.UTF8.GetBytes(rows.GetString(0)), $"Row {number} of {name}");
+            yield return fields.OfJson(Encoding.UTF8.GetBytes(rows.GetString(0)), new EventPlace("Row", number, name));
         }
     }
 

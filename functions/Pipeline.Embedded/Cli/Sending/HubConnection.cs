@@ -20,7 +20,10 @@ internal sealed class HubConnection : IAsyncDisposable
         var services = new ServiceCollection().AddLogging();
         services.AddEventHubSender(configuration);
         _services = services.BuildServiceProvider();
-        Sender = _services.GetRequiredService<IEventHubSender>();
+        var official = _services.GetRequiredService<IEventHubSender>();
+        Sender = DirectEndpoint.Of(configuration[EventHubServices.ConnectionName]) is { } local
+            ? new DirectSender(local, official)
+            : official;
     }
 
     /// <summary>Sends.</summary>
@@ -50,6 +53,8 @@ internal sealed class HubConnection : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        if (Sender is DirectSender direct)
+            await direct.DisposeAsync();
         await _services.DisposeAsync();
         if (_app is not null)
             await _app.DisposeAsync();

@@ -8,7 +8,7 @@ namespace Pipeline.Embedded.Cli.Sending;
 /// <param name="speed">How many times faster than they happened events are replayed; null for no such bound.</param>
 internal sealed class Pacer(TimeProvider time, double? rate, double? speed)
 {
-    private const int MostEvents = 2_000;
+    private const int MostEvents = 10_000;
     private const int MostBytes = 4 << 20;
 
     // A wait shorter than this is not worth waking up for; events of that long go together.
@@ -17,7 +17,7 @@ internal sealed class Pacer(TimeProvider time, double? rate, double? speed)
     // How long a batch waits for further input, as from a pipe that stays open.
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The batches.</summary>
+    /// <summary>The batches. Each holds until the next is asked for.</summary>
     public async IAsyncEnumerable<IReadOnlyList<EventToSend>> BatchesAsync(
         IAsyncEnumerable<EventToSend> events, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -33,18 +33,24 @@ internal sealed class Pacer(TimeProvider time, double? rate, double? speed)
         {
             while (true)
             {
-                next = input.MoveNextAsync().AsTask();
+                var move = input.MoveNextAsync();
+                next = move.IsCompletedSuccessfully ? Task.FromResult(move.Result) : move.AsTask();
                 if (!next.IsCompleted && batch.Count > 0 && !await ArrivesAsync(next, Linger - time.GetElapsedTime(batchBegan)))
-                    yield return TakeBatch();
+                {
+                    yield return batch;
+                    Clear();
+                }
+                cancellationToken.ThrowIfCancellationRequested();
                 if (!await next.WaitAsync(cancellationToken))
                     break;
                 var one = input.Current;
                 first ??= one.Time;
                 var due = Due(number++, one.Time - first);
-                var wait = due - time.GetElapsedTime(began);
+                var wait = due > Grain ? due - time.GetElapsedTime(began) : TimeSpan.Zero;
                 if (batch.Count > 0 && (wait > Grain || batch.Count == MostEvents || bytes > MostBytes))
                 {
-                    yield return TakeBatch();
+                    yield return batch;
+                    Clear();
                     wait = due - time.GetElapsedTime(began);
                 }
                 if (wait > Grain)
@@ -64,11 +70,10 @@ internal sealed class Pacer(TimeProvider time, double? rate, double? speed)
         if (batch.Count > 0)
             yield return batch;
 
-        List<EventToSend> TakeBatch()
+        void Clear()
         {
-            var taken = batch;
-            (batch, bytes) = ([], 0);
-            return taken;
+            batch.Clear();
+            bytes = 0;
         }
     }
 
