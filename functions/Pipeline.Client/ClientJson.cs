@@ -26,6 +26,7 @@ namespace Pipeline.Client;
 [JsonSerializable(typeof(UploadedFile))]
 [JsonSerializable(typeof(TablePreview))]
 [JsonSerializable(typeof(StreamList))]
+[JsonSerializable(typeof(HubList))]
 [JsonSerializable(typeof(StreamStateView))]
 [JsonSerializable(typeof(StreamWindowsView))]
 [JsonSerializable(typeof(StreamAlerts))]

@@ -69,5 +69,26 @@ public partial class PipelineClient
     /// <summary>Deletes a stream. Its output is retained.</summary>
     public Task DeleteStreamAsync(string name, CancellationToken cancellationToken = default) => SendAsync(HttpMethod.Delete, StreamPath(name), null, cancellationToken);
 
+    /// <summary>Lists the hubs that streams can read.</summary>
+    public Task<HubList> ListHubsAsync(CancellationToken cancellationToken = default) =>
+        SendAsync(HttpMethod.Get, "api/hubs", null, ClientJson.Default.HubList, cancellationToken);
+
+    /// <summary>Creates a hub in the local runtime, unless it exists.</summary>
+    /// <param name="name">The hub's name.</param>
+    /// <param name="partitions">The number of partitions; null for 4.</param>
+    /// <param name="retentionHours">How long events are retained; null for 168.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    public Task<HubView> CreateHubAsync(
+        string name, int? partitions = null, int? retentionHours = null, CancellationToken cancellationToken = default)
+    {
+        var request = new JsonObject { ["partitions"] = partitions, ["retentionHours"] = retentionHours };
+        var body = Json(JsonSerializer.SerializeToUtf8Bytes(request, ClientJson.Default.JsonObject));
+        return SendAsync(HttpMethod.Put, $"api/hubs/{Segment(name, "hub name")}", body, ClientJson.Default.HubView, cancellationToken);
+    }
+
+    /// <summary>Deletes a hub of the local runtime with its events.</summary>
+    public Task DeleteHubAsync(string name, CancellationToken cancellationToken = default) =>
+        SendAsync(HttpMethod.Delete, $"api/hubs/{Segment(name, "hub name")}", null, cancellationToken);
+
     private string StreamPath(string name) => $"api/streams/{Segment(name, "stream name")}";
 }

@@ -59,6 +59,9 @@ public sealed class Quarantine(IObjectStore store, IEventHubSender sender, IConf
                 var (source, partition) = HubPartition.Of(poison.Partition);
                 events.Add((hubs[source], new OutgoingEvent(body, PartitionId: partition.ToString(CultureInfo.InvariantCulture))));
             }
+            if (events.Select(e => KafkaTopic.Of(e.Hub)).FirstOrDefault(topic => topic is not null) is { } kafka)
+                throw new ConflictException(
+                    $"Dead letters are not resent to {kafka}, which others may read. Rewind the stream to read them again.");
             foreach (var of in events.GroupBy(e => e.Hub, e => e.Event))
                 await sender.SendAsync(of.Key, [.. of], cancellationToken);
             await store.DeleteAsync(Container, file.Path, cancellationToken);

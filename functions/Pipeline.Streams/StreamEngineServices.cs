@@ -18,7 +18,14 @@ internal static class StreamEngineServices
             .AddStreamSinks(configuration)
             .AddSingleton<HubSlots>()
             .AddSingleton<Quarantine>()
-            .AddSingleton<IPartitionLog, EventHubLog>()
+            .AddSingleton<EventHubLog>()
+            .AddSingleton<IPartitionLog>(provider => new SourceLogs(
+                provider.GetRequiredService<EventHubLog>(), provider.GetRequiredService<HubSlots>(), provider.GetService<IKafkaLog>(),
+                provider.GetService<IHubNamespace>()))
+            .AddSingleton<SourceSetup>()
+            .AddSingleton(provider => new HubService(
+                provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<IPartitionLog>(), provider.GetRequiredService<DefinitionStore>(),
+                provider.GetRequiredService<IEventHubSender>(), provider.GetService<IHubNamespace>()))
             .AddSingleton<IShuffleChannel, ShuffleChannel>()
             .AddSingleton<DefinitionStore>()
             .AddSingleton<IModelUsers, ScoringStreams>()
@@ -43,10 +50,11 @@ internal static class StreamEngineServices
                 provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<StreamCompiler>(), provider.GetRequiredService<StreamCatalog>(),
                 provider.GetRequiredService<StateStore>(), provider.GetRequiredService<SinkStates>(), provider.GetRequiredService<IPartitionLog>(),
                 provider.GetRequiredService<IShuffleChannel>(), provider.GetRequiredService<GenerationEnd>(), provider.GetRequiredService<StreamChanges>(), provider.GetRequiredService<StreamRuntime>(),
-                provider.GetRequiredService<Quarantine>(), provider.GetRequiredService<TimeProvider>()))
+                provider.GetRequiredService<Quarantine>(), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<SourceSetup>()))
             .AddSingleton(provider => new LiveQueries(
                 provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<IPartitionLog>(),
-                provider.GetRequiredService<PseudonymKeys>(), provider.GetRequiredService<TimeProvider>()))
+                provider.GetRequiredService<PseudonymKeys>(), provider.GetRequiredService<TimeProvider>())
+            { Registries = provider.GetService<ISchemaRegistries>(), Local = provider.GetService<IHubNamespace>() })
             .AddSingleton(provider => new StreamWindows(
                 provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<StreamCatalog>(), provider.GetRequiredService<StateStore>()));
     }

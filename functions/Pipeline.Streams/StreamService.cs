@@ -20,12 +20,13 @@ public sealed class StreamService
     private readonly StreamRuntime _runtime;
     private readonly Quarantine _quarantine;
     private readonly TimeProvider _time;
+    private readonly SourceSetup _sources;
 
     internal StreamService(
         DefinitionStore definitions, StreamCompiler compiler, StreamCatalog catalog, StateStore states, SinkStates sinkStates, IPartitionLog log, IShuffleChannel shuffle, GenerationEnd end,
-        StreamChanges changes, StreamRuntime runtime, Quarantine quarantine, TimeProvider time) =>
-        (_definitions, _compiler, _catalog, _states, _sinkStates, _log, _shuffle, _end, _changes, _runtime, _quarantine, _time) =
-        (definitions, compiler, catalog, states, sinkStates, log, shuffle, end, changes, runtime, quarantine, time);
+        StreamChanges changes, StreamRuntime runtime, Quarantine quarantine, TimeProvider time, SourceSetup sources) =>
+        (_definitions, _compiler, _catalog, _states, _sinkStates, _log, _shuffle, _end, _changes, _runtime, _quarantine, _time, _sources) =
+        (definitions, compiler, catalog, states, sinkStates, log, shuffle, end, changes, runtime, quarantine, time, sources);
 
     /// <summary>Makes a stream, or changes it: see <see cref="StreamChanges"/>.</summary>
     /// <param name="name">Its name.</param>
@@ -38,11 +39,11 @@ public sealed class StreamService
     public async Task<(StreamView View, bool IsNew)> PutAsync(string name, ReadOnlyMemory<byte> json, bool isTrial, CancellationToken cancellationToken)
     {
         CheckName(name);
-        var document = SpecJson.Parse(json);
+        var document = await _sources.ResolveAsync(SpecJson.Parse(json), cancellationToken);
         await using var made = await _compiler.CompileAsync(name, document, null, cancellationToken);
-        var compiled = made.GathersEvents && (await HubPartition.AllAsync(_log, made.Spec.Sources.Select(s => s.Hub), cancellationToken)).Count == 1 ? made with { GathersEvents = false } : made;
-        foreach (var hub in compiled.Sinks.SelectMany(s => s.Hubs).Distinct(StringComparer.OrdinalIgnoreCase))
-            await _log.CountPartitionsAsync(hub, cancellationToken); // Or the first output would tell that there is none.
+        var newHubs = await _sources.PrepareAsync(made, isTrial, cancellationToken);
+        var compiled = made.GathersEvents && !(isTrial && newHubs.Count > 0)
+            && (await HubPartition.AllAsync(_log, made.Spec.Sources.Select(s => s.Hub), cancellationToken)).Count == 1 ? made with { GathersEvents = false } : made;
         var now = _time.GetUtcNow();
         var found = await _definitions.FindAsync(name, cancellationToken);
         var active = found is null ? null : await CurrentAsync(found.Value.Definition, cancellationToken);
@@ -77,11 +78,14 @@ public sealed class StreamService
         }
         if (!isTrial)
         {
+            if (found is null || change.From is not null)
+                definition = await _sources.PinStartAsync(definition, now, cancellationToken);
             await WriteAsync(definition, found?.ETag, cancellationToken, compiled.Use(name));
             if (change.From is not null && !StreamChanges.ReadsOtherHub(found!.Value.Definition, document))
                 await _quarantine.ForgetReadAgainAsync(definition, _log, cancellationToken);
         }
-        return (View(definition, compiled with { GathersEvents = definition.GathersEvents }) with { Change = change.Says }, found is null);
+        var says = change.Says + string.Concat(newHubs.Select(hub => $" The hub '{hub}' is new."));
+        return (View(definition, compiled with { GathersEvents = definition.GathersEvents }) with { Change = says }, found is null);
     }
 
     /// <summary>All streams, by name.</summary>
@@ -154,6 +158,7 @@ public sealed class StreamService
         await using var suspension = await _runtime.SuspendAsync(active, cancellationToken);
         var from = active is not null ? await _changes.ReplayAsync(active, Start(to, now), now, cancellationToken) : Start(to, now);
         definition = definition with { Generation = definition.Generation + 1, UpdatedAt = now, From = from, IsReplay = true };
+        definition = await _sources.PinStartAsync(definition, now, cancellationToken);
         await WriteAsync(definition, etag, cancellationToken);
         await _quarantine.ForgetReadAgainAsync(definition, _log, cancellationToken);
         return View(definition, null);
@@ -190,7 +195,7 @@ public sealed class StreamService
             partitions.Add(View(definition, place, state, place.Stage == StreamStage.Input ? await LagAsync(definition, place.Partition, state, cancellationToken) : null, now));
             alarms.AddRange(state.Alarms);
         }
-        foreach (var partition in (await InputsAsync(definition, cancellationToken)).Where(p => !places.Any(place => place.Stage == StreamStage.Input && place.Partition == p)))
+        foreach (var partition in (await InputsAsync(definition, alarms, cancellationToken)).Where(p => !places.Any(place => place.Stage == StreamStage.Input && place.Partition == p)))
         {
             // It has not begun, but events may wait for it.
             var state = new PartitionState();
@@ -258,14 +263,17 @@ public sealed class StreamService
         state.Counters, state.Keys, state.Bytes, state.Outbox.Count, state.Commit, state.CommittedAt, state.TimeUnit,
         place.Stage == StreamStage.Input && HubPartition.Of(place.Partition).Source is > 0 and var source ? definition.Hubs[source] : null);
 
-    private async Task<IEnumerable<int>> InputsAsync(StreamDefinition definition, CancellationToken cancellationToken)
+    private async Task<IEnumerable<int>> InputsAsync(StreamDefinition definition, List<StreamAlarm> alarms, CancellationToken cancellationToken)
     {
         try
         {
             return await HubPartition.AllAsync(_log, definition.Hubs, cancellationToken);
         }
-        catch (EventHubException)
+        catch (EventHubException e)
         {
+            // Without its partitions, the stream has no worker that could raise this.
+            if (!alarms.Exists(alarm => alarm.Kind == StreamAlarm.Failing))
+                alarms.Add(new StreamAlarm(StreamAlarm.Failing, e.Message, _time.GetUtcNow()));
             return [];
         }
     }

@@ -23,6 +23,7 @@ internal sealed partial record RouteParameter(string Name, string About, JsonObj
         ["models/{name}"] = "The model.",
         ["{name}/{version}"] = "The model version, starting at 1.",
         ["streams/{name}"] = "The stream.",
+        ["hubs/{name}"] = "The event hub.",
         ["schedules/{name}"] = "The schedule.",
         ["users/{name}"] = "The user.",
         ["releases/{name}"] = "The release.",

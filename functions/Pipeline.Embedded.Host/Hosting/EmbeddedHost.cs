@@ -48,6 +48,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
     private readonly Lock _stopLock = new();
     private TriggerListeners? _triggers;
     private TriggerState? _triggerState;
+    private readonly LocalHubNamespace _namespace = new();
     private EventHubsEndpoint? _eventHubs;
     private bool _hubRuns;
     private Task? _stopping;
@@ -63,6 +64,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         builder.Services.AddSingleton(options.TimeProvider);
         builder.Services.AddSingleton(membership is null ? Topology.SingleProcess : Topology.Distributed);
         if (membership is not null) builder.Services.AddSingleton<IClusterDirectory>(membership.Directory);
+        else builder.Services.AddSingleton<IHubNamespace>(_namespace);
         builder.Services.AddSingleton<IConfiguration>(builder.Configuration);
         builder.Services.AddSingleton<ILocalHubs>(new LocalHubs(() => _eventHubs, builder.Configuration));
         // The official worker's code runs entities with it.
@@ -191,7 +193,8 @@ public sealed class EmbeddedHost : IAsyncDisposable
         if (_eventHubs is { } eventHubs)
         {
             writer.WriteLine($"Event hubs at sb://localhost:{eventHubs.Port}, for Kafka clients at localhost:{eventHubs.KafkaPort} (the key is kept in {Path.Combine(Root, EventHubsKey.FileName)}):");
-            foreach (var hub in eventHubs.Hubs.Values) writer.WriteLine($"  {hub.Name}  {hub.Partitions.Count} partitions");
+            foreach (var hub in eventHubs.Hubs.Values.OrderBy(hub => hub.Name, StringComparer.OrdinalIgnoreCase))
+                writer.WriteLine($"  {hub.Name}  {hub.Partitions.Count} partitions");
             writer.WriteLine();
         }
 
@@ -296,6 +299,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
                 },
                 cancellationToken);
             if (usesOwn) configuration[EventHubServices.ConnectionName] = _eventHubs.ConnectionString;
+            if (usesOwn) _namespace.Store = _eventHubs.Store;
         }
         catch (BrokerException e)
         {

@@ -46,6 +46,7 @@ namespace Pipeline.Embedded.Cli;
 [JsonSerializable(typeof(CliFault))]
 [JsonSerializable(typeof(SendOutcome))]
 [JsonSerializable(typeof(StreamList))]
+[JsonSerializable(typeof(HubList))]
 [JsonSerializable(typeof(StreamReport))]
 [JsonSerializable(typeof(StreamAlerts))]
 [JsonSerializable(typeof(DeadLetters))]

@@ -72,7 +72,7 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     public string? Kind => Member(Document, "kind") is { ValueKind: JsonValueKind.String } kind ? kind.GetString() : null;
 
     /// <summary>Whether it is a stream's: those are no jobs, and name a hub instead of a kind.</summary>
-    public bool IsStream => Kind is "stream" || (Kind is null && Member(Document, "hub") is not null);
+    public bool IsStream => Kind is "stream" || (Kind is null && (Member(Document, "hub") ?? Member(Document, "topic")) is not null);
 
     /// <summary>Whether it trains a model or asks one.</summary>
     public bool UsesModel => Kind is "training" || (Member(Document, "model") ?? Member(Document, "score")) is not null;

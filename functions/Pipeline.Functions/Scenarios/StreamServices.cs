@@ -8,5 +8,5 @@ public static class StreamServices
 {
     /// <summary>Adds the engine and the built-in sinks.</summary>
     public static IServiceCollection AddStreams(this IServiceCollection services, IConfiguration configuration) =>
-        services.AddStreamEngine(configuration).AddOrderBookSink();
+        services.AddStreamEngine(configuration).AddKafka().AddOrderBookSink();
 }

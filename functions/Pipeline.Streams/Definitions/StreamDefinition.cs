@@ -30,7 +30,11 @@ public sealed record StreamDefinition(
     /// <summary>The hubs that a spec names: its own, and then those that it joins.</summary>
     public static IReadOnlyList<string> HubsOf(JsonElement spec) =>
     [
-        spec.GetProperty("hub").GetString()!,
-        .. spec.TryGetProperty("join", out var joins) ? joins.EnumerateObject().Select(j => j.Value.GetProperty("hub").GetString()!) : [],
+        HubOf(spec),
+        .. spec.TryGetProperty("join", out var joins) ? joins.EnumerateObject().Select(j => HubOf(j.Value)) : [],
     ];
+
+    private static string HubOf(JsonElement source) => source.TryGetProperty("topic", out var topic) && topic.GetString() is { } name
+        ? new KafkaTopic(source.GetProperty("kafka").GetString()!, name).Hub
+        : source.GetProperty("hub").GetString()!;
 }

@@ -20,6 +20,7 @@ internal sealed record PoisonEvent(
     /// <param name="reason">Why it cannot be read, without a full stop.</param>
     public static PoisonEvent Of(int partition, in StreamEvent refused, string reason)
     {
+        reason = ForeignFormats.Explain(refused) ?? reason;
         var body = refused.Body.Span;
         var isText = Utf8.IsValid(body);
         return new PoisonEvent(

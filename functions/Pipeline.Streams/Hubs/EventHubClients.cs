@@ -31,6 +31,9 @@ internal sealed class EventHubClients(Func<EventHubConnectionSettings> settings)
         ? known
         : _partitions[hub] = await AskAsync(hub, producer => producer.GetPartitionIdsAsync(cancellationToken), cancellationToken);
 
+    /// <summary>Forgets the partitions of a hub that was deleted.</summary>
+    public void Forget(string hub) => _partitions.TryRemove(hub, out _);
+
     /// <summary>Has the client of a hub send or tell something.</summary>
     /// <exception cref="EventHubException">The hub refuses, or cannot be reached.</exception>
     public Task<T> AskAsync<T>(string hub, Func<EventHubProducerClient, Task<T>> ask, CancellationToken cancellationToken) =>

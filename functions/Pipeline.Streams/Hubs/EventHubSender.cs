@@ -49,6 +49,9 @@ public sealed class EventHubSender : IEventHubSender, IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _hubs.DisposeAsync();
 
+    /// <summary>Forgets the partitions of a hub that was deleted.</summary>
+    internal void Forget(string hub) => _hubs.Forget(hub);
+
     private async Task SendAsync(string hub, string? partition, IEnumerable<OutgoingEvent> events, CancellationToken cancellationToken)
     {
         var options = new SendEventOptions { PartitionId = partition };

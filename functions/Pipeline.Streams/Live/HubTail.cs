@@ -39,27 +39,22 @@ internal sealed class HubTail(IPartitionLog log, TimeProvider time)
     {
         for (var began = time.GetTimestamp(); ; await Task.Delay(s_interval, time, cancellationToken))
         {
-            var events = await Task.WhenAll(next.Select((first, partition) => ReadAsync(hub, partition, first, Share(most, next.Length), cancellationToken)));
+            var events = await Task.WhenAll(Enumerable.Range(0, next.Length).Select(partition => ReadAsync(hub, partition, next, Share(most, next.Length), cancellationToken)));
             if (!waits || Array.Exists(events, e => e.Count > 0) || time.GetElapsedTime(began) >= s_patience)
-            {
-                for (var partition = 0; partition < next.Length; partition++)
-                {
-                    if (events[partition] is [.., var last]) next[partition] = last.SequenceNumber + 1;
-                }
-
                 return [.. events.SelectMany(e => e).OrderBy(e => e.Enqueued)];
-            }
         }
     }
 
-    private async Task<List<StreamEvent>> ReadAsync(string hub, int partition, long first, int most, CancellationToken cancellationToken)
+    private async Task<List<StreamEvent>> ReadAsync(string hub, int partition, long[] next, int most, CancellationToken cancellationToken)
     {
         var range = await log.RangeAsync(hub, partition, cancellationToken);
         // A hub that was made again counts from the beginning; one that forgets has lost the first ones.
-        first = first > range.Last + 1 ? range.First : Math.Max(first, range.First);
+        var first = next[partition] > range.Last + 1 ? range.First : Math.Max(next[partition], range.First);
         var events = new List<StreamEvent>();
         if (range.Last < first) return events;
-        await foreach (var some in log.ReadAsync(hub, partition, first, Math.Min(range.Last, first + most - 1), cancellationToken)) events.AddRange(some);
+        // Not behind the last event: a Kafka topic may have none among these offsets.
+        next[partition] = Math.Min(range.Last + 1, first + most);
+        await foreach (var some in log.ReadAsync(hub, partition, first, next[partition] - 1, cancellationToken)) events.AddRange(some);
         return events;
     }
 

@@ -20,6 +20,12 @@ public sealed class LiveQueries
     internal LiveQueries(HubSlots hubs, DefinitionStore streams, IPartitionLog log, PseudonymKeys keys, TimeProvider time) =>
         (_hubs, _streams, _tail, _keys) = (hubs, streams, new HubTail(log, time), keys);
 
+    /// <summary>What decodes the events of streams that have a schema registry.</summary>
+    internal ISchemaRegistries? Registries { get; init; }
+
+    /// <summary>The hubs in this process; null where there are none.</summary>
+    internal IHubNamespace? Local { get; init; }
+
     /// <summary>Gives the next rows: at first those of the last minute, and then what comes within some seconds. If nothing does, whoever asked asks again.</summary>
     /// <param name="query">The query.</param>
     /// <param name="token">The page before; null for the first one.</param>
@@ -32,10 +38,11 @@ public sealed class LiveQueries
     internal async Task<JobResult> ReadAsync(LiveQuery query, string? token, int top, CancellationToken cancellationToken)
     {
         var applied = await FindAsync(query.Source, cancellationToken);
-        var hub = applied?.Hub ?? _hubs.Names.FirstOrDefault(h => Same(h, query.Source)) ?? throw await UnknownAsync(query.Source, cancellationToken);
+        var hub = applied?.Hub ?? HubService.NamesOf(_hubs, Local).FirstOrDefault(h => Same(h, query.Source)) ?? throw await UnknownAsync(query.Source, cancellationToken);
         var place = token is null ? new Place(await _tail.BeginAsync(hub, top, cancellationToken), query.Limit, null) : Place.Read(token);
         var events = await _tail.ReadAsync(hub, place.Next, top, waits: token is not null, cancellationToken);
         if (events.Count == 0) return new JobResult([], [], 0, [], place.ToString());
+        if (applied?.Registry is { } registry) events = await Registries!.DecodeAsync(registry, events, cancellationToken);
         foreach (var pseudonyms in await PseudonymsAsync(hub, cancellationToken)) events = pseudonyms.Replace(events, await _keys.GetAsync(cancellationToken));
         var shape = applied is null ? place.Shape ?? EventShape.Of(events) : null;
         var spec = applied ?? shape!.ToSpec(hub);
@@ -66,7 +73,7 @@ public sealed class LiveQueries
 
     private async Task<NotFoundException> UnknownAsync(string name, CancellationToken cancellationToken)
     {
-        List<string> names = [.. _hubs.Names, .. (await _streams.ListAsync(cancellationToken)).Select(s => s.Name)];
+        List<string> names = [.. HubService.NamesOf(_hubs, Local), .. (await _streams.ListAsync(cancellationToken)).Select(s => s.Name)];
         return new NotFoundException($"The app has no hub or stream named '{name}'.{NearestName.Hint(name, names)} Available: {string.Join(", ", names.Distinct(StringComparer.OrdinalIgnoreCase).Take(20))}.");
     }
 

@@ -30,6 +30,14 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
     /// <summary>Whether some of its data has a policy.</summary>
     public bool IsConfidential { get; init; }
 
+    /// <summary>What decodes the events of sources that have a schema registry.</summary>
+    public ISchemaRegistries? Registries { get; init; }
+
+    /// <summary>The events of one of its sources as JSON, if the source has a schema registry; otherwise the same.</summary>
+    public ValueTask<IReadOnlyList<StreamEvent>> DecodeAsync(
+        StreamSpec source, IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken) =>
+        source.Registry is { } registry ? Registries!.DecodeAsync(registry, events, cancellationToken) : new(events);
+
     /// <summary>What the stream reads and writes, for the rules about data.</summary>
     public DataUse Use(string name)
     {

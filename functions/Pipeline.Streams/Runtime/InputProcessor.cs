@@ -11,7 +11,7 @@ namespace Pipeline.Streams;
 /// <param name="flushLater">Has <see cref="FlushAsync"/> called after <see cref="StepInterval"/>.</param>
 /// <param name="throwIfInterrupted">Called between the batches that are read from the log.</param>
 /// <param name="catchUpLater">Has <see cref="CatchUpAsync(CancellationToken)"/> called in the background.</param>
-internal sealed class InputProcessor(
+internal sealed partial class InputProcessor(
     PartitionSession session, WorkerServices services, Action flushLater, Action throwIfInterrupted, Action catchUpLater) : IPartitionProcessor
 {
     /// <summary>How long events may wait for the query.</summary>
@@ -137,6 +137,7 @@ internal sealed class InputProcessor(
     {
         session.EnsureRoom();
         await session.RefreshReferencesAsync(cancellationToken);
+        events = await _stream.Compiled.DecodeAsync(session.Spec, events, cancellationToken);
         if (_pseudonyms is not null)
             events = _pseudonyms.Replace(events, await services.Keys.GetAsync(cancellationToken));
         session.Times?.Read(events);
@@ -310,6 +311,8 @@ internal sealed class InputProcessor(
             if (_intake.IsDirty)
                 await StepAsync(mustCommit: isLast, cancellationToken);
         }
+        if (PassGap(last))
+            await StepAsync(mustCommit: true, cancellationToken);
         return CatchUp.Done;
     }
 

@@ -40,6 +40,9 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     /// <summary>The partition.</summary>
     public StreamPlace Place => place;
 
+    /// <summary>What reads the partition's source while its state is in memory; null where a trigger delivers the events.</summary>
+    public PartitionFollower? Follower { get; set; }
+
     /// <summary>Whether it may work on the partition.</summary>
     public bool IsOwner => leases is null || _hasLease;
 
@@ -76,6 +79,10 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             return work((TProcessor)processor);
         }, cancellationToken);
 
+    /// <summary>Runs a call of the <see cref="Follower"/> in its turn, if it still owns the partition.</summary>
+    public Task FeedAsync(Func<IPartitionProcessor, Task> work) =>
+        InTurnAsync(acquires: false, (_, processor) => work(processor), CancellationToken.None);
+
     /// <summary>Acquires the partition if it is free. Otherwise the worker retires, unless it has deliveries to catch up on.</summary>
     public async Task<bool> TryAcquireAsync(CancellationToken cancellationToken)
     {
@@ -108,7 +115,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         ThrowIfInterrupted();
         _isActive |= await TickAsync(session, processor, !_hasTicked, cancellationToken);
         _hasTicked = true;
-        if (!_isActive && session is { State.Keys: 0, IsSending: false })
+        if (!_isActive && Follower is null && session is { State.Keys: 0, IsSending: false })
         {
             await session.RecordSentAsync(cancellationToken);
             Drop();
@@ -290,6 +297,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
                     : new ShuffleProcessor(session, services, (await stream.InputsAsync(services.Log, cancellationToken)).Count);
                 await session.PublishAsync(cancellationToken);
                 await work(session, processor);
+                if (IsCatchingUp) Follower?.Dispose();
+                else Follower?.Start(processor);
                 return;
             }
             catch (Exception e) when (attempt == 1 && e is StreamFencedException or ObjectNotFoundException)
@@ -395,6 +404,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
 
     private void Drop()
     {
+        Follower?.Dispose();
         _session?.Dispose();
         (_session, _processor) = (null, null);
     }

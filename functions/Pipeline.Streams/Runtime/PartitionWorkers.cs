@@ -22,14 +22,14 @@ internal sealed class PartitionWorkers(StreamCatalog catalog, WorkerServices ser
 
     /// <summary>Creates a partition's worker; null if it has one already.</summary>
     public PartitionWorker? TryAdd(ActiveStream stream, StreamPlace place) =>
-        new PartitionWorker(stream, place, services, leases) is var worker && _workers.TryAdd(place, worker) ? worker : null;
+        Create(stream, place) is var worker && _workers.TryAdd(place, worker) ? worker : null;
 
     /// <summary>A partition's worker for a version of its stream.</summary>
     public async Task<PartitionWorker> GetAsync(ActiveStream stream, StreamPlace place, CancellationToken cancellationToken)
     {
         while (true)
         {
-            var worker = _workers.GetOrAdd(place, _ => new PartitionWorker(stream, place, services, leases));
+            var worker = _workers.GetOrAdd(place, _ => Create(stream, place));
             if (worker.Stream.ETag == stream.ETag && !worker.IsRetired)
                 return worker;
             // Its successor begins where it has committed.
@@ -71,5 +71,12 @@ internal sealed class PartitionWorkers(StreamCatalog catalog, WorkerServices ser
             return;
         foreach (var worker in All.Where(w => (leases is null || w.IsLoaded) && !w.IsCatchingUp).OrderByDescending(w => w.UsedAt).Skip(MaxWarm))
             await (leases is null ? RemoveAsync(worker) : worker.UnloadAsync());
+    }
+
+    private PartitionWorker Create(ActiveStream stream, StreamPlace place)
+    {
+        var worker = new PartitionWorker(stream, place, services, leases);
+        worker.Follower = PartitionFollower.Of(worker, catalog, services);
+        return worker;
     }
 }

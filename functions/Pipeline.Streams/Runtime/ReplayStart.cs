@@ -39,6 +39,8 @@ internal static class ReplayStart
             return null;
         if (stream.Query.IsWindowed)
             return await WindowsSinceAsync(stream, partition, first, range, log, cancellationToken);
+        if (KafkaTopic.Of(hub) is not null && await AfterEarlierAsync(hub, partition, first, range, log, cancellationToken) is { } after)
+            return after;
         if (first <= range.Last)
         {
             await foreach (var events in log.ReadAsync(hub, partition, first, first, cancellationToken))
@@ -53,6 +55,17 @@ internal static class ReplayStart
         : from.Time is { } time ? await log.FirstSinceAsync(hub, HubPartition.Of(number).Partition, time, cancellationToken)
         : range.First;
 
+    // Kafka's timestamps need not ascend, and the rows of earlier records with later timestamps must not be replaced.
+    private static async Task<long?> AfterEarlierAsync(
+        string hub, int partition, long first, LogRange range, IPartitionLog log, CancellationToken cancellationToken)
+    {
+        long? latest = null;
+        var (from, to) = (Math.Max(range.First, first - Before), Math.Min(range.Last, first - 1));
+        await foreach (var events in log.ReadAsync(hub, partition, from, to, cancellationToken))
+            latest = Math.Max(latest ?? long.MinValue, events.Max(one => one.Enqueued));
+        return latest + 1;
+    }
+
     private static async Task<long?> WindowsSinceAsync(ActiveStream stream, int partition, long first, LogRange range, IPartitionLog log, CancellationToken cancellationToken)
     {
         // Where the hub has removed the events before, the first one must do.
@@ -64,8 +77,9 @@ internal static class ReplayStart
         using var times = stream.Spec.TimeExpression is null ? null : new EventTimes(stream.Spec);
         var intake = new EventIntake(
             stream.Spec, column == EventBatch.EnqueuedTimeColumn ? null : column, new StreamStart(Earliest: true), null, isShuffled: false, partition, new PartitionState(), times);
-        await foreach (var events in log.ReadAsync(stream.Spec.Hub, partition, from, to, cancellationToken))
+        await foreach (var read in log.ReadAsync(stream.Spec.Hub, partition, from, to, cancellationToken))
         {
+            var events = await stream.Compiled.DecodeAsync(stream.Spec, read, cancellationToken);
             times?.Read(events);
             foreach (var one in events)
                 intake.Take(one);

@@ -164,7 +164,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
 
     private static Dictionary<int, long> Begun(StreamDefinition old) => new((IEnumerable<KeyValuePair<int, long>>?)old.From.After ?? []);
 
-    private static bool SameHub(string a, string b) => a.Equals(b, StringComparison.OrdinalIgnoreCase);
+    private static bool SameHub(string a, string b) =>
+        a == b || (KafkaTopic.Of(a) is null && a.Equals(b, StringComparison.OrdinalIgnoreCase));
 
     private static bool KeepsColumns(JsonElement old, JsonElement changed) =>
         old.GetProperty("columns").EnumerateObject().All(column => changed.GetProperty("columns").TryGetProperty(column.Name, out var other) && JsonElement.DeepEquals(column.Value, other));

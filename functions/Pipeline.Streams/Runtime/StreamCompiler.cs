@@ -6,7 +6,7 @@ using Pipeline.Storage;
 namespace Pipeline.Streams;
 
 /// <summary>Checks specs against all that they name, and makes of them what runs.</summary>
-internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, DatasetCatalog datasets, IRowScorers models, HubSlots hubs, IDataPolicy policy)
+internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, DatasetCatalog datasets, IRowScorers models, SourceSetup setup, IDataPolicy policy)
 {
     private readonly List<IStreamSinkKind> _kinds = [.. kinds];
 
@@ -20,6 +20,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     {
         var faults = new List<SpecFault>();
         var (spec, sinkReaders) = ReadFields(SpecReader.Open(document, faults), name);
+        setup.Check(spec, faults);
 
         var query = await QueryAsync(spec, faults, cancellationToken);
         if (query?.IsTotal == true && RowChanges.Follow(spec) is { } following)
@@ -37,7 +38,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         var late = spec.Late.Dataset is { } dataset ? LateSink(name, spec, dataset, sinkReaders.Count, faults) : null;
         if (faults.Count == 0)
         {
-            var compiled = new CompiledStream(spec, query!, scorer, sinks, late);
+            var compiled = new CompiledStream(spec, query!, scorer, sinks, late) { Registries = setup.Registries };
             try
             {
                 return compiled with { IsConfidential = await policy.EnsureAsync(compiled.Use(name), cancellationToken) };
@@ -89,7 +90,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         {
             return await StreamQuery.CompileAsync(
                 spec.Query,
-                [.. sources.Select((s, i) => new StreamSource(s.Hub, EventDecoder.SchemaOf(s), s.EventTime) { Name = i == 0 ? StreamSource.Table : spec.Joins[i - 1].Name })],
+                [.. sources.Select((s, i) => new StreamSource(KafkaTopic.TableOf(s.Hub), EventDecoder.SchemaOf(s), s.EventTime) { Name = i == 0 ? StreamSource.Table : spec.Joins[i - 1].Name })],
                 tables, cancellationToken);
         }
         catch (SqlException e)
@@ -124,7 +125,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     {
         if (StreamSpecReader.ReadName(reader) is { } given && given != name)
             reader.Fault("name", $"The URL names the stream '{name}'; omit the field 'name', or use the same name.");
-        var spec = StreamSpecReader.Read(reader, hubs.Names);
+        var spec = StreamSpecReader.Read(reader, setup.Hubs);
         var sinks = reader.Sections("sinks", StreamSpecReader.MaxSinks);
         reader.End();
         return (spec, sinks);

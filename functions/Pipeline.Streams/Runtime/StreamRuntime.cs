@@ -254,7 +254,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         var commits = await worker.TickAsync(isFirst, cancellationToken) || worker.IsCatchingUp;
         _looks[place] = (stream.ETag, _services.Time.GetTimestamp());
         // A partition with nothing to do need not stay in memory.
-        if (!isWarm && !commits)
+        if (!isWarm && !commits && worker.Follower is null)
             await Workers.RemoveAsync(worker);
     }
 

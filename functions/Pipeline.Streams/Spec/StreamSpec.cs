@@ -37,6 +37,9 @@ public sealed record StreamSpec(
     /// <summary>Columns whose values stand beside the bodies of events: their names, and those of the properties.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Properties { get; init; } = [];
 
+    /// <summary>The registry of the events' schemas; null for none.</summary>
+    internal RegistrySpec? Registry { get; init; }
+
     /// <summary>The types of the columns of <see cref="Properties"/>, by name; VARCHAR where there is none.</summary>
     internal IReadOnlyDictionary<string, PropertyType> PropertyTypes { get; init; } = new Dictionary<string, PropertyType>();
 
@@ -55,7 +58,7 @@ public sealed record StreamSpec(
         {
             Hub = j.Events.Hub, Format = j.Events.Format, Columns = j.Events.Columns, EventTime = j.Events.EventTime, TimeExpression = j.Events.TimeExpression,
             Properties = j.Events.Properties, Pseudonyms = j.Events.Pseudonyms,
-            PropertyTypes = j.Events.PropertyTypes,
+            PropertyTypes = j.Events.PropertyTypes, Registry = j.Events.Registry,
             PartitionKey = [], Joins = [], Deduplicate = null, Late = Late with { Dataset = null },
         }),
     ];
@@ -73,6 +76,9 @@ public sealed record EventsSpec(
 {
     /// <summary>The columns whose values become pseudonyms before anything else sees them.</summary>
     public IReadOnlyList<string> Pseudonyms { get; init; } = [];
+
+    /// <summary>The registry of the events' schemas; null for none.</summary>
+    internal RegistrySpec? Registry { get; init; }
 
     /// <summary>The types of the columns of <see cref="Properties"/>, by name; VARCHAR where there is none.</summary>
     internal IReadOnlyDictionary<string, PropertyType> PropertyTypes { get; init; } = new Dictionary<string, PropertyType>();

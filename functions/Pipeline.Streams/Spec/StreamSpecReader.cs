@@ -36,9 +36,9 @@ internal static class StreamSpecReader
 
     /// <summary>Reads a spec.</summary>
     /// <param name="reader">The document.</param>
-    /// <param name="hubs">The hubs that the app listens to.</param>
+    /// <param name="hubs">The hubs that the app listens to; null where it can read any.</param>
     /// <returns>The spec; where the reader has faults, with gaps that nobody may rely on.</returns>
-    public static StreamSpec Read(SpecReader reader, IReadOnlyCollection<string> hubs)
+    public static StreamSpec Read(SpecReader reader, IReadOnlyCollection<string>? hubs)
     {
         var events = ReadEvents(reader, Own.Events, hubs);
         var names = events.Columns.Select(c => c.Name).Concat(events.Properties.Select(p => p.Key)).ToList();
@@ -62,6 +62,7 @@ internal static class StreamSpecReader
             TimeExpression = events.TimeExpression,
             Properties = events.Properties,
             PropertyTypes = events.PropertyTypes,
+            Registry = events.Registry,
             Pseudonyms = events.Pseudonyms,
             Joins = joins,
         };
@@ -70,26 +71,23 @@ internal static class StreamSpecReader
     /// <summary>Reads where a stream begins again.</summary>
     public static StreamStart ReadRestart(SpecReader reader) => ReadStart(reader, new StartField(new SpecTable(), "to", "Where to restart: earliest, now, a time, or sequence numbers by partition.", required: true));
 
-    private static EventsSpec ReadEvents(SpecReader reader, EventFields fields, IReadOnlyCollection<string> hubs)
+    private static EventsSpec ReadEvents(SpecReader reader, EventFields fields, IReadOnlyCollection<string>? hubs)
     {
-        var hub = reader.Read(fields.Hub);
-        if (hub is not null && !hubs.Contains(hub, StringComparer.OrdinalIgnoreCase))
-        {
-            reader.Fault("hub", $"The app does not listen to a hub '{hub}'.{NearestName.Hint(hub, hubs)} "
-                + "The settings PipelineHub1 to PipelineHub4 list the hubs it listens to.");
-        }
+        var (hub, registry) = fields.Source.Read(reader, hubs);
         var format = ReadFormat(reader, fields);
         var columns = ReadColumns(reader, fields, format);
         var properties = fields.Properties.Read(reader, [.. Reserved, EventTimes.Column, .. columns.Select(c => c.Name)]);
         var (eventTime, timeExpression) = ReadEventTime(reader, fields, [.. columns, .. properties.Select(p => p.ToColumn())]);
-        return new EventsSpec(hub ?? "", format, columns, eventTime, timeExpression, [.. properties.Select(p => KeyValuePair.Create(p.Name, p.Property))])
+        return new EventsSpec(
+            hub, format, columns, eventTime, timeExpression, [.. properties.Select(p => KeyValuePair.Create(p.Name, p.Property))])
         {
             Pseudonyms = EventPseudonyms.Check(reader, reader.Read(fields.Pseudonyms), columns),
             PropertyTypes = properties.DistinctBy(p => p.Name).ToDictionary(p => p.Name, p => p.Type),
+            Registry = registry,
         };
     }
 
-    private static List<JoinedEvents> ReadJoins(SpecReader reader, IReadOnlyCollection<string> hubs)
+    private static List<JoinedEvents> ReadJoins(SpecReader reader, IReadOnlyCollection<string>? hubs)
     {
         if (reader.Read(Own.Join) is not { } section)
             return [];
@@ -353,13 +351,14 @@ internal static class StreamSpecReader
         public static readonly SpecField<string?> TimeOfEvent = EventTimeTable.Text("column", "The column, or an expression.", required: true);
         public static readonly SpecField<string?> FormatOfTime = EventTimeTable.Text("format", "The time format, as in strptime: %d.%m.%Y %H:%M:%S.", maxLength: 100);
 
-        public SpecField<string?> Hub { get; } = table.Text("hub", "The event hub to read; the app must be listening to it.", required: true, maxLength: 256);
+        public SourceFields Source { get; } = new(table);
 
         public SpecField<string> Format { get; } = table.Choice("format", ["json", "csv"], "json", FormatAbout);
 
         public SpecField<SpecReader?> FormatOptions { get; } = table.Section("format", FormatTable, FormatAbout);
 
-        public SpecField<SpecReader?> Columns { get; } = table.Section("columns", ColumnsTable, "The event columns: maps each name to a type, or to a type and a path.", required: true);
+        public SpecField<SpecReader?> Columns { get; } = table.Section("columns", ColumnsTable,
+            "The event columns: maps each name to a type, or to a type and a path. Default with a registry: the fields of the schema.");
 
         public PropertyFields Properties { get; } = new(table);
 

@@ -140,7 +140,15 @@ internal sealed class Newcomer : IAsyncDisposable
             ? await http.PostAsync(new Uri("api/jobs/plan", UriKind.Relative), body)
             : spec.TryGetProperty("member", out _) ? await http.PutAsync(new Uri($"api/releases/{spec.GetProperty("name")}", UriKind.Relative), body)
             : await http.PutAsync(new Uri("api/streams/documented", UriKind.Relative), body);
-        return answer.IsSuccessStatusCode ? null : await answer.Content.ReadAsStringAsync();
+        if (answer.IsSuccessStatusCode)
+            return null;
+        // A newcomer's app has no Kafka cluster or schema registry.
+        var problem = await answer.Content.ReadAsStringAsync();
+        return spec.TryGetProperty("kafka", out _) && JsonElement.Parse(problem).TryGetProperty("errors", out var errors)
+            && errors.EnumerateArray().All(error =>
+                error.GetProperty("detail").GetString()!.EndsWith("to define it.", StringComparison.Ordinal))
+                ? null
+                : problem;
     }
 
     public async ValueTask DisposeAsync()

@@ -38,6 +38,7 @@ public class ModuleTests
 
     [Theory]
     [InlineData("TorchSharp", "Pipeline.Training")]
+    [InlineData("Confluent.Kafka", "Pipeline.Streams.Kafka")]
     [InlineData("Wasmtime.Dotnet", "Pipeline.Volunteer")]
     public void NativeLibrary_IsUsedBy_OneProject(string library, string project) =>
         Assert.Equal([project], s_libraries.Where(user => AssemblyReferences(user).Contains(library)));

@@ -12,10 +12,12 @@ public class NoticesTests
     // Packages that name an address in the place of a licence.
     private static readonly Dictionary<string, string> Known = new()
     {
+        ["Apache.Avro"] = "Apache-2.0",
         ["BitFaster.Caching"] = "MIT",
         ["K4os.Compression.LZ4"] = "MIT",
         ["K4os.Compression.LZ4.Streams"] = "MIT",
         ["K4os.Hash.xxHash"] = "MIT",
+        ["librdkafka.redist"] = "BSD-2-Clause and others, for librdkafka",
         ["System.Security.Cryptography.ProtectedData"] = "MIT",
     };
 

@@ -69,6 +69,9 @@ internal sealed class RunCommand : Verb
             throw new CliException(CliFault.Usage("--volunteers only applies to grid jobs, but this spec is a stream."));
         if (file == "-" && parsed.GetValue(_events) == "-")
             throw new CliException(CliFault.Usage("Standard input cannot supply both the spec and the events."));
+        if (spec.Document.TryGetProperty("topic", out _))
+            throw new CliException(CliFault.Usage(
+                "'run' sends events to a hub, but this stream reads a Kafka topic.", "Start it with 'stream apply', while 'serve' runs."));
         var events = _made.Read(context, parsed, parsed.GetValue(_events));
         var name = StreamApplyCommand.NameOf(spec, file);
         await using var app = await context.ConnectAsync();

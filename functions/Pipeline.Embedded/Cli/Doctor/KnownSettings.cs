@@ -26,9 +26,11 @@ internal static class KnownSettings
         ["PipelineRoleKeys"] = ["reader", "submitter", "operator"],
         ["Pipeline"] = ["StoreRoot", "EventHubs", "Cluster"],
         ["PipelinePrices"] = ["source", "gigabyteSecond", "millionExecutions", "tenThousandWrites", "tenThousandReads", "tenThousandHubOperations"],
-        // The names below are free: regions, and those of host.json.
+        // The names below are free: regions, connections, and those of host.json.
         ["PipelineReleaseKeys"] = [],
         ["PipelineRegionApps"] = [],
+        ["PipelineKafka"] = [],
+        ["PipelineSchemaRegistry"] = [],
         ["AzureWebJobs"] = [],
         ["AzureFunctionsJobHost"] = [],
     };

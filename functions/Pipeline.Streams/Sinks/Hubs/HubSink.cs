@@ -18,6 +18,9 @@ internal sealed class HubSink(string hub, string? key, (string? Id, string? Revi
 
     public string? LeavesBy { get; init; }
 
+    /// <summary>The Kafka topic that the sender writes to; null for an event hub.</summary>
+    public KafkaTopic? Topic { get; init; }
+
     public async Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken)
     {
         await fence.EnsureOwnedAsync(cancellationToken);
@@ -85,6 +88,6 @@ internal sealed class HubSink(string hub, string? key, (string? Id, string? Revi
         });
         // A key may have 128 characters; what follows could only tell apart what is alike so far, and goes to the same partition then.
         var text = keyAt < 0 ? null : RowJson.Value(row, keyAt);
-        return new OutgoingEvent(body, text?.Length > EventHubSender.LongestPartitionKey ? text[..EventHubSender.LongestPartitionKey] : text, null, properties);
+        return new OutgoingEvent(body, Topic is null && text?.Length > EventHubSender.LongestPartitionKey ? text[..EventHubSender.LongestPartitionKey] : text, null, properties);
     }
 }

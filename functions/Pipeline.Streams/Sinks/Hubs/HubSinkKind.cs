@@ -18,6 +18,20 @@ internal sealed class HubSinkKind(HubSenders senders) : IStreamSinkKind
             Fault(Field, "The stream reads this hub, so its results would loop back as events forever. Use another hub.");
         if (setting is not null && senders.Fault(setting) is { } fault)
             Fault("connectionSetting", fault);
+        sound &= CheckColumns(reader, context, key, idField, revisionField);
+        return sound ? new HubSink(hub!, key, (idField, revisionField), senders.Of(setting)) { LeavesBy = setting is null ? null : $"the hub {hub} of {setting}" } : null;
+
+        void Fault(string field, string detail)
+        {
+            reader.Fault(field, detail);
+            sound = false;
+        }
+    }
+
+    /// <summary>Whether the key and the added fields of a sink that sends events fit the query's result.</summary>
+    internal static bool CheckColumns(SpecReader reader, StreamSinkContext context, string? key, string? idField, string? revisionField)
+    {
+        var sound = true;
         if (context.Result is { } result)
         {
             if (key is not null && !result.Any(c => c.Name.Equals(key, StringComparison.OrdinalIgnoreCase)))
@@ -28,7 +42,7 @@ internal sealed class HubSinkKind(HubSenders senders) : IStreamSinkKind
                 Fault("revisionField", $"The event already has a field '{revisionField}'. Choose another name.");
         }
 
-        return sound ? new HubSink(hub!, key, (idField, revisionField), senders.Of(setting)) { LeavesBy = setting is null ? null : $"the hub {hub} of {setting}" } : null;
+        return sound;
 
         void Fault(string field, string detail)
         {

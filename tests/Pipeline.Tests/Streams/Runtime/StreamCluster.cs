@@ -18,10 +18,14 @@ internal sealed class StreamCluster : IAsyncDisposable
     private readonly Dictionary<(string Hub, int Partition), int> _checkpoints = [];
     private readonly LogLines _log = new();
     private readonly IObjectStore _store;
+    private readonly Func<IServiceCollection, FakeHubs, IServiceCollection> _configure;
     private int _rejectedCommits;
 
-    public StreamCluster(int partitions = 1, Func<IObjectStore, IObjectStore>? over = null)
+    public StreamCluster(
+        int partitions = 1, Func<IObjectStore, IObjectStore>? over = null,
+        Func<IServiceCollection, FakeHubs, IServiceCollection>? configure = null)
     {
+        _configure = configure ?? ((services, _) => services);
         Bed = new StreamBed(partitions);
         _store = over?.Invoke(Bed.Store) ?? Bed.Store;
         Bed.Store.Before = call => Count(call, 1);
@@ -50,7 +54,8 @@ internal sealed class StreamCluster : IAsyncDisposable
     public StreamHost Add()
     {
         var store = new FaultyStore(_store);
-        var host = new StreamHost(store, Bed.Hubs, Bed.Sink, Bed.Models, Bed.Time, gathers: true, configure: services => services
+        var host = new StreamHost(
+            store, Bed.Hubs, Bed.Sink, Bed.Models, Bed.Time, gathers: true, configure: all => _configure(all, Bed.Hubs)
             .AddSingleton(Topology.Distributed)
             .AddSingleton<ILoggerProvider>(_log)
             .AddSingleton(new WebhookAddresses("127.0.0.1"))

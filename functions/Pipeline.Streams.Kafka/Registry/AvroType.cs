@@ -1,0 +1,118 @@
+using System.Globalization;
+using System.Text.Json;
+using Avro;
+
+namespace Pipeline.Streams.Kafka;
+
+/// <summary>What an Avro value stands for.</summary>
+internal enum AvroMeaning
+{
+    Plain,
+    Decimal,
+    Date,
+    Milliseconds,
+    Microseconds,
+    Nanoseconds,
+}
+
+/// <summary>A field of an Avro record.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Aliases">Its names in earlier versions.</param>
+/// <param name="Type">Its type.</param>
+/// <param name="Default">Its value in records that lack it; null for none.</param>
+internal sealed record AvroField(string Name, IList<string> Aliases, AvroType Type, JsonElement? Default)
+{
+    /// <summary>The name, as it is written.</summary>
+    public JsonEncodedText JsonName { get; } = JsonEncodedText.Encode(Name);
+}
+
+/// <summary>An Avro type with its logical type resolved. A recursive record refers to itself.</summary>
+internal sealed class AvroType
+{
+    private AvroType(Schema schema) => (Tag, Name) = (schema.Tag, schema.Name);
+
+    /// <summary>How values are encoded.</summary>
+    public Schema.Type Tag { get; }
+
+    /// <summary>The name of a record, enum or fixed, without its namespace.</summary>
+    public string Name { get; }
+
+    /// <summary>What values stand for.</summary>
+    public AvroMeaning Meaning { get; private set; }
+
+    /// <summary>The digits of a decimal.</summary>
+    public (int Precision, int Scale) Digits { get; private set; }
+
+    /// <summary>The bytes of a fixed.</summary>
+    public int Size { get; private set; }
+
+    /// <summary>The symbols of an enum.</summary>
+    public IList<string> Symbols { get; private set; } = [];
+
+    /// <summary>The fields of a record.</summary>
+    public AvroField[] Fields { get; private set; } = [];
+
+    /// <summary>The branches of a union, or the one type of the items of an array or map.</summary>
+    public AvroType[] Parts { get; private set; } = [];
+
+    /// <summary>The type of a nullable union's values; otherwise this one.</summary>
+    public AvroType NonNull =>
+        Tag == Schema.Type.Union && Array.FindAll(Parts, part => part.Tag != Schema.Type.Null) is [var only] ? only : this;
+
+    /// <summary>The type of a column with its values.</summary>
+    public string ColumnType => (Meaning, Tag) switch
+    {
+        (AvroMeaning.Decimal, _) => JsonValues.DecimalType(Digits.Precision, Digits.Scale),
+        (AvroMeaning.Date, _) => "DATE",
+        (not AvroMeaning.Plain, _) => "TIMESTAMP",
+        (_, Schema.Type.Boolean) => "BOOLEAN",
+        (_, Schema.Type.Int or Schema.Type.Long) => "BIGINT",
+        (_, Schema.Type.Float or Schema.Type.Double) => "DOUBLE",
+        _ => "VARCHAR",
+    };
+
+    /// <summary>The type of a schema.</summary>
+    public static AvroType Of(Schema schema) => Of(schema, new Dictionary<string, AvroType>(StringComparer.Ordinal));
+
+    private static AvroType Of(Schema declared, Dictionary<string, AvroType> named)
+    {
+        var schema = (declared as LogicalSchema)?.BaseSchema ?? declared;
+        if (schema is NamedSchema && named.TryGetValue(schema.Fullname, out var known))
+            return known;
+        var type = new AvroType(schema);
+        if (schema is NamedSchema)
+            named[schema.Fullname] = type;
+        type.Meaning = MeaningOf((declared as LogicalSchema)?.LogicalTypeName ?? Property(declared, "connect.name"), schema.Tag);
+        type.Digits = (Number(declared, "precision"), Number(declared, "scale"));
+        type.Size = (schema as FixedSchema)?.Size ?? 0;
+        type.Symbols = (schema as EnumSchema)?.Symbols ?? [];
+        type.Fields = [.. ((schema as RecordSchema)?.Fields ?? []).Select(field => new AvroField(
+            field.Name, field.Aliases ?? [], Of(field.Schema, named),
+            field.DefaultValue is { } value ? JsonElement.Parse(value.ToString(Newtonsoft.Json.Formatting.None)) : null))];
+        type.Parts = schema switch
+        {
+            UnionSchema union => [.. union.Schemas.Select(branch => Of(branch, named))],
+            ArraySchema array => [Of(array.ItemSchema, named)],
+            MapSchema map => [Of(map.ValueSchema, named)],
+            _ => [],
+        };
+        return type;
+    }
+
+    // Debezium names its times in Kafka Connect's property, and not as logical types.
+    private static AvroMeaning MeaningOf(string? name, Schema.Type tag) => (name, tag) switch
+    {
+        ("decimal", Schema.Type.Bytes or Schema.Type.Fixed) => AvroMeaning.Decimal,
+        ("date" or "io.debezium.time.Date", Schema.Type.Int) => AvroMeaning.Date,
+        ("timestamp-millis" or "local-timestamp-millis" or "io.debezium.time.Timestamp", Schema.Type.Long) => AvroMeaning.Milliseconds,
+        ("timestamp-micros" or "local-timestamp-micros" or "io.debezium.time.MicroTimestamp", Schema.Type.Long) => AvroMeaning.Microseconds,
+        ("timestamp-nanos" or "local-timestamp-nanos" or "io.debezium.time.NanoTimestamp", Schema.Type.Long) => AvroMeaning.Nanoseconds,
+        ("io.debezium.time.ZonedTimestamp", Schema.Type.String) => AvroMeaning.Microseconds,
+        _ => AvroMeaning.Plain,
+    };
+
+    private static string? Property(Schema schema, string name) => schema.GetProperty(name)?.Trim('"');
+
+    private static int Number(Schema schema, string name) =>
+        int.TryParse(Property(schema, name), CultureInfo.InvariantCulture, out var number) ? number : 0;
+}

@@ -1,0 +1,55 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Azure.Functions.Worker;
+
+namespace Pipeline.Streams;
+
+/// <summary>The HTTP API of hubs.</summary>
+public sealed class HubAdminFunctions(HubService hubs)
+{
+    private const int MaxPartitions = 256;
+    private const int MaxRetentionHours = 24 * 365;
+
+    /// <summary>Lists the hubs that streams can read.</summary>
+    [Function("ListHubs")]
+    [RequiresRole(Role.Reader)]
+    [Answers(200, typeof(HubList))]
+    [MayFail(ProblemTypes.Conflict)]
+    public async Task<IActionResult> ListAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/hubs")] HttpRequest request,
+        CancellationToken cancellationToken) => Responses.Ok(await hubs.ListAsync(cancellationToken));
+
+    /// <summary>Creates a hub in the local runtime: 201, or 200 if it exists.</summary>
+    [Function("PutHub")]
+    [RequiresRole(Role.Operator)]
+    [Takes(typeof(HubRequest))]
+    [Answers(201, typeof(HubView))]
+    [Answers(200, typeof(HubView))]
+    [MayFail(ProblemTypes.Conflict)]
+    public async Task<IActionResult> PutAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "put", Route = "api/hubs/{name}")] HttpRequest request,
+        string name,
+        CancellationToken cancellationToken)
+    {
+        var faults = new List<SpecFault>();
+        var reader = SpecReader.Open(SpecJson.Parse(await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken)), faults);
+        var partitions = (int?)reader.Integer("partitions", 1, MaxPartitions);
+        TimeSpan? retention = reader.Integer("retentionHours", 1, MaxRetentionHours) is { } hours ? TimeSpan.FromHours(hours) : null;
+        reader.End();
+        if (faults.Count > 0)
+            throw new SpecException(faults);
+        var (view, isNew) = await hubs.CreateAsync(name, partitions, retention, cancellationToken);
+        return Responses.Ok(view, isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK);
+    }
+
+    /// <summary>Deletes a hub of the local runtime with its events.</summary>
+    [Function("DeleteHub")]
+    [RequiresRole(Role.Operator)]
+    [Answers(204)]
+    [MayFail(ProblemTypes.Conflict)]
+    public async Task<IActionResult> DeleteAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/hubs/{name}")] HttpRequest request,
+        string name,
+        CancellationToken cancellationToken) =>
+        await hubs.DeleteAsync(name, cancellationToken) ? new NoContentResult() : throw new NotFoundException("hub", name, "/api/hubs");
+}
