@@ -118,10 +118,10 @@ public sealed class StreamTroubleTests : IDisposable
     {
         await using var host = _bed.Host();
         await host.PutAsync("ids", StreamBed.Spec("select id from trades"));
-        for (var i = 0; i < 2; i++)
-            _bed.Trade(0, i, "S1", 1, i);
+        _bed.Trade(0, 0, "S1", 1, 0);
         await host.DeliverAsync(0, 0, 1);
         await host.TickAsync();
+        _bed.Trade(0, 1, "S1", 1, 1);
         var failed = new TaskCompletionSource();
         _bed.Store.Before = call =>
         {
