@@ -84,7 +84,7 @@ public sealed class StreamService
             if (change.From is not null && !StreamChanges.ReadsOtherHub(found!.Value.Definition, document))
                 await _quarantine.ForgetReadAgainAsync(definition, _log, cancellationToken);
         }
-        var says = change.Says + string.Concat(newHubs.Select(hub => $" The hub '{hub}' is new."));
+        var says = change.Says + string.Concat(newHubs.Select(_sources.DescribeNew));
         return (View(definition, compiled with { GathersEvents = definition.GathersEvents }) with { Change = says }, found is null);
     }
 

@@ -70,6 +70,10 @@ internal sealed class SourceSetup(
         return isTrial ? missing : missing.FindAll(hub => local!.Create(hub));
     }
 
+    /// <summary>Says that a hub is new, as its name may be a typo.</summary>
+    public string DescribeNew(string hub) =>
+        $" The hub '{hub}' is new.{(NearestName.Find(hub, local!.Names.Except([hub])) is { } near ? $" Did you mean '{near}'?" : "")}";
+
     /// <summary>
     /// Turns a start time into offsets for Kafka partitions. Their timestamps come from producers, so a record that is written after the
     /// start may well have an earlier one.

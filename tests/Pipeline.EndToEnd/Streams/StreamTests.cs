@@ -78,7 +78,7 @@ public sealed class StreamTests
     public async Task Put_SpecWithFaults_SaysAllOfThemWithTheirPlaces()
     {
         await using var app = await RunningApp.StartAsync();
-        const string Spec = """{ "hub": "trade", "columns": { "price": "DOUBEL" }, "query": "select 1", "sinks": [ { "datset": "bars" } ] }""";
+        const string Spec = """{ "hub": "tra de", "columns": { "price": "DOUBEL" }, "query": "select 1", "sinks": [ { "datset": "bars" } ] }""";
         using var response = await app.Http.PutAsync(new Uri("api/streams/bars", UriKind.Relative), new StringContent(Spec, Encoding.UTF8, "application/json"));
 
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);

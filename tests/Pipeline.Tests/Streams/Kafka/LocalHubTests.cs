@@ -32,7 +32,10 @@ public sealed class LocalHubTests : IDisposable
         await using (var host = await StartAsync())
         {
             using var api = Api(host);
-            (await api.PutAsync("api/streams/s?dryRun=1", new StringContent(Spec))).EnsureSuccessStatusCode();
+            var trial = await api.PutAsync("api/streams/s?dryRun=1", new StringContent(Spec.Replace("clicks", "trade")));
+            Assert.Equal(
+                "It is new. The hub 'trade' is new. Did you mean 'trades'? The hub 'copies' is new.",
+                (await trial.Content.ReadFromJsonAsync<StreamView>(Responses.Json))!.Change);
             Assert.Equal(["events 4", "flights 4", "trades 4"], await HubsAsync(api));
             (await api.PutAsync("api/streams/s", new StringContent(Spec))).EnsureSuccessStatusCode();
             await ProduceAsync(host, key: 128, rows: 1);
