@@ -71,12 +71,12 @@ internal sealed class StreamsBenchmark : IBenchmark
 
     private static async Task RunNexmarkAsync(Run run, Figures figures, CancellationToken cancellationToken)
     {
-        var table = new MarkdownTable("Nexmark, in process from what a hub delivers to the sink", "does", "events/s and core", "of Flink's", "goal");
+        var table = new MarkdownTable("Nexmark, in process from what a hub delivers to the sink", "does", "events/s and core", "goal");
         var rates = await ChildProcess.MeasureAsync(NexmarkMeasurements.Name, [run.Quick ? "5" : "25", .. NexmarkQuery.All.Select(q => q.Name)], cancellationToken);
         foreach (var query in NexmarkQuery.All)
         {
             var measured = rates[query.Name];
-            table.Row(query.Name, query.Says, Figures.Readable(measured), query.Flink == 0 ? "" : $"{measured / query.Flink:0.0} x", Figures.Readable(query.Goal));
+            table.Row(query.Name, query.Says, Figures.Readable(measured), Figures.Readable(query.Goal));
             figures.Add($"{query.Name}_per_s", measured);
         }
 
@@ -84,6 +84,6 @@ internal sealed class StreamsBenchmark : IBenchmark
         table.WriteTo(run.Output);
         run.Output.WriteLine();
         run.Output.WriteLine(
-            "Events of all kinds a second of processor time, decoding and commits included, once the process compiles no more; medians of slices. Flink's are its published figures a core with exactly-once.");
+            "Events of all kinds a second of processor time, decoding and commits included, once the process compiles no more; medians of slices.");
     }
 }
