@@ -188,12 +188,14 @@ public sealed class StreamService
         var now = _time.GetUtcNow();
         var partitions = new List<StreamPartitionView>();
         var alarms = new List<StreamAlarm>();
+        var samples = new List<(int, KeySample)>();
         var places = await _states.PlacesAsync(name, definition.Generation, cancellationToken);
         foreach (var place in places)
         {
             var (state, _) = await _states.LoadAsync(place, cancellationToken);
             partitions.Add(View(definition, place, state, place.Stage == StreamStage.Input ? await LagAsync(definition, place.Partition, state, cancellationToken) : null, now));
             alarms.AddRange(state.Alarms);
+            if (state.KeySample is { } sample) samples.Add((place.Partition, sample));
         }
         foreach (var partition in (await InputsAsync(definition, alarms, cancellationToken)).Where(p => !places.Any(place => place.Stage == StreamStage.Input && place.Partition == p)))
         {
@@ -203,6 +205,8 @@ public sealed class StreamService
                 partitions.Add(View(definition, new StreamPlace(name, definition.Generation, StreamStage.Input, partition), state, lag, now));
         }
         partitions.Sort((a, b) => (a.Stage, a.Partition).CompareTo((b.Stage, b.Partition)));
+        if (KeySample.Compare(samples, now) is { } split)
+            alarms.Add(split);
         if (_catalog.FaultOf(name) is { } fault)
             alarms.Add(new StreamAlarm(StreamAlarm.CannotRun, fault, now));
         var inputs = partitions.Where(p => p.Stage == StreamStage.Input).ToList();

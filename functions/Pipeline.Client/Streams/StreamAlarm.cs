@@ -30,6 +30,9 @@ public sealed record StreamAlarm(string Kind, string Message, DateTimeOffset Sin
     /// <summary>Events are late because other events have timestamps in the future.</summary>
     public const string TimeAhead = "time-ahead";
 
+    /// <summary>Events with the same partition key have arrived in different partitions, so their results are split.</summary>
+    public const string KeySplit = "key-split";
+
     /// <summary>The stream cannot be started.</summary>
     public const string CannotRun = "cannot-run";
 }

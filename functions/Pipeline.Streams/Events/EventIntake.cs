@@ -24,6 +24,7 @@ internal sealed class EventIntake
     private readonly long _startTime;
     private readonly int _partition;
     private readonly bool _keepsLate;
+    private readonly KeySampler? _sampler;
     private readonly List<StreamEvent> _accepted = [];
 
     // Of the events since the last commit: how many are not in the counters yet, the first one's number, and their latest time.
@@ -67,6 +68,8 @@ internal sealed class EventIntake
         var schema = EventDecoder.SchemaOf(spec);
         Batch = new EventBatch(schema);
         Late = new EventBatch(schema);
+        if (spec.PartitionKey.Count > 0 && (spec.Deduplicate is not null || (!isShuffled && (window is not null || reach is not null))))
+            _sampler = new KeySampler([.. spec.PartitionKey.Select(ColumnOf)], state.KeySample);
         LastSequence = state.Commit == 0 ? BeginsAfter ?? state.LastSequence : state.LastSequence;
         LastEnqueued = state.LastEnqueued;
         MaxEventTime = state.MaxEventTime;
@@ -119,6 +122,9 @@ internal sealed class EventIntake
     /// <summary>The events since the last commit, and the latest of their times; null where there was none with a time.</summary>
     public LogMark? Mark => _latest is { } latest ? new LogMark(_firstPlaced, latest) : null;
 
+    /// <summary>A sample of the partition keys that the query has seen; null where no result depends on them.</summary>
+    public KeySample? KeySample => _sampler?.Sample;
+
     /// <summary>Whether there is anything to commit.</summary>
     public bool IsDirty { get; private set; }
 
@@ -157,6 +163,8 @@ internal sealed class EventIntake
                 Place(record, time);
         }
     }
+
+    private EventColumn ColumnOf(string name) => Batch.Columns.First(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     private void Refuse(in StreamEvent record, string reason)
     {
@@ -213,6 +221,7 @@ internal sealed class EventIntake
     /// <summary>Notes what the query made of the batch: duplicates, late events, and events over which it failed, which go to quarantine.</summary>
     public void Applied(ApplyOutcome outcome)
     {
+        _sampler?.Add(Batch);
         foreach (var late in outcome.Late.Order())
             TakeLate(_accepted[late], _times is null ? 0 : Batch.Columns[^1].Values<long>()[late]);
         foreach (var refused in outcome.Refused)

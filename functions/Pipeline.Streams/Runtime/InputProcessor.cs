@@ -223,6 +223,7 @@ internal sealed partial class InputProcessor(
             LastEnqueued = _intake.LastEnqueued,
             MaxEventTime = _intake.MaxEventTime,
             TimeUnit = _intake.TimeUnit,
+            KeySample = _intake.KeySample,
             Marks = _intake.Mark is { } mark ? LogMark.Add(session.State.Marks, mark) : session.State.Marks,
             Watermark = _intake.Watermark,
             Counters = _intake.Counters,

@@ -23,6 +23,9 @@ internal sealed record PartitionState
     /// <summary>Where in the log events of a time are; empty in states of earlier versions.</summary>
     public IReadOnlyList<LogMark> Marks { get; init; } = [];
 
+    /// <summary>A sample of the partition keys that have arrived; null where no result depends on them.</summary>
+    public KeySample? KeySample { get; init; }
+
     /// <summary>Of a replay: windows that start before this event time, in microseconds since 1970, are not made again; null where all are.</summary>
     public long? ReplayedSince { get; init; }
 
