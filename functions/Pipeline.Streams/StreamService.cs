@@ -59,6 +59,7 @@ public sealed class StreamService
             {
                 Model = compiled.Model,
                 GathersEvents = compiled.GathersEvents,
+                RetractsWindows = true,
             };
         }
         else
@@ -74,6 +75,7 @@ public sealed class StreamService
                 Spec = document,
                 Model = compiled.Model,
                 GathersEvents = compiled.GathersEvents,
+                RetractsWindows = true,
             };
         }
         if (!isTrial)

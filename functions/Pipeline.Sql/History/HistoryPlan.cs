@@ -4,7 +4,11 @@ namespace Pipeline.Sql;
 /// <param name="Schema">Its name and columns.</param>
 /// <param name="OtherName">Another name for it.</param>
 /// <param name="TimeColumn">The column that makes the watermark.</param>
-internal sealed record EventTable(TableSchema Schema, string OtherName, string TimeColumn);
+internal sealed record EventTable(TableSchema Schema, string OtherName, string TimeColumn)
+{
+    /// <summary>What the stream's spec adds to the meaning of a query.</summary>
+    public StreamRules Rules { get; init; } = StreamRules.None;
+}
 
 /// <summary>
 /// How a query works that looks at other events beside each one: at events near it in time, or at those before it. Recent events are remembered in

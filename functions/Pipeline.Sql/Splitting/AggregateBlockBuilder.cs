@@ -64,6 +64,7 @@ internal sealed class AggregateBlockBuilder
             await DescribeAsync(plan, cancellationToken))
         {
             MergeShrinks = plan.MergeShrinks,
+            CountsValues = plan.CountsValues,
         });
 
         var source = await GroupsAsync(name, plan, merges, cancellationToken);

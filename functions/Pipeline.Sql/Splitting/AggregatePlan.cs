@@ -23,6 +23,9 @@ internal sealed class AggregatePlan
     /// <summary>What partials are grouped by beside the groups.</summary>
     public IReadOnlyList<JsonObject> Keys => _finer.Keys;
 
+    /// <summary>Whether the last state says how often the values of the <see cref="Keys"/> came.</summary>
+    public bool CountsValues => _finer.NeedsCounts;
+
     /// <summary>The aggregates over rows that make the states.</summary>
     public IReadOnlyList<JsonObject> Partials { get; private init; } = [];
 

@@ -28,6 +28,9 @@ public sealed record ScanBlock(
     /// <summary>Whether merged partials are smaller than what they were merged from. If not, merging only costs time.</summary>
     public bool MergeShrinks { get; init; } = Kind != ScanBlockKind.Rows;
 
+    /// <summary>Whether the last column says how often the final step repeats a row.</summary>
+    internal bool CountsValues { get; init; }
+
     /// <summary>Whether it only filters rows for the final step, which then does the work.</summary>
     public bool IsGathered { get; init; }
 

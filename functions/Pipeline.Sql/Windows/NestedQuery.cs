@@ -36,7 +36,9 @@ internal sealed record NestedQuery(JsonObject Whole, JsonObject Inner, IReadOnly
         bool IsInner(JsonObject node) => node.Type() == "SELECT_NODE" && hasState(node);
     }
 
-    private static IEnumerable<JsonObject> Around(JsonObject inner, StreamChecks checks)
+    /// <summary>The SELECTs around a subquery or table, from the inside out.</summary>
+    /// <exception cref="SqlException">One of them reads it otherwise than row by row in FROM.</exception>
+    public static IEnumerable<JsonObject> Around(JsonObject inner, StreamChecks checks)
     {
         for (JsonNode below = inner; below.Parent is { } parent; below = parent)
         {

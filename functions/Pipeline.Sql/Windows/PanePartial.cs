@@ -19,7 +19,11 @@ internal sealed record PanePartial(
     string StartColumn,
     string EndColumn)
 {
-    public static async Task<PanePartial> MakeAsync(SplitContext context, WindowCall call, ScanBlock block, CancellationToken cancellationToken)
+    /// <summary>A query for the aggregates' states over no events; null unless empty windows are emitted.</summary>
+    public string? EmptySql { get; init; }
+
+    public static async Task<PanePartial> MakeAsync(
+        SplitContext context, WindowCall call, ScanBlock block, StreamRules rules, CancellationToken cancellationToken)
     {
         var tree = await context.ParseAsync(block.PartialSql, cancellationToken);
         var items = tree.Objects("select_list").Select(i => i.Copy()).ToList();
@@ -32,7 +36,18 @@ internal sealed record PanePartial(
 
         var keys = items.Where(i => i != end && IsKey(i.Text("alias"))).ToList();
         var states = items.Where(i => i != end && !IsKey(i.Text("alias"))).ToList();
-        var bounds = call.Function == "session" ? await context.ParseExpressionsAsync([$"epoch_us(min({time}))", $"epoch_us(max({time}))"], cancellationToken) : [];
+        var expires = call.Function == WindowCall.Always && rules.Ttl is not null;
+        if (expires)
+        {
+            time = SqlText.Name(call.TimeColumn);
+            var bucket = await context.ParseExpressionsAsync([ClockSql.Floor($"epoch_us({time})", rules.Ttl!.Value, 0)], cancellationToken);
+            keys.Add(bucket[0].WithAlias(WindowedPlan.TtlBucket));
+        }
+
+        var empty = rules.EmptyWindows ? await EmptyAsync(context, tree.Copy(), states, block, cancellationToken) : null;
+        var bounds = call.Function == "session" || expires
+            ? await context.ParseExpressionsAsync([$"epoch_us(min({time}))", $"epoch_us(max({time}))"], cancellationToken)
+            : [];
         var named = bounds.Select((b, i) => b.WithAlias(i == 0 ? WindowedPlan.First : WindowedPlan.Last));
         var pane = (await context.ParseExpressionsAsync([PaneExpression(call, time)], cancellationToken))[0].WithAlias(startColumn);
         tree["select_list"] = new JsonArray([.. keys.Select(k => k == start ? pane : k), .. named, .. states]);
@@ -49,7 +64,21 @@ internal sealed record PanePartial(
         var merges = await context.PrintExpressionsAsync([.. merge.Objects("select_list").Where(i => !IsKey(Name(i))).Select(i => i.Copy())], cancellationToken);
         return new PanePartial(
             sql, [.. keys.Select(k => k.Text("alias")).Where(IsGroup)], [.. keys.Select(k => k.Text("alias")).Where(k => !IsGroup(k))], columns,
-            [.. merges.Zip(states, (text, state) => $"{text} AS {state.Text("alias")}")], startColumn, endColumn);
+            [.. merges.Zip(states, (text, state) => $"{text} AS {state.Text("alias")}")], startColumn, endColumn)
+        {
+            EmptySql = empty,
+        };
+    }
+
+    private static async Task<string> EmptyAsync(
+        SplitContext context, JsonObject partial, List<JsonObject> states, ScanBlock block, CancellationToken cancellationToken)
+    {
+        var own = await context.ParseExpressionsAsync(["count(*)", "false"], cancellationToken);
+        partial["select_list"] = new JsonArray([own[0].Copy().WithAlias(SplitNames.Order), .. states.Select(s => s.Copy())]);
+        // One null value, which the aggregates skip: without any, the window would have no row.
+        if (block.CountsValues) partial["select_list"]![states.Count] = TreeBuilder.Integer(1).WithAlias(states[^1].Text("alias"));
+        (partial["group_expressions"], partial["group_sets"], partial["where_clause"]) = (new JsonArray(), new JsonArray(), own[1].Copy());
+        return await context.PrintAsync(partial, cancellationToken);
     }
 
     /// <summary>The start of the pane in microseconds; rounds down before 1970, too.</summary>

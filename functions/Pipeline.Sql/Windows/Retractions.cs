@@ -2,41 +2,57 @@ using System.Text.Json.Nodes;
 
 namespace Pipeline.Sql;
 
-/// <summary>Makes totals follow rows that change: what a row has added to them is taken away again once the row is gone, or is another one.</summary>
+/// <summary>
+/// Makes totals and windows follow rows that change: what a row has added to them is taken away again once the row is gone, or is another
+/// one.
+/// </summary>
 internal static class Retractions
 {
     /// <summary>The column that is true for a row that is gone.</summary>
-    public const string Gone = SplitNames.Prefix + "gone";
+    public const string Gone = "__retracted";
+
+    private const string Advice = "For any query over the table's current rows, set \"format\": \"debezium\" and omit the paths. "
+        + "To aggregate the changes themselves, add a column from the previous row image, with a path such as $.before.id";
 
     private const string Value = SplitNames.Prefix + "value";
     private const string Sum = $"sum(CASE WHEN {Gone} THEN -{Value} ELSE {Value} END)";
-    private const string Rows = $"CAST(coalesce(sum(CASE WHEN {Gone} THEN -1 ELSE 1 END), 0) AS BIGINT)";
-    private const string Values = $"CAST(coalesce(sum(CASE WHEN {Value} IS NULL THEN 0 WHEN {Gone} THEN -1 ELSE 1 END), 0) AS BIGINT)";
+    private const string Rows = $"CAST(greatest(sum(CASE WHEN {Gone} THEN -1 ELSE 1 END), 0) AS BIGINT)";
+    private const string Values = $"CAST(greatest(sum(CASE WHEN {Value} IS NULL THEN 0 WHEN {Gone} THEN -1 ELSE 1 END), 0) AS BIGINT)";
 
     private const string Hits = $"CAST(sum(CASE WHEN NOT coalesce({Value}, false) THEN 0 WHEN {Gone} THEN -1 ELSE 1 END) AS HUGEINT)";
 
     /// <summary>Changes the aggregates of a query, in place. Groups whose rows are all gone are left out.</summary>
     /// <param name="query">The query, whose FROM has the table with the column <see cref="Gone"/>.</param>
-    /// <param name="table">That table.</param>
+    /// <param name="events">That table.</param>
+    /// <param name="window">The query's window; null if it has no aggregates.</param>
     /// <param name="parser">The parser.</param>
     /// <param name="checks">What words faults.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="SqlException">An aggregate cannot take a row away again.</exception>
-    public static async Task FollowAsync(JsonObject query, string table, SqlParser parser, StreamChecks checks, CancellationToken cancellationToken)
+    public static async Task FollowAsync(
+        JsonObject query, EventTable events, WindowCall? window, SqlParser parser, StreamChecks checks, CancellationToken cancellationToken)
     {
+        var table = events.Schema.Name;
+        if (window is null || window.Function is "session" or "sliding" || (window.Slide > 0 && window.TimeColumn == "enqueued_time"))
+            throw checks.Fault($"Only totals and tumble, hop and cumulate windows over a row's time support retractions. {Advice}", query);
+        // Stored states of such totals have no count of values, by which a sum of none would be null.
+        var sum = events.Rules.Changelog == ChangelogKind.Implied && window.Function == WindowCall.Always
+            ? Sum
+            : $"CASE WHEN {Values} > 0 THEN {Sum} END";
         if (!Reads(query.Object("from_table")))
             throw checks.Fault($"Aggregates over a changelog must read it in the outermost FROM. Use FROM {table}, without a subquery", query);
         foreach (var call in RowWise.OwnExpressions(query).Where(AggregateCall.Is).Select(n => new AggregateCall(n)).ToList())
         {
             var template = (call.Name, call.IsDistinct) switch
             {
-                ("sum", false) => Sum,
+                ("sum", false) => sum,
                 ("count_star", _) or ("count", false) when call.Arguments.Count == 0 => Rows,
                 ("count", false) => Values,
                 ("count_if" or "countif", false) => Hits,
                 ("avg" or "mean", false) => $"{Sum} / nullif({Values}, 0)",
-                _ => throw checks.Fault($"{call.Name}({(call.IsDistinct ? "DISTINCT …" : "…")}) does not support retractions; sum, count and avg do. To aggregate the changes "
-                    + "themselves, add a column from the previous row image, with a path such as $.before.id", call.Node),
+                _ => throw checks.Fault(
+                    $"{call.Name}({(call.IsDistinct ? "DISTINCT …" : "…")}) does not support retractions; sum, count and avg do. "
+                    + Advice, call.Node),
             };
             var followed = (await parser.ParseAsync($"SELECT {template}", cancellationToken)).Objects("select_list").Single()
                 .Replace(n => n.IsExpression("COLUMN_REF") && n.Texts("column_names") is [Value] ? call.Arguments[0].Copy().WithAlias("") : null);
@@ -44,8 +60,9 @@ internal static class Retractions
             call.Node.Become(followed.WithAlias(call.Node.Text("alias")));
         }
 
-        if (query.Objects("group_expressions").All(WindowMarkers.In)) return;
-        var isThere = (await parser.ParseAsync($"SELECT 1 HAVING {Rows} <> 0", cancellationToken)).Object("having")!;
+        var hasOneRow = window.Function == WindowCall.Always || events.Rules.EmptyWindows;
+        if (hasOneRow && query.Objects("group_expressions").All(WindowMarkers.In)) return;
+        var isThere = (await parser.ParseAsync($"SELECT 1 HAVING {Rows} > 0", cancellationToken)).Object("having")!;
         query["having"] = query.Object("having") is { } having ? TreeBuilder.All([having, isThere]) : isThere.Copy();
 
         bool Reads(JsonObject? from) => from is not null && (from.Text("table_name") == table || Reads(from.Object("left")) || Reads(from.Object("right")));

@@ -49,7 +49,13 @@ internal sealed class StreamChecks(string sql, TableSchema stream, string timeCo
             throw Fault("A stream cannot be sampled. Filter on a hash of a column: WHERE hash(id) % 100 = 0", sample);
         }
 
-        foreach (var node in everything)
+        CheckDeterministic(query);
+    }
+
+    /// <summary>Checks that a query does not read the clock.</summary>
+    public void CheckDeterministic(JsonObject query)
+    {
+        foreach (var node in query.Everything())
         {
             CheckTime(node);
         }

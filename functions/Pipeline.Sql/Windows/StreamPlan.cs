@@ -18,4 +18,7 @@ internal sealed record StreamPlan(
 {
     /// <summary>What a query has more that looks at other events beside each one; null for others.</summary>
     public HistoryPlan? History { get; init; }
+
+    /// <summary>Of running totals: the result columns that identify a row; null if only the whole row does.</summary>
+    public IReadOnlyList<int>? ResultKey { get; init; }
 }

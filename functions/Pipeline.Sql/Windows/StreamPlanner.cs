@@ -19,12 +19,14 @@ internal sealed class StreamPlanner
     private readonly IReadOnlyList<TableSchema> _references;
     private readonly QueryBinder _binder;
     private readonly StreamChecks _checks;
+    private readonly StreamRules _rules;
 
     private StreamPlanner(string sql, IReadOnlyList<EventTable> events, IReadOnlyList<TableSchema> references, QueryBinder binder)
     {
         (_sql, _events, _references, _binder) = (sql, events, references, binder);
         (_stream, _hub, _timeColumn) = events[0];
         _checks = new StreamChecks(sql, _stream, _timeColumn);
+        _rules = events[0].Rules;
     }
 
     /// <summary>Checks and plans a query.</summary>
@@ -36,23 +38,80 @@ internal sealed class StreamPlanner
     public static async Task<StreamPlan> PlanAsync(string sql, IReadOnlyList<EventTable> events, IReadOnlyList<TableSchema> references, CancellationToken cancellationToken)
     {
         using var binder = new QueryBinder([.. events.Select(e => e.Schema), .. references]);
-        return await new StreamPlanner(sql, events, references, binder).PlanAsync(cancellationToken);
+        try
+        {
+            return await new StreamPlanner(sql, events, references, binder).PlanAsync(cancellationToken);
+        }
+        catch (SqlException e) when (OtherDialects.Explain(sql, events[0].TimeColumn, e) is { } explained)
+        {
+            throw explained;
+        }
     }
 
     private async Task<StreamPlan> PlanAsync(CancellationToken cancellationToken)
     {
         var query = await _binder.Parser.ParseAsync(_sql, cancellationToken);
-        var written = _stream with { Columns = [.. _stream.Columns.Where(c => c.Name != Retractions.Gone)] };
+        var written = _stream with { Columns = [.. _stream.Columns.Where(c => !_rules.HasDeletes || c.Name != Retractions.Gone)] };
         new SqlChecker(_sql, [written, written with { Name = _hub }, .. _events.Skip(1).Select(e => e.Schema), .. _references]).Check(query);
         UseOneName(query);
         try
         {
-            return await NestedAsync(query, cancellationToken) ?? await PlanAsync(query, cancellationToken);
+            var plan = _rules.PrimaryKey.Count > 0 ? await TableAsync(query, cancellationToken)
+                : _rules.Changelog == ChangelogKind.Declared ? await ChangelogAsync(query, cancellationToken)
+                : await EventsAsync(query, cancellationToken);
+            return plan.Windowed is { } windowed ? plan with { Windowed = windowed with { Ttl = _rules.Ttl } } : plan;
         }
         catch (CannotSplitException e)
         {
             throw StreamChecks.CannotRun(e.Message);
         }
+    }
+
+    private async Task<StreamPlan> EventsAsync(JsonObject query, CancellationToken cancellationToken)
+    {
+        if (await NestedAsync(query, cancellationToken) is { } nested) return nested;
+        var inlined = query.Copy();
+        var whole = CteInliner.Run(inlined).Count == 0 ? inlined : query;
+        if (NestedQuery.Find(whole, s => RowWise.Aggregates(s) && s.Everything().Any(_checks.Reads), _references, _checks) is { } totals)
+        {
+            await RewriteAsync(totals.Whole.Copy(), cancellationToken);
+            var inner = await PlanAsync(totals.Inner.Copy(), cancellationToken);
+            if (inner.History is not null)
+                throw _checks.Fault("Totals of a join must be in the outermost SELECT. Send them to a hub and continue in another stream",
+                    query);
+            return await new ChangingTables(_binder, _sql, _checks).OfTotalsAsync(totals, inner, _rules.Ttl is not null, cancellationToken);
+        }
+
+        var written = query.Copy();
+        var plan = await PlanAsync(query, cancellationToken);
+        return plan.Windowed?.Window.Function == WindowCall.Always
+            ? plan with { ResultKey = KeyFlow.ResultKey(written, plan.Result, _ => null) }
+            : plan;
+    }
+
+    /// <summary>Retracts from aggregates where that is possible, which needs no stored rows; otherwise stores the table.</summary>
+    private async Task<StreamPlan> ChangelogAsync(JsonObject query, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await EventsAsync(query.Copy(), cancellationToken) is { History: null } plan) return plan;
+        }
+        catch (Exception e) when (e is SqlException or CannotSplitException)
+        {
+            // If the query is invalid, the other plan reports that too.
+        }
+
+        return await TableAsync(query, cancellationToken);
+    }
+
+    private async Task<StreamPlan> TableAsync(JsonObject query, CancellationToken cancellationToken)
+    {
+        if (!query.Everything().Any(_checks.Reads))
+            throw _checks.Fault($"The query does not read the stream. Write FROM {_stream.Name}", query);
+        await RewriteAsync(query.Copy(), cancellationToken);
+        if (_rules.PrimaryKey.Count > 0) HideEngineColumns(query);
+        var state = new TableState(_stream, _rules.PrimaryKey);
+        return await new ChangingTables(_binder, _sql, _checks).OfRowsAsync(query, state, _references, cancellationToken);
     }
 
     /// <summary>Plans a query over the rows of a subquery with a state; null for other queries.</summary>
@@ -115,7 +174,8 @@ internal sealed class StreamPlanner
         var normal = query.Copy();
         await RewriteAsync(normal, cancellationToken);
         QueryPlanner.NameColumns(normal, result);
-        if (_stream.Columns.Any(c => c.Name == Retractions.Gone)) await Retractions.FollowAsync(normal, _stream.Name, _binder.Parser, _checks, cancellationToken);
+        if (_rules.Changelog != ChangelogKind.None)
+            await Retractions.FollowAsync(normal, _events[0], window?.Call, _binder.Parser, _checks, cancellationToken);
         if (related is not null)
         {
             var references = _references.Where(r => normal.Everything().Any(n => n.Type() == "BASE_TABLE" && Same(n.Text("table_name"), r.Name))).Select(r => r.Name).ToList();
@@ -169,7 +229,10 @@ internal sealed class StreamPlanner
                 + "Send the rows of other joins to a hub and group them in a stream that reads it", query);
         }
 
-        var rows = new EventTable(new TableSchema(_stream.Name, pairs), _hub, parts.TimeColumn);
+        var rows = new EventTable(new TableSchema(_stream.Name, pairs), _hub, parts.TimeColumn)
+        {
+            Rules = new StreamRules { EmptyWindows = _rules.EmptyWindows },
+        };
         try
         {
             var groups = await PlanAsync(await _binder.Parser.PrintAsync(parts.Groups, cancellationToken), [rows], [], cancellationToken);
@@ -206,7 +269,7 @@ internal sealed class StreamPlanner
             throw new CannotSplitException("only its outermost SELECT can have GROUP BY");
         }
 
-        var partial = await PanePartial.MakeAsync(context, call, block, cancellationToken);
+        var partial = await PanePartial.MakeAsync(context, call, block, _rules, cancellationToken);
         var groups = GroupNames(query, await context.PrintExpressionsAsync([.. query.Objects("group_expressions").Select(g => GroupTarget(query, g))], cancellationToken));
         var looksAcrossGroups = looksAcross || final.Objects("modifiers").Any(m => m.Type() is "LIMIT_MODIFIER" or "DISTINCT_MODIFIER");
         var (start, end) = (TreeBuilder.Column(SplitNames.Groups, partial.StartColumn), TreeBuilder.Column(SplitNames.Groups, partial.EndColumn));
@@ -219,7 +282,10 @@ internal sealed class StreamPlanner
             new WindowedPlan(
                 call, [.. groups], partial.StartColumn, keys, partial.FinerColumns, partial.StateColumns, partial.Merges,
                 block.MergeSql.Contains(SplitNames.Order, StringComparison.Ordinal) || finalSql.Contains(SplitNames.Order, StringComparison.Ordinal),
-                looksAcrossGroups, block.Name, block.Columns, partial.EndColumn, finalSql),
+                looksAcrossGroups, block.Name, block.Columns, partial.EndColumn, finalSql)
+            {
+                EmptyStateSql = partial.EmptySql,
+            },
             [.. block.Description.Where(d => !d.StartsWith("groups by ", StringComparison.Ordinal))]);
     }
 

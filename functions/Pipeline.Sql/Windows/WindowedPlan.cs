@@ -37,4 +37,26 @@ internal sealed record WindowedPlan(
 
     /// <summary>The state's column with the time of the last event, in microseconds; of sessions only.</summary>
     public const string Last = SplitNames.Prefix + "last";
+
+    /// <summary>The state's column that keeps events apart which may be a <see cref="Ttl"/> away from each other.</summary>
+    public const string TtlBucket = SplitNames.Prefix + "d_ttl";
+
+    /// <summary>Which of the <see cref="Keys"/> decide a state's partition of the shuffle; null for all.</summary>
+    public IReadOnlyList<int>? ShuffleKeys { get; init; }
+
+    /// <summary>The changing table that the states are; null if they are those of the query's aggregates.</summary>
+    public TableState? Table { get; init; }
+
+    /// <summary>What <see cref="FinalSql"/> reads in place of the <see cref="Block"/>; null if it reads that.</summary>
+    public CurrentRows? Current { get; init; }
+
+    /// <summary>Of running totals: how long a key is retained after its last event, in microseconds; null for no limit.</summary>
+    public long? Ttl { get; init; }
+
+    /// <summary>A query for the aggregates' states of a window without events; null if such windows are not emitted.</summary>
+    public string? EmptyStateSql { get; init; }
+
+    /// <summary>Those of some names, one for each of the <see cref="Keys"/>, that are <see cref="ShuffleKeys"/>.</summary>
+    public IReadOnlyList<string> Shuffled(IReadOnlyList<string> names) =>
+        ShuffleKeys is null ? names : [.. ShuffleKeys.Select(i => names[i])];
 }

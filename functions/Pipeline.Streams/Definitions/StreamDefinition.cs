@@ -20,6 +20,12 @@ public sealed record StreamDefinition(
     /// <summary>Whether the shuffle brings events together as they came, to find those that were repeated through another partition.</summary>
     public bool GathersEvents { get; init; }
 
+    /// <summary>
+    /// Whether windows over paths such as <c>$.after.amount</c> retract updated and deleted rows. False in a generation that an earlier
+    /// version began, whose open windows have another layout.
+    /// </summary>
+    public bool RetractsWindows { get; init; }
+
     /// <summary>The model that scores its rows; null where none does.</summary>
     public ModelPin? Model { get; init; }
 

@@ -10,7 +10,7 @@ internal static class ShuffleHash
     {
         (1, _) or (_, ShuffleBy.Everything) => null,
         (_, ShuffleBy.Window) => Hash([$"CAST({plan.Pane} AS VARCHAR)"], partitions),
-        _ => Hash(plan.Keys.Select(k => Text(plan.StateColumns.First(c => c.Name == k))), partitions),
+        _ => Hash(plan.Shuffled(plan.Keys).Select(k => Text(plan.StateColumns.First(c => c.Name == k))), partitions),
     };
 
     /// <summary>The partition of some strings. It equals <c>md5_number_lower</c>, a slow macro that goes through a string of bits.</summary>

@@ -8,4 +8,13 @@ public sealed record StreamPosition(long Watermark, long Revision, long Horizon)
 {
     /// <summary>Nothing has been given out.</summary>
     public static StreamPosition Start { get; } = new(long.MinValue, 0, long.MinValue);
+
+    /// <summary>Of running totals: keys whose time to live had ended by then are not in the result.</summary>
+    public long Expired { get; init; } = long.MinValue;
+
+    /// <summary>Of running totals: no earlier event is expected, so keys that had expired by then may be removed.</summary>
+    public long Settled { get; init; } = long.MinValue;
+
+    /// <summary>Where empty windows are emitted: the start of the first pane with an event; null before that.</summary>
+    public long? FirstPane { get; init; }
 }

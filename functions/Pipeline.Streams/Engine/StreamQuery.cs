@@ -57,13 +57,20 @@ public sealed class StreamQuery
     /// <summary>For people: the window, the keys and how each aggregate is kept, one line each.</summary>
     public IReadOnlyList<string> Description =>
     [
-        .. Window is { } window ? [Describe(window)] : Array.Empty<string>(),
-        .. Source.Columns.Any(c => c.Name == Retractions.Gone) ? ["retracts a row's contribution when it is updated or deleted"] : Array.Empty<string>(),
-        .. GroupKeys.Count > 0 ? [$"groups by {string.Join(", ", GroupKeys)}"] : Array.Empty<string>(),
+        .. Window is { } window && !IsTable ? [Describe(window)] : Array.Empty<string>(),
+        .. Source.Rules.HasDeletes && !IsTable ? ["retracts a row's contribution when it is updated or deleted"] : Array.Empty<string>(),
+        .. GroupKeys.Count > 0 && !IsTable ? [$"groups by {string.Join(", ", GroupKeys)}"] : Array.Empty<string>(),
         .. Plan.Description,
+        .. Plan.Windowed?.Ttl is { } ttl ? [$"removes a key {Text(ttl)} after its last event"] : Array.Empty<string>(),
+        .. Source.Rules.EmptyWindows ? ["emits windows without events"] : Array.Empty<string>(),
     ];
 
     internal StreamPlan Plan { get; }
+
+    /// <summary>Those of the <see cref="GroupKeys"/> that decide a group's partition of the shuffle.</summary>
+    internal IReadOnlyList<string> ShuffleKeys => Plan.Windowed?.Shuffled(GroupKeys) ?? [];
+
+    private bool IsTable => Plan.Windowed?.Table is not null;
 
     /// <summary>Checks a query and makes it ready.</summary>
     /// <param name="sql">One SELECT in DuckDB's dialect with at most one of <c>tumble(t, size)</c>, <c>hop(t, slide, size)</c>, <c>cumulate(t, step, size)</c>,
@@ -113,6 +120,7 @@ public sealed class StreamQuery
     /// <param name="partitionKey">The columns whose values senders used as the partition key.</param>
     public bool SharesStateWith(StreamQuery other, IReadOnlyList<string> partitionKey) =>
         Window is { } window && other.Window is { } before && window.IsLike(before) && TimeColumn == other.TimeColumn && Shuffle(partitionKey) == other.Shuffle(partitionKey)
+        && (Shuffle(partitionKey) != ShuffleBy.Keys || ShuffleKeys.SequenceEqual(other.ShuffleKeys))
         && Plan.PartialSql == other.Plan.PartialSql && Plan.Windowed!.StateColumns.SequenceEqual(other.Plan.Windowed!.StateColumns)
         && Plan.Windowed.Merges.SequenceEqual(other.Plan.Windowed.Merges) && Plan.Windowed.IsOrdered == other.Plan.Windowed.IsOrdered
         && (Plan.History?.OnArrival ?? []).SequenceEqual(other.Plan.History?.OnArrival ?? []);
@@ -128,10 +136,12 @@ public sealed class StreamQuery
 
         if (windowed.LooksAcrossGroups || windowed.Keys.Count == 0)
         {
-            return windowed.Window.Function == "tumble" ? ShuffleBy.Window : ShuffleBy.Everything;
+            return windowed is { Window.Function: "tumble", EmptyStateSql: null } ? ShuffleBy.Window : ShuffleBy.Everything;
         }
 
-        return partitionKey.Count > 0 && partitionKey.All(p => GroupKeys.Contains(p, StringComparer.OrdinalIgnoreCase)) ? ShuffleBy.Nothing : ShuffleBy.Keys;
+        return partitionKey.Count > 0 && partitionKey.All(p => ShuffleKeys.Contains(p, StringComparer.OrdinalIgnoreCase))
+            ? ShuffleBy.Nothing
+            : ShuffleBy.Keys;
     }
 
     /// <summary>True if the states of more than one partition must be brought together before windows close.</summary>
@@ -191,7 +201,8 @@ public sealed class StreamQuery
             throw new ArgumentException($"Column {taken.Name} already exists; every stream has {EventBatch.EnqueuedTimeColumn} and {EventBatch.SequenceNumberColumn}.", nameof(source));
         }
 
-        if (source.Columns.FirstOrDefault(c => (c.Name.StartsWith(SplitNames.Prefix, StringComparison.OrdinalIgnoreCase) && c.Name != Retractions.Gone) || c.Name.Length == 0) is { } reserved)
+        if (source.Columns.FirstOrDefault(c =>
+            c.Name.StartsWith(SplitNames.Prefix, StringComparison.OrdinalIgnoreCase) || c.Name.Length == 0) is { } reserved)
         {
             throw new ArgumentException($"Column '{reserved.Name}': a name must not be empty or start with {SplitNames.Prefix}.", nameof(source));
         }

@@ -21,9 +21,12 @@ public sealed record StreamSource(string Hub, IReadOnlyList<EventColumnSchema> C
     public IReadOnlyList<EventColumnSchema> AllColumns { get; } =
         [.. Columns, new(EventBatch.EnqueuedTimeColumn, EventColumnType.Timestamp), new(EventBatch.SequenceNumberColumn, EventColumnType.BigInt)];
 
+    /// <summary>What the stream's spec adds to the meaning of its query.</summary>
+    internal StreamRules Rules { get; init; } = StreamRules.None;
+
     /// <summary>The table as queries see it.</summary>
     internal TableSchema ToTable() => new(Name, [.. AllColumns.Select(c => c.ToColumn())]);
 
     /// <summary>The same, with what the planner knows of its events.</summary>
-    internal EventTable ToEventTable() => new(ToTable(), Hub, TimeColumn);
+    internal EventTable ToEventTable() => new(ToTable(), Hub, TimeColumn) { Rules = Rules };
 }

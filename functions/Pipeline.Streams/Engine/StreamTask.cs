@@ -283,6 +283,9 @@ public sealed class StreamTask : IDisposable
         _state?.Confirm(Query.Window!.Kind == StreamWindowKind.Always ? long.MinValue : Query.Window.ClosingAt(Before(horizon)));
     }
 
+    /// <inheritdoc cref="WindowState.Expire"/>
+    internal void Expire(long watermark, long settled) => _state?.Expire(watermark, settled);
+
     /// <summary>Marks a place to come back to with <see cref="RejectNewKeys"/>.</summary>
     public long Mark => _state?.Batch ?? 0;
 

@@ -15,6 +15,8 @@ internal sealed class WindowCloser : IDisposable
     private readonly DuckDbSession _session;
     private readonly WindowState _state;
     private readonly StreamWindow _window;
+    private readonly EmptyWindows? _empty;
+    private readonly CurrentRowsCache? _current;
     private readonly long _since;
     private readonly string _block;
     private readonly string _select;
@@ -35,6 +37,7 @@ internal sealed class WindowCloser : IDisposable
         (_session, _state, _window, _since) = (session, state, window, since);
         var windowed = plan.Windowed!;
         _block = windowed.Block;
+        _empty = windowed.EmptyStateSql is null ? null : new EmptyWindows(session, windowed, window, state, since);
         _select = string.Join(", ", windowed.BlockColumns.Select(c => c.Name).Select(c =>
             c == windowed.Pane ? $"make_timestamp({WindowSql.Start}) AS {c}"
             : c == windowed.EndColumn ? $"make_timestamp({WindowSql.End}) AS {c}" : c));
@@ -43,6 +46,7 @@ internal sealed class WindowCloser : IDisposable
         Create(_block, [.. windowed.BlockColumns, new(SplitNames.Order, "HUGEINT"), .. unit]);
         Create(Closed, [new(Row, "BIGINT"), unit[0], unit[1], .. plan.Result.Select((c, i) => new ColumnSchema(SplitNames.Column(i), c.Type))]);
         Create(Units, [.. unit, new(Rows, "BIGINT")]);
+        _current = windowed.Current is null ? null : new CurrentRowsCache(session, windowed, state);
         _due = session.Prepare(InsertBlock(state.Sql.Due));
         _final = session.Prepare($"INSERT INTO {Closed} SELECT row_number() OVER () - 1, epoch_us({WindowMarkers.Start}), epoch_us({WindowMarkers.End}), {_names} FROM ({windowed.FinalSql})");
         _units = session.Prepare(
@@ -61,7 +65,7 @@ internal sealed class WindowCloser : IDisposable
     {
         var last = _state.Position;
         var corrected = _state.Revision > last.Revision;
-        watermark = _window.Kind == StreamWindowKind.Always ? Math.Max(watermark, _state.Closed.Watermark) : _window.ClosingAt(watermark);
+        watermark = IsTotal ? Math.Max(Math.Max(watermark, 0), _state.Closed.Watermark) : _window.ClosingAt(watermark);
         if (!_isEmpty)
         {
             _clearClosed.Run(cancellationToken);
@@ -74,16 +78,18 @@ internal sealed class WindowCloser : IDisposable
         }
 
         var results = WindowResults.None;
-        if (corrected || (_state.Rows > 0 && _window.EndsBetween(last.Watermark, watermark)))
+        if (corrected || ((_state.Rows > 0 || last.FirstPane is not null) && _window.EndsBetween(last.Watermark, watermark)))
         {
             var parameters = _state.Sql.DueParameters(last.Watermark, watermark);
-            var former = corrected && _window.Kind == StreamWindowKind.Session ? FormerSessions(last) : [];
-            if (InsertBlock(corrected, last, parameters, cancellationToken) > 0 || former.Count > 0)
+            // Totals whose rows have all gone are emitted without rows.
+            var former = !corrected ? [] : _window.Kind == StreamWindowKind.Session ? FormerSessions(last) : IsTotal ? [(0, 0)] : [];
+            var states = InsertBlock(corrected, last, parameters, cancellationToken);
+            if (states + (_empty?.Fill(last.Watermark, watermark, cancellationToken) ?? 0) > 0 || former.Count > 0)
             {
                 _isEmpty = false;
                 _final.Run(cancellationToken);
                 // Where nothing was ever corrected, the rows say all: windows without any are not given out.
-                var hasRevisions = _state.Revision > 0;
+                var hasRevisions = _state.Revision > 0 && !IsTotal;
                 if (hasRevisions) _units.Run(cancellationToken);
                 results = Read(hasRevisions ? _readUnits : _count, former, cancellationToken);
                 if (hasRevisions) _clearUnits.Run(cancellationToken);
@@ -100,9 +106,11 @@ internal sealed class WindowCloser : IDisposable
         foreach (var statement in (PreparedSql[])[_due, _final, _units, _readUnits, _count, _clearBlock, _clearClosed, _clearUnits]) statement.Dispose();
     }
 
+    private bool IsTotal => _window.Kind == StreamWindowKind.Always;
+
     private long InsertBlock(bool corrected, StreamPosition last, long[] parameters, CancellationToken cancellationToken)
     {
-        if (!corrected)
+        if (!corrected && !IsTotal)
         {
             if (_knowsLate != _state.Sql.HasLate)
             {
@@ -114,8 +122,13 @@ internal sealed class WindowCloser : IDisposable
             return _state.Due = _due.Run(cancellationToken, parameters);
         }
 
-        using var statement = _session.Prepare(InsertBlock(_state.Sql.DueOrCorrected(last)));
-        return statement.Run(cancellationToken, parameters);
+        return _current?.Update(Insert, cancellationToken) ?? Insert(IsTotal ? _state.TotalsSql : _state.Sql.DueOrCorrected(last));
+
+        long Insert(string states)
+        {
+            using var statement = _session.Prepare(InsertBlock(states));
+            return statement.Run(cancellationToken, parameters);
+        }
     }
 
     private string InsertBlock(string due) =>
@@ -134,7 +147,8 @@ internal sealed class WindowCloser : IDisposable
     /// <summary>The windows by their ends. A former session that is no more is given out without rows.</summary>
     private WindowResults Read(PreparedSql query, List<(long Start, long End)> former, CancellationToken cancellationToken)
     {
-        var windows = query.Read(cancellationToken).ConvertAll(window => new WindowResult(window[0], window[1], window[2], 0, window[3]));
+        var windows = query.Read(cancellationToken)
+            .ConvertAll(window => new WindowResult(window[0], window[1], IsTotal ? _state.Revision : window[2], 0, window[3]));
         var present = former.Count == 0 ? [] : windows.Select(w => (w.Start, w.End)).ToHashSet();
         windows.AddRange(former.Where(f => f.Start >= _since && !present.Contains(f)).Select(f => new WindowResult(f.Start, f.End, _state.Revision, 0, 0)));
         windows.RemoveAll(w => w.Rows == 0 && w.Revision == 0);

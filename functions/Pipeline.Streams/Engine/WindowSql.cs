@@ -125,7 +125,8 @@ internal sealed class WindowSql(WindowedPlan plan, StreamWindow window)
     {
         StreamWindowKind.Tumbling when IsPart => $"(SELECT *, {PaneStart} AS {Start}, {PaneEnd} AS {End} FROM {State} WHERE {PaneEnd} > {Horizon} AND ({Between(PaneEnd)} "
             + $"OR ({PaneEnd} <= {Former} AND {PaneEnd} > {SqlText.Number(from.Horizon)} AND {PaneStart} IN (SELECT {PaneStart} FROM {State} WHERE {Corrected(from)} AND {PaneEnd} > {Horizon}))))",
-        StreamWindowKind.Tumbling or StreamWindowKind.Always => $"(SELECT *, {Pane} AS {Start}, {PaneEnd} AS {End} FROM {State} WHERE {Between(PaneEnd)} "
+        StreamWindowKind.Tumbling =>
+            $"(SELECT *, {Pane} AS {Start}, {PaneEnd} AS {End} FROM {State} WHERE {Between(PaneEnd)} "
             + $"OR ({PaneEnd} <= {Former} AND {Pane} IN (SELECT {Pane} FROM {State} WHERE {Corrected(from)})))",
         StreamWindowKind.Hopping => $"(SELECT *, {Start} + {_size} AS {End} FROM ({HopsDue} UNION ALL {HopsCorrected(from)}) WHERE {Start} + {_size} > {Horizon})",
         StreamWindowKind.Cumulating => $"(SELECT * FROM ({CumulatedDue} UNION ALL {CumulatedCorrected(from)}) WHERE {End} > {Horizon})",
@@ -231,7 +232,7 @@ internal sealed class WindowSql(WindowedPlan plan, StreamWindow window)
         + $"WHERE {Batch} = {SqlText.Number(batch)} AND {End} <= {Horizon}";
 
     /// <summary>States with the session that they belong to. A bucket of states is no longer than the gap, so it never holds two sessions.</summary>
-    private string Sessions(string source)
+    public string Sessions(string source)
     {
         var partition = plan.Keys.Count == 0 ? "" : $"PARTITION BY {_keys} ";
         var order = $"{partition}ORDER BY {WindowedPlan.First}, {WindowedPlan.Last}";

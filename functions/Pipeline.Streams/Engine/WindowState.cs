@@ -33,6 +33,7 @@ internal sealed class WindowState : IDisposable
     private readonly WindowedPlan _plan;
     private readonly StreamWindow _window;
     private readonly WindowSql _sql;
+    private readonly StateExpiry _expiry;
     private readonly PreparedSql _append;
     private readonly string _columns;
     private readonly PreparedSql _delta;
@@ -48,6 +49,7 @@ internal sealed class WindowState : IDisposable
     private long _filed;
     private long _forgotten;
     private long _mergedRows;
+    private long _mergedAt = long.MinValue;
 
     /// <param name="session">Where it lives.</param>
     /// <param name="plan">The query.</param>
@@ -57,6 +59,7 @@ internal sealed class WindowState : IDisposable
     {
         (_session, _plan, _window) = (session, plan.Windowed!, window);
         _sql = new WindowSql(_plan, window);
+        _expiry = new StateExpiry(_plan);
         _quarter = window.Size / 4;
         Columns = [.. _plan.StateColumns, new(WindowSql.Source, "INTEGER"), new(WindowSql.Batch, "BIGINT"), new(WindowSql.Revision, "BIGINT"), new(WindowSql.Horizon, "BIGINT")];
         _columns = string.Join(", ", Columns.Select(c => c.Name));
@@ -201,8 +204,12 @@ internal sealed class WindowState : IDisposable
     /// <summary>Makes what is closed the position; what was complete by the horizon may go, unless it has corrections that still wait.</summary>
     public void Confirm(long horizon)
     {
-        Position = new StreamPosition(
-            Closed.Watermark, Closed.Revision, Revision > Closed.Revision ? Position.Horizon : Math.Max(Position.Horizon, Math.Min(horizon, Closed.Watermark)));
+        Position = Position with
+        {
+            Watermark = Closed.Watermark,
+            Revision = Closed.Revision,
+            Horizon = Revision > Closed.Revision ? Position.Horizon : Math.Max(Position.Horizon, Math.Min(horizon, Closed.Watermark)),
+        };
         // The windows of others overlap, or several rows say together when one ends.
         if (_window.Kind == StreamWindowKind.Tumbling && Position.Horizon == Closed.Watermark && Due > Rows / 2)
         {
@@ -213,6 +220,34 @@ internal sealed class WindowState : IDisposable
         }
 
         Due = 0;
+    }
+
+    /// <summary>Of running totals: the states that count, as rows of their one window.</summary>
+    public string TotalsSql =>
+        $"(SELECT *, 0 AS {WindowSql.Start}, 0 AS {WindowSql.End} FROM {_expiry.Alive(WindowSql.State, Position.Expired)})";
+
+    /// <summary>Lets keys of running totals expire, which is a correction.</summary>
+    /// <param name="watermark">Keys whose time to live ends by then leave the result.</param>
+    /// <param name="settled">Those whose time to live ends by then may leave the state.</param>
+    public void Expire(long watermark, long settled)
+    {
+        if (!_expiry.IsOn) return;
+        if (_plan.Ttl is not null && Rows > 0 && watermark > Position.Expired
+            && _session.Read(_expiry.AnyBetween(Position.Expired, watermark), reader => reader.Read() && reader.GetBoolean(0)))
+        {
+            Revision++;
+        }
+
+        var expired = Math.Max(Position.Expired, watermark);
+        Position = Position with { Expired = expired, Settled = Math.Max(Position.Settled, Math.Min(settled, expired)) };
+        if (Rows > 0 && (Int128)Position.Settled - _mergedAt > _plan.Ttl / 4) Merge();
+    }
+
+    /// <summary>Records the first pane that has had an event.</summary>
+    public void NoteFirstPane()
+    {
+        if (Rows > 0 && _session.Read($"SELECT min({_plan.Pane}) FROM {WindowSql.State}", r => r.Read() ? r.GetInt64(0) : 0) is var first)
+            Position = Position with { FirstPane = Math.Min(first, Position.FirstPane ?? first) };
     }
 
     /// <summary>Merges the rows that are in files, if there are many more than groups.</summary>
@@ -231,10 +266,11 @@ internal sealed class WindowState : IDisposable
         var delivered = SqlText.Number(_delivered);
         var old = _sql.Alive($"(SELECT * FROM {WindowSql.State} WHERE {WindowSql.Batch} <= {delivered})", Position.Horizon);
         var recent = $"SELECT {_columns} FROM {WindowSql.State} WHERE {WindowSql.Batch} > {delivered}";
-        _session.Execute($"CREATE TABLE {Merged} AS {MergeSql(old)} UNION ALL {recent}");
+        var merged = MergeSql(_expiry.Retained(old, Position));
+        _session.Execute($"CREATE TABLE {Merged} AS {_plan.Table?.WithoutCancelled(merged) ?? merged} UNION ALL {recent}");
         _session.Execute($"DROP TABLE {WindowSql.State}; ALTER TABLE {Merged} RENAME TO {WindowSql.State}");
         (Rows, _sql.HasLate) = _session.Read($"SELECT count(*), {AnyLate} FROM {WindowSql.State}", reader => reader.Read() ? (reader.GetInt64(0), reader.GetBoolean(1)) : default);
-        (_mergedRows, _forgotten) = (Rows, 0);
+        (_mergedRows, _forgotten, _mergedAt) = (Rows, 0, Position.Settled);
     }
 
     /// <summary>How many different keys and panes are not forgotten. A row that came since they were counted counts where it might pass a limit; they are

@@ -25,6 +25,7 @@ internal sealed class EventIntake
     private readonly int _partition;
     private readonly bool _keepsLate;
     private readonly KeySampler? _sampler;
+    private readonly PrimaryKey? _key;
     private readonly List<StreamEvent> _accepted = [];
 
     // Of the events since the last commit: how many are not in the counters yet, the first one's number, and their latest time.
@@ -68,6 +69,7 @@ internal sealed class EventIntake
         var schema = EventDecoder.SchemaOf(spec);
         Batch = new EventBatch(schema);
         Late = new EventBatch(schema);
+        _key = spec.Rules.PrimaryKey.Count > 0 ? new PrimaryKey(spec, Batch) : null;
         if (spec.PartitionKey.Count > 0 && (spec.Deduplicate is not null || (!isShuffled && (window is not null || reach is not null))))
             _sampler = new KeySampler([.. spec.PartitionKey.Select(ColumnOf)], state.KeySample);
         LastSequence = state.Commit == 0 ? BeginsAfter ?? state.LastSequence : state.LastSequence;
@@ -133,6 +135,13 @@ internal sealed class EventIntake
     {
         if (taken.SequenceNumber <= LastSequence)
             return;
+        if (_key is not null && taken.Enqueued < LastEnqueued)
+        {
+            // Versions of a row are ordered by this time first. A Kafka producer's timestamps may go back; the log's order must win.
+            Take(taken with { Enqueued = LastEnqueued.Value });
+            return;
+        }
+
         IsDirty = true;
         Uncommitted++;
         LastSequence = taken.SequenceNumber;
@@ -140,7 +149,8 @@ internal sealed class EventIntake
         if (taken.Enqueued < _startTime)
             return;
         string? reason = null;
-        if (_format.Rows is null || taken.Body.Length > MaxEventBytes)
+        if (_format.Rows is null || taken.Body.Length > MaxEventBytes
+            || (_key is { IsInProperties: true } && PrimaryKey.IsTombstone(taken.Body.Span)))
         {
             reason = Read(taken, out var time);
             if (reason is null)
@@ -153,6 +163,8 @@ internal sealed class EventIntake
         var records = taken.Body.Length > MaxEventBytes ? [] : EventBodies.Parts(taken.Body, _format).ToList();
         if (records.Count == 0 && reason is not null)
             Refuse(taken, reason);
+        else if (records.Count == 0)
+            Counters = Counters with { Events = Counters.Events + 1 };
         foreach (var (index, (body, known)) in records.Index())
         {
             var record = taken with { Body = body };
@@ -252,8 +264,10 @@ internal sealed class EventIntake
         time = taken.Enqueued;
         if (taken.Body.Length > MaxEventBytes)
             return $"the event is {ByteSize.Format(taken.Body.Length)}; the limit is {ByteSize.Format(MaxEventBytes)}";
-        if ((_decoder.Decode(taken.Body.Span, Batch) ?? _properties.Append(taken, Batch)) is { } reason)
-            return reason;
+        var isTombstone = _key is not null && PrimaryKey.IsTombstone(taken.Body.Span);
+        var reason = isTombstone ? _key!.AppendTombstone() : _decoder.Decode(taken.Body.Span, Batch);
+        if ((reason ?? _properties.Append(taken, Batch) ?? _key?.Complete(isTombstone)) is { } fault)
+            return fault;
         var own = _times is null ? _decoder.EventTime ?? _properties.EventTime : _times.Of(taken.SequenceNumber, record);
         if (_times is not null)
             AppendTime(Batch, own);

@@ -26,7 +26,7 @@ internal sealed class EventPseudonyms
         var hidden = spec.Columns.Index().Where(c => spec.Pseudonyms.Contains(c.Item.Name, StringComparer.OrdinalIgnoreCase)).ToList();
         (_format, _columns) = (spec.Format, spec.Columns.Count);
         var paths = hidden.ConvertAll(c => c.Item.Path);
-        _fields = JsonFieldTree.Of([.. paths, .. paths.Select(p => spec.Format.Rows?.PathBefore(p)).OfType<IReadOnlyList<string>>()]);
+        _fields = JsonFieldTree.Of([.. paths, .. paths.SelectMany(p => spec.Format.Rows?.PathsOf(p) ?? [])]);
         (_names, _places) = ([.. hidden.Select(c => c.Item.Path[0])], [.. hidden.Select(c => c.Index)]);
     }
 

@@ -68,7 +68,9 @@ internal sealed class EventSender(ActiveStream stream, int source)
         if (!stream.Query.IsWindowed)
             return [.. stream.Spec.Deduplicate!.By];
         var names = EventDecoder.ColumnsOf(stream.Spec).ConvertAll(c => c.Name);
-        return stream.Query.Shuffle([]) == ShuffleBy.Keys ? [.. stream.Query.GroupKeys.Where(key => names.Contains(key, StringComparer.OrdinalIgnoreCase))] : [];
+        return stream.Query.Shuffle([]) == ShuffleBy.Keys
+            ? [.. stream.Query.ShuffleKeys.Where(key => names.Contains(key, StringComparer.OrdinalIgnoreCase))]
+            : [];
     }
 
     // FNV-1a: the same on every machine.

@@ -119,8 +119,8 @@ internal sealed partial class InputProcessor(
     /// <inheritdoc/>
     public async Task FinishAsync(CancellationToken cancellationToken)
     {
-        session.Totals.Hurry();
         await CatchUpAsync(cancellationToken);
+        session.Totals.Hurry();
         if (_intake.IsDirty || session.Totals.IsOwing)
             await StepAsync(mustCommit: true, cancellationToken);
         if (_stream.Compiled.IsShuffled && !session.State.Idle)

@@ -95,7 +95,8 @@ internal sealed class Outbox(ActiveStream stream, StreamPlace place, WorkerServi
             if (entry.Blob is not null)
             {
                 var output = await OutputAsync(entry, cancellationToken);
-                await TryAsync(receiver.Name, () => receiver.Sink.PublishAsync(output, fence, cancellationToken), cancellationToken);
+                await TryAsync(receiver.Name, () => TotalsChanges.PublishAsync(
+                    receiver.Sink, output, entry.Base, stream.Query, services.States, fence, cancellationToken), cancellationToken);
             }
 
             entry = Taken(entry, receiver);

@@ -187,6 +187,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     {
         if (Stream.Query.IsTotal && !Totals.TryGive())
             return false;
+        Task.Expire(TotalsPace.ExpiryTime(this, watermark, eventTime, settled), settled);
         var isFull = OldestToClose() is not null;
         var closed = await Task.CloseAsync(isFull ? Math.Max(watermark, Task.ClosedTo) : watermark, cancellationToken);
         if (closed.Windows.Count > 0)
@@ -195,7 +196,10 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
             await Task.WriteClosedAsync(file, 0, closed.Rows, cancellationToken);
             file = await Stream.Compiled.ScoreAsync(file, NewFile("parquet"), cancellationToken);
             var windows = closed.Windows.Select(w => new OutputWindow(w.Start, w.End, (int)w.Revision, w.FirstRow, checked((int)w.Rows))).ToList();
-            await AddAsync(OutboxKind.Results, file, closed.Rows, e => e with { Windows = windows, EventTime = eventTime }, cancellationToken);
+            var previous = TotalsChanges.BaseOf(Stream, State);
+            await AddAsync(OutboxKind.Results, file, closed.Rows,
+                e => e with { Windows = windows, EventTime = eventTime, Base = previous }, cancellationToken);
+            Totals.Given();
         }
         Task.Confirm(isFull ? settled : settled - Micros.Of(Stream.Spec.Late.Allowed));
         return closed.Windows.Count > 0;

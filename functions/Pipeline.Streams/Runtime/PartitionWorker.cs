@@ -317,7 +317,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
                     await RaiseAsync(e is SqlMemoryException ? StreamAlarm.OutOfMemory : StreamAlarm.Failing, e.Message, cancellationToken);
                 // The alarm is kept with the stream's data; logs are elsewhere.
                 if (e is SqlExecutionException && DataFlow.Current is { IsConfidential: true })
-                    throw new InvalidOperationException($"Partition {place.Origin(0).Place} cannot continue. The error may quote data covered by a policy: see GET /api/streams/{place.Stream}/state.");
+                    throw new ConflictException($"Partition {place.Origin(0).Place} cannot continue. "
+                        + $"The error may quote data covered by a policy: see GET /api/streams/{place.Stream}/state.");
                 throw;
             }
         }

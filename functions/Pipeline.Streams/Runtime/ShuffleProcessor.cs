@@ -57,8 +57,8 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// <inheritdoc/>
     public async Task FinishAsync(CancellationToken cancellationToken)
     {
-        session.Totals.Hurry();
         await CatchUpAsync(session.State.LastSequence + 1, long.MaxValue, cancellationToken);
+        session.Totals.Hurry();
         if (session.Stream.Query is { HasHistory: true, IsWindowed: false })
         {
             await session.AddLastRowsAsync(e => e with { EventTime = Latest() ?? 0, Enqueued = Micros.Of(session.State.LastArrival) }, cancellationToken);
@@ -78,6 +78,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private async Task<int> CommitSomeAsync(IEnumerable<ShuffleMessage> waiting, CancellationToken cancellationToken)
     {
         session.EnsureRoom();
+        await session.RefreshReferencesAsync(cancellationToken);
         var (messages, isDirty) = (new List<ShuffleMessage>(), false);
         _uncommittedBytes = 0;
         foreach (var message in waiting.TakeWhile(_ => _uncommittedBytes < MaxUncommittedBytes))

@@ -15,10 +15,11 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
     private const string Lacks = " The first rows may be missing events from before the change; to recompute all rows, rewind to the earliest event.";
 
     // What tells which events there are, and what is in them. The columns may become more.
-    private static readonly string[] s_events = ["hub", "format", "properties", "eventTime", "partitionKey", "join", "tables", "deduplicate"];
+    private static readonly string[] s_events = ["hub", "format", "properties", "eventTime", "partitionKey", "join", "tables",
+        "deduplicate", "primaryKey"];
 
     // What decides about the results beside these.
-    private static readonly string[] s_results = ["columns", "query", "score", "watermark"];
+    private static readonly string[] s_results = ["columns", "query", "score", "watermark", "emptyWindows"];
 
     /// <summary>Decides.</summary>
     /// <param name="old">The definition that is there.</param>
@@ -37,7 +38,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
                 "It starts at the 'from' position.",
                 changed.Spec.From is { Earliest: false, Time: null } start ? start with { Time = now } : changed.Spec.From);
         var hasSameEvents = Array.TrueForAll(s_events, field => Same(field, old.Spec, document));
-        if (hasSameEvents && Array.TrueForAll(s_results, field => Same(field, old.Spec, document)) && old.Model == changed.Model)
+        if (hasSameEvents && Array.TrueForAll(s_results, field => Same(field, old.Spec, document)) && old.Model == changed.Model
+            && HasSameRules(old, active, document, changed))
             return new StreamChange("It continues from its current position.");
         if (KeepsHistory(active, document, changed))
             return new StreamChange($"It retains its buffered events.{(changed.Query.RemembersNoMoreThan(active!.Query) ? "" : Lacks)}");
@@ -163,6 +165,11 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
     }
 
     private static Dictionary<int, long> Begun(StreamDefinition old) => new((IEnumerable<KeyValuePair<int, long>>?)old.From.After ?? []);
+
+    private static bool HasSameRules(StreamDefinition old, ActiveStream? active, JsonElement document, CompiledStream changed) =>
+        (active is null || active.Spec.Rules.Changelog == changed.Spec.Rules.Changelog) && TtlOf(old.Spec) == TtlOf(document);
+
+    private static string? TtlOf(JsonElement spec) => RowChanges.Field(RowChanges.Field(spec, "state"), "ttl").ToString();
 
     private static bool SameHub(string a, string b) =>
         a == b || (KafkaTopic.Of(a) is null && a.Equals(b, StringComparison.OrdinalIgnoreCase));

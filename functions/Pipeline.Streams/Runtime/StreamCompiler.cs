@@ -15,16 +15,20 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     /// <param name="document">The spec.</param>
     /// <param name="pin">The version of its model that it was put with; null where it is put right now.</param>
     /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="retractsWindows">See <see cref="StreamDefinition.RetractsWindows"/>.</param>
     /// <exception cref="SpecException">It is not valid; all faults at once.</exception>
-    public async Task<CompiledStream> CompileAsync(string name, JsonElement document, ModelPin? pin, CancellationToken cancellationToken)
+    public async Task<CompiledStream> CompileAsync(
+        string name, JsonElement document, ModelPin? pin, CancellationToken cancellationToken, bool retractsWindows = true)
     {
         var faults = new List<SpecFault>();
         var (spec, sinkReaders) = ReadFields(SpecReader.Open(document, faults), name);
         setup.Check(spec, faults);
 
+        spec = ChangingSources.Declare(spec, faults);
         var query = await QueryAsync(spec, faults, cancellationToken);
-        if (query?.IsTotal == true && RowChanges.Follow(spec) is { } following)
+        if (query is not null && ChangingSources.Imply(spec, query, retractsWindows) is { } following)
             (spec, query) = (following, await QueryAsync(following, faults, cancellationToken));
+        if (query is not null) ChangingSources.Check(spec, query, faults);
         var scorer = query is not null && spec.Score is { } score ? await ScorerAsync(score, pin, query, faults, cancellationToken) : null;
         // Without the model, nobody can tell a wrong column of a sink from one of the model's.
         var result = spec.Score is null ? query?.Result : scorer is null ? null : [.. query!.Result, .. scorer.Columns];
@@ -90,7 +94,10 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         {
             return await StreamQuery.CompileAsync(
                 spec.Query,
-                [.. sources.Select((s, i) => new StreamSource(KafkaTopic.TableOf(s.Hub), EventDecoder.SchemaOf(s), s.EventTime) { Name = i == 0 ? StreamSource.Table : spec.Joins[i - 1].Name })],
+                [.. sources.Select((s, i) => new StreamSource(KafkaTopic.TableOf(s.Hub), EventDecoder.SchemaOf(s), s.EventTime)
+                {
+                    Name = i == 0 ? StreamSource.Table : spec.Joins[i - 1].Name, Rules = s.Rules,
+                })],
                 tables, cancellationToken);
         }
         catch (SqlException e)

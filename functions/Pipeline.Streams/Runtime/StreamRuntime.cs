@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
+using Pipeline.Sql;
 
 namespace Pipeline.Streams;
 
@@ -97,7 +98,16 @@ public sealed partial class StreamRuntime : IAsyncDisposable
             return false;
         if (stream.Definition.Status != StreamStatus.Running)
             throw new ConflictException($"Stream '{name}' is paused and is not processing events. Resume it first.");
-        await FinishAsync(stream, cancellationToken);
+        try
+        {
+            await FinishAsync(stream, cancellationToken);
+        }
+        catch (Exception e) when (e is SqlExecutionException or SqlMemoryException or SqlException)
+        {
+            throw new ConflictException($"The query of stream '{name}' failed: {e.Message.TrimEnd('.')}. "
+                + "Correct the query and apply it again; the hub retains the events.");
+        }
+
         return true;
     }
 

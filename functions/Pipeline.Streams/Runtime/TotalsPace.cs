@@ -1,22 +1,40 @@
 namespace Pipeline.Streams;
 
-/// <summary>All totals are given out at once, so not with each event.</summary>
+/// <summary>
+/// Running totals are computed as a whole, so not with each event: at most once a second, and in at most a fifth of the time.
+/// </summary>
 internal sealed class TotalsPace(TimeProvider time)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private long? _givenAt;
+    private TimeSpan _interval = Interval;
 
     /// <summary>Whether totals may have changed since they were given out.</summary>
     public bool IsOwing { get; private set; }
 
+    /// <summary>The time by which keys expire, given the arguments of <see cref="PartitionSession.CloseWindowsAsync"/>.</summary>
+    public static long ExpiryTime(PartitionSession session, long watermark, long eventTime, long settled) =>
+        // The hub's clock goes on without events, and only then is the watermark ahead of them.
+        watermark > eventTime && session.Stream.Query.TimeColumn == EventBatch.EnqueuedTimeColumn ? watermark
+        // Totals are emitted by the fastest sender's watermark, but a key may continue in the slowest.
+        : session.Place.Stage == StreamStage.Shuffle ? session.State.Watermark ?? long.MinValue
+        : settled;
+
     /// <summary>Whether they may be given out now; then they count as given.</summary>
     public bool TryGive()
     {
-        IsOwing = _givenAt is { } at && time.GetElapsedTime(at) < Interval;
+        IsOwing = _givenAt is { } at && time.GetElapsedTime(at) < _interval;
         if (!IsOwing)
             _givenAt = time.GetTimestamp();
         return !IsOwing;
+    }
+
+    /// <summary>Notes how long they took since <see cref="TryGive"/>.</summary>
+    public void Given()
+    {
+        if (_givenAt is { } at)
+            _interval = TimeSpan.FromTicks(Math.Max(Interval.Ticks, 5 * time.GetElapsedTime(at).Ticks));
     }
 
     /// <summary>Lets them be given out next time, however short ago the last one was.</summary>

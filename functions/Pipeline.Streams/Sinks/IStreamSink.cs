@@ -28,6 +28,9 @@ public interface IStreamSink : IAsyncDisposable
     /// <summary>How long outputs may wait for others, to be taken together; zero where each is wanted at once.</summary>
     TimeSpan Gathers => TimeSpan.Zero;
 
+    /// <summary>Whether it takes only the deleted and changed rows of running totals; see <see cref="StreamOutput.Deleted"/>.</summary>
+    bool TakesChanges => false;
+
     /// <summary>Takes the outputs of several commits of one partition, oldest first.</summary>
     /// <param name="outputs">At least one.</param>
     /// <param name="replay">What the generation makes again: what earlier ones published of that goes with the first output of this one. Null where it makes nothing again.</param>

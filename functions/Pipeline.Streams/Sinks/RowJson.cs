@@ -31,6 +31,29 @@ internal sealed class RowJson
         }
     }
 
+    /// <summary>Writes a row of an output into an object that is open: of a deleted row, its key and a mark.</summary>
+    /// <param name="writer">The writer.</param>
+    /// <param name="row">The row.</param>
+    /// <param name="output">The output.</param>
+    /// <param name="number">The row's index in it.</param>
+    public void WriteFields(Utf8JsonWriter writer, string row, StreamOutput output, long number)
+    {
+        if (number >= output.Deleted)
+        {
+            WriteFields(writer, row);
+            return;
+        }
+
+        using var values = JsonDocument.Parse(row);
+        foreach (var i in output.Key ?? Enumerable.Range(0, _names.Length))
+        {
+            writer.WritePropertyName(_names[i]);
+            writer.WriteRawValue(values.RootElement[i].GetRawText(), skipInputValidation: true);
+        }
+
+        writer.WriteBoolean(ChangingSources.DeletedField, true);
+    }
+
     /// <summary>A row as an object.</summary>
     public void Write(Utf8JsonWriter writer, string row)
     {

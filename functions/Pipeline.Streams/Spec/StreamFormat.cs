@@ -13,4 +13,15 @@ public sealed record StreamFormat(char? Delimiter, bool Header)
 
     /// <summary>What makes records of the rows that each event has changed; null where an event is a record itself.</summary>
     internal RowChanges? Rows { get; init; }
+
+    /// <summary>Whether events are Debezium's change events, and columns are those of the changed row.</summary>
+    internal bool IsDebezium { get; init; }
+
+    /// <summary>A format by its name in a spec.</summary>
+    internal static StreamFormat Named(string name) => name switch
+    {
+        "csv" => new(',', false),
+        "debezium" => Json with { IsDebezium = true },
+        _ => Json,
+    };
 }

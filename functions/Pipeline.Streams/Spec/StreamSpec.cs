@@ -46,6 +46,9 @@ public sealed record StreamSpec(
     /// <summary>The columns whose values become pseudonyms before anything else sees them.</summary>
     public IReadOnlyList<string> Pseudonyms { get; init; } = [];
 
+    /// <summary>What the spec adds to the meaning of the query.</summary>
+    internal Sql.StreamRules Rules { get; init; } = Sql.StreamRules.None;
+
     /// <summary>Events of other hubs that the query may join.</summary>
     public IReadOnlyList<JoinedEvents> Joins { get; init; } = [];
 

@@ -57,7 +57,7 @@ internal static class StreamSpecReader
             ReadWatermark(reader),
             ReadLate(reader),
             ReadDeduplicate(reader, names),
-            ReadState(reader))
+            Own.State.Read(reader))
         {
             TimeExpression = events.TimeExpression,
             Properties = events.Properties,
@@ -65,6 +65,7 @@ internal static class StreamSpecReader
             Registry = events.Registry,
             Pseudonyms = events.Pseudonyms,
             Joins = joins,
+            Rules = Own.Rules.Read(reader, names),
         };
     }
 
@@ -139,12 +140,12 @@ internal static class StreamSpecReader
     {
         if (!reader.IsObject("format"))
         {
-            return reader.Read(fields.Format) == "csv" ? new StreamFormat(',', false) : StreamFormat.Json;
+            return StreamFormat.Named(reader.Read(fields.Format));
         }
         var section = reader.Read(fields.FormatOptions)!;
         var csv = section.Read(EventFields.Csv);
         if (csv is null)
-            section.Fault(null, "Must be \"json\", \"csv\" or { \"csv\": { … } }.");
+            section.Fault(null, "Must be \"json\", \"csv\", \"debezium\" or { \"csv\": { … } }.");
         var delimiter = csv?.Read(EventFields.Delimiter) ?? ",";
         if (delimiter[0] is '"' or '\n' or '\r' || !char.IsAscii(delimiter[0]))
             csv?.Fault("delimiter", "Must be one ASCII character other than a quote or line break.");
@@ -299,21 +300,6 @@ internal static class StreamSpecReader
         return new DeduplicateSpec(by, within);
     }
 
-    private static StreamStateSpec ReadState(SpecReader reader)
-    {
-        if (reader.Read(Own.State) is not { } section)
-            return StreamStateSpec.Default;
-        var maxKeys = section.Read(Fields.MaxKeys);
-        var policy = section.Read(Fields.WhenFull) switch
-        {
-            "reject-new-keys" => FullStatePolicy.RejectNewKeys,
-            "close-oldest" => FullStatePolicy.CloseOldest,
-            _ => FullStatePolicy.Pause,
-        };
-        section.End();
-        return new StreamStateSpec(maxKeys, policy);
-    }
-
     private static void CheckDataset(SpecReader reader, string field, string dataset)
     {
         try
@@ -353,7 +339,7 @@ internal static class StreamSpecReader
 
         public SourceFields Source { get; } = new(table);
 
-        public SpecField<string> Format { get; } = table.Choice("format", ["json", "csv"], "json", FormatAbout);
+        public SpecField<string> Format { get; } = table.Choice("format", ["json", "csv", "debezium"], "json", FormatAbout);
 
         public SpecField<SpecReader?> FormatOptions { get; } = table.Section("format", FormatTable, FormatAbout);
 
@@ -394,13 +380,11 @@ internal static class StreamSpecReader
         public static readonly SpecField<TimeSpan> Within = DeduplicateTable.Time("within", TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30), TimeSpan.FromMinutes(10),
             "The deduplication window, in event time.");
 
-        private static readonly SpecTable StateTable = new();
-        public static readonly SpecField<long> MaxKeys = StateTable.Integer("maxKeys", 1, 1_000_000_000, StreamStateSpec.Default.MaxKeys, "Maximum number of open keys and windows per partition.");
-        public static readonly SpecField<string> WhenFull = StateTable.Choice("whenFull", ["pause", "reject-new-keys", "close-oldest"], "pause", "What to do when the limit is reached.");
-
         public SpecField<string?> Name { get; } = table.Text("name", "The stream's name, as in its URL.", maxLength: 200);
 
         public EventFields Events { get; } = new(table);
+
+        public RuleFields Rules { get; } = new(table);
 
         public SpecField<IReadOnlyList<string>> PartitionKey { get; } = table.Texts("partitionKey",
             "The columns that senders use as the partition key; groups that include them need no shuffle.", maxCount: 16);
@@ -424,7 +408,7 @@ internal static class StreamSpecReader
 
         public SpecField<SpecReader?> Deduplicate { get; } = table.Section("deduplicate", DeduplicateTable, "How to detect duplicate events.");
 
-        public SpecField<SpecReader?> State { get; } = table.Section("state", StateTable, "State size limits.");
+        public StateFields State { get; } = new(table);
     }
 
     // A place in the hub: a word or time, or a sequence number for each partition.

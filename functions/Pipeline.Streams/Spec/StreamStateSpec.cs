@@ -7,4 +7,7 @@ public sealed record StreamStateSpec(long MaxKeys, FullStatePolicy WhenFull)
 {
     /// <summary>Ten million, then no more events are taken.</summary>
     public static StreamStateSpec Default { get; } = new(10_000_000, FullStatePolicy.Pause);
+
+    /// <summary>How long running totals retain a key after its last event; null for no limit.</summary>
+    public TimeSpan? Ttl { get; init; }
 }

@@ -88,7 +88,7 @@ internal sealed record PartitionState
 
     /// <summary>Every file that this state refers to and owns.</summary>
     public IEnumerable<string> Files() => RowFiles().Concat(Outbox.Where(e => !e.IsHandedOver).Select(e => e.Blob))
-        .Concat(Results.Select(r => r.Blob)).Select(blob => blob?.Path).OfType<string>();
+        .Concat(Outbox.Select(e => e.Base?.Blob)).Concat(Results.Select(r => r.Blob)).Select(blob => blob?.Path).OfType<string>();
 }
 
 /// <summary>Bytes that a state refers to: a file of the place, or within the state itself where they are few.</summary>
@@ -114,6 +114,9 @@ internal sealed record OutboxEntry(OutboxKind Kind, long Commit, StateBlob? Blob
 {
     /// <summary>The windows of the rows; null where the query has none.</summary>
     public IReadOnlyList<OutputWindow>? Windows { get; init; }
+
+    /// <summary>Of running totals: those emitted before, for sinks that take changes; null where there are none.</summary>
+    public TotalsBase? Base { get; init; }
 
     /// <summary>The latest event time that the partition had seen at the commit, in microseconds since 1970.</summary>
     public long EventTime { get; init; }

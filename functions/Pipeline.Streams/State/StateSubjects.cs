@@ -56,6 +56,9 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
         foreach (var key in subject.Keys)
         {
             keys.AddRange(query.GroupKeys.Index().Where(g => g.Item.Equals(key.Column, StringComparison.OrdinalIgnoreCase)).Select(g => key with { Column = query.Plan.Windowed!.Keys[g.Index] }));
+            keys.AddRange((query.Plan.Windowed?.Table?.Values ?? [])
+                .Where(v => v.Column.Name.Equals(key.Column, StringComparison.OrdinalIgnoreCase))
+                .Select(v => key with { Column = v.State }));
             keys.AddRange(Enumerable.Range(0, query.Plan.History?.Tables.Count ?? 0).Select(table => key with { Column = EventHistory.FileName(table, key.Column) }));
         }
 
@@ -73,10 +76,14 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
             {
                 foreach (var blob in new[] { state.Snapshot }.Concat(state.Deltas).OfType<StateBlob>()) await CutAsync(blob, stored);
                 foreach (var blob in state.Results.Select(r => r.Blob).Concat(state.Outbox.Where(e => e.Kind == OutboxKind.Results).Select(e => e.Blob).OfType<StateBlob>())) await CutAsync(blob, subject);
+                var bases = state.Outbox.Select(e => e.Base?.Blob).OfType<StateBlob>().ToList();
+                foreach (var blob in bases)
+                    await CutAsync(blob, subject);
                 if (cuts.Count == 0) return true;
                 // A file that holds several goes whole: the others move out of it.
                 var packs = cuts.Keys.Where(b => b.Offset is not null).Select(b => b.Path).ToHashSet();
-                foreach (var blob in state.Results.Select(r => r.Blob).Where(b => packs.Contains(b.Path) && !cuts.ContainsKey(b)))
+                var retained = state.Results.Select(r => r.Blob).Concat(bases);
+                foreach (var blob in retained.Where(b => packs.Contains(b.Path) && !cuts.ContainsKey(b)))
                     cuts[blob] = new Cut(await states.PutAsync(place, "kept", await states.CopyAsync(blob, folder, cancellationToken), 0, cancellationToken), []);
                 var next = state with
                 {
@@ -86,6 +93,8 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
                     // What waits for sinks is the same file.
                     Outbox = [.. state.Outbox.Select(e => e.Blob is { } blob && cuts.TryGetValue(blob, out var cut) ? e with { Blob = cut.Blob, Rows = e.Rows - cut.Gone.Count, Windows = cut.Of(e.Windows) } : e)],
                 };
+                var outbox = next.Outbox.Select(e => e.Base is { } b ? e with { Base = b with { Blob = New(b.Blob) } } : e);
+                next = next with { Outbox = [.. outbox] };
                 // The owner may have moved results into a file that only its next commit would name, and that fails now.
                 var written = state.Files().Concat(await states.PacksAsync(place, cancellationToken));
                 await states.SaveAsync(place, next, etag, cancellationToken);

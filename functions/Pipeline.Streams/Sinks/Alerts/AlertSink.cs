@@ -15,6 +15,8 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
 
     public string? LeavesBy => webhook is null ? null : $"a webhook to {webhook.Url.Host}";
 
+    public bool TakesChanges => true;
+
     public async Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken)
     {
         if (output.Rows == 0) return;
@@ -66,6 +68,7 @@ internal sealed class AlertSink(string name, AlertCondition condition, int index
         var next = 0;
         foreach (var (number, row) in await condition.MatchesAsync(_reader, output, MostOfACommit, cancellationToken))
         {
+            if (number < output.Deleted) continue;
             OutputWindow? window = null;
             if (output.Windows is { } windows)
             {

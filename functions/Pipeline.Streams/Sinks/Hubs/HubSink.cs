@@ -21,6 +21,8 @@ internal sealed class HubSink(string hub, string? key, (string? Id, string? Revi
     /// <summary>The Kafka topic that the sender writes to; null for an event hub.</summary>
     public KafkaTopic? Topic { get; init; }
 
+    public bool TakesChanges => true;
+
     public async Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken)
     {
         await fence.EnsureOwnedAsync(cancellationToken);
@@ -83,7 +85,7 @@ internal sealed class HubSink(string hub, string? key, (string? Id, string? Revi
             writer.WriteStartObject();
             if (fields.Id is not null) writer.WriteString(fields.Id, id);
             if (fields.Revision is not null) writer.WriteNumber(fields.Revision, output.Windows?[window].Revision ?? 0);
-            json.WriteFields(writer, row);
+            json.WriteFields(writer, row, output, number);
             writer.WriteEndObject();
         });
         // A key may have 128 characters; what follows could only tell apart what is alike so far, and goes to the same partition then.

@@ -17,6 +17,7 @@ internal static class WebhookCalls
     {
         var json = new RowJson(output.Columns);
         await using var rows = reader.ReadAsync(output, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        var first = 0L;
         foreach (var window in output.Windows?.Select(w => (OutputWindow?)w) ?? [null])
         {
             var left = window?.Rows ?? output.Rows;
@@ -32,7 +33,8 @@ internal static class WebhookCalls
                     bytes += rows.Current.Length + 16L * output.Columns.Count;
                 }
 
-                yield return new WebhookCall(Key(output.Origin, window, part), Body(output, window, part, left == 0, json, body));
+                yield return new WebhookCall(Key(output.Origin, window, part), Body(output, window, part, left == 0, json, body, first));
+                first += body.Count;
                 part++;
             }
             while (left > 0);
@@ -44,7 +46,8 @@ internal static class WebhookCalls
         ? string.Create(CultureInfo.InvariantCulture, $"{origin.Stream}/{origin.Generation}/{origin.Place}/{w.Start}-{w.End}/{w.Revision}/{part}")
         : string.Create(CultureInfo.InvariantCulture, $"{origin.Stream}/{origin.Generation}/{origin.Place}/{origin.Commit}/{part}");
 
-    private static byte[] Body(StreamOutput output, OutputWindow? window, int part, bool last, RowJson json, List<string> rows) => RowJson.Document(writer =>
+    private static byte[] Body(StreamOutput output, OutputWindow? window, int part, bool last, RowJson json, List<string> rows,
+        long first) => RowJson.Document(writer =>
     {
         writer.WriteStartObject();
         writer.WriteString("stream", output.Origin.Stream);
@@ -61,7 +64,13 @@ internal static class WebhookCalls
         writer.WriteNumber("part", part);
         writer.WriteBoolean("last", last);
         writer.WriteStartArray("rows");
-        foreach (var row in rows) json.Write(writer, row);
+        foreach (var (i, row) in rows.Index())
+        {
+            writer.WriteStartObject();
+            json.WriteFields(writer, row, output, first + i);
+            writer.WriteEndObject();
+        }
+
         writer.WriteEndArray();
         writer.WriteEndObject();
     });

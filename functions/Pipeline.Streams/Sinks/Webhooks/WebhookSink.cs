@@ -8,6 +8,8 @@ internal sealed class WebhookSink(WebhookTarget target, WebhookClient client) : 
 
     public string? LeavesBy => $"a webhook to {target.Url.Host}";
 
+    public bool TakesChanges => true;
+
     public async Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken)
     {
         await fence.EnsureOwnedAsync(cancellationToken);

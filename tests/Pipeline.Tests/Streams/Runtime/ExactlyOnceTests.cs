@@ -219,6 +219,39 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(_bed.Batch(BatchQuery), _bed.Sink.Rows());
     }
 
+    [Theory]
+    [InlineData("select id as k, qty as v from events", true, false)]
+    [InlineData("select shop as k, max(qty) as v from events group by shop", false, true)]
+    [InlineData("select n as k, count(*) as v from (select shop, count(*) as n from events group by shop) group by n", false, false)]
+    public async Task ChangingTable_StoreFailingAndHostsDying_IsThatOfTheBatchQueryInAllSinks(string query, bool hasKey, bool afterItIsDone)
+    {
+        var random = Seeded();
+        await using var table = new Changing.TableBed(2);
+        var fields = Changing.TableBed.Debezium + (hasKey ? """, "primaryKey": ["id"] """ : "");
+        await table.PutAsync(fields, query, """{ "hub": "events" }, { "record": "all" }""");
+        Task Fail(StoreCall call) => call.IsChange && random.Next(5) == 0 ? throw new IOException($"{call} fails.") : Task.CompletedTask;
+        if (afterItIsDone)
+            table.Bed.Store.After = Fail;
+        else
+            table.Bed.Store.Before = Fail;
+        table.Bed.Sink.Before = _ => random.Next(5) == 0 ? throw new IOException("The sink fails.") : Task.CompletedTask;
+
+        for (var round = 0; round < 6; round++)
+        {
+            for (var i = 0; i < 20; i++) table.Change(random, isDebezium: true);
+            if (await Record.ExceptionAsync(() => table.DeliverAsync(round % 2)) is not null) await table.RestartAsync();
+        }
+
+        table.Bed.Store.Before = table.Bed.Store.After = _ => Task.CompletedTask;
+        table.Bed.Sink.Before = _ => Task.CompletedTask;
+        var expected = table.Batch(query);
+        Assert.Equal(expected, await table.FlushAsync());
+        var latest = table.Sent.Select(body => System.Text.Json.Nodes.JsonNode.Parse(body)!).GroupBy(row => row["k"]!.ToJsonString());
+        var left = latest.Where(key => key.Last()["__deleted"] is null)
+            .Select(key => $"[{key.Key},{key.Last()["v"]?.ToJsonString() ?? "null"}]");
+        Assert.Equal(expected, left.Order(StringComparer.Ordinal));
+    }
+
     private static string Spec(string query) => StreamBed.Spec(
         query, """ "watermark": { "delay": "5s" }, "partitionKey": ["symbol"] """ + (query is ScoredQuery or ScoredWindowQuery ? """, "score": { "model": "tens", "as": "said" } """ : ""));
 

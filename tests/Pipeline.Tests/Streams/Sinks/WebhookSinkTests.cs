@@ -40,6 +40,18 @@ public sealed class WebhookSinkTests : IDisposable
     }
 
     [Fact]
+    public async Task Publish_ChangesOfTotals_HasTheKeysOfDeletedRows()
+    {
+        await using var receiver = await Receiver.StartAsync();
+        await using var sink = new WebhookSink(new WebhookTarget(receiver.Url, null), _client);
+
+        await sink.PublishAsync(_outputs.Windowed(7, (0, 2, 1)) with { Deleted = 1, Key = [0] }, _fence, default);
+
+        var body = Assert.Single(receiver.Taken).Body;
+        Assert.Contains("""[{"symbol":"S0","__deleted":true},{"symbol":"S1","window_start":""", body, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Publish_AWindowThatALateEventEmptied_TellsThatItHasNoRows()
     {
         await using var receiver = await Receiver.StartAsync();

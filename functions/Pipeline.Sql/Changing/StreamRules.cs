@@ -1,0 +1,36 @@
+namespace Pipeline.Sql;
+
+/// <summary>What a stream's spec adds to the meaning of its query.</summary>
+internal sealed record StreamRules
+{
+    /// <summary>Events are only ever added, and nothing expires.</summary>
+    public static StreamRules None { get; } = new();
+
+    /// <summary>Whether events retract earlier rows.</summary>
+    public ChangelogKind Changelog { get; init; }
+
+    /// <summary>The columns that identify a row, so that an event replaces or deletes the row with its key; empty for none.</summary>
+    public IReadOnlyList<string> PrimaryKey { get; init; } = [];
+
+    /// <summary>How long a key is retained after its last event, in microseconds; null for no limit.</summary>
+    public long? Ttl { get; init; }
+
+    /// <summary>Whether windows without events are emitted.</summary>
+    public bool EmptyWindows { get; init; }
+
+    /// <summary>Whether events have the column <see cref="Retractions.Gone"/>.</summary>
+    public bool HasDeletes => Changelog != ChangelogKind.None || PrimaryKey.Count > 0;
+}
+
+/// <summary>How it is known that events carry the previous and the new image of a row.</summary>
+internal enum ChangelogKind
+{
+    /// <summary>They do not.</summary>
+    None,
+
+    /// <summary>From column paths such as <c>$.after.amount</c>.</summary>
+    Implied,
+
+    /// <summary>From the stream's format.</summary>
+    Declared,
+}
