@@ -59,7 +59,7 @@ public sealed class StreamService
             {
                 Model = compiled.Model,
                 GathersEvents = compiled.GathersEvents,
-                RetractsWindows = true,
+                HasCurrentLayout = true,
             };
         }
         else
@@ -75,7 +75,7 @@ public sealed class StreamService
                 Spec = document,
                 Model = compiled.Model,
                 GathersEvents = compiled.GathersEvents,
-                RetractsWindows = true,
+                HasCurrentLayout = true,
             };
         }
         if (!isTrial)

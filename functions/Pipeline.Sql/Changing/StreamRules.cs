@@ -18,6 +18,9 @@ internal sealed record StreamRules
     /// <summary>Whether windows without events are emitted.</summary>
     public bool EmptyWindows { get; init; }
 
+    /// <summary>Whether the stream's state was laid out and partitioned by an earlier version, and must stay so.</summary>
+    public bool HasFormerLayout { get; init; }
+
     /// <summary>Whether events have the column <see cref="Retractions.Gone"/>.</summary>
     public bool HasDeletes => Changelog != ChangelogKind.None || PrimaryKey.Count > 0;
 }

@@ -59,6 +59,11 @@ internal sealed record PanePartial(
         }
 
         var sql = await context.PrintAsync(tree, cancellationToken);
+        if (expires && await context.Binder.TryDescribeAsync(sql, cancellationToken) is null)
+        {
+            throw new CannotSplitException($"state.ttl needs the column {call.TimeColumn} in FROM. Select it in the subquery");
+        }
+
         var columns = await context.Binder.BindAsync(sql, cancellationToken);
         var merge = await context.ParseAsync(block.MergeSql, cancellationToken);
         var merges = await context.PrintExpressionsAsync([.. merge.Objects("select_list").Where(i => !IsKey(Name(i))).Select(i => i.Copy())], cancellationToken);

@@ -231,14 +231,15 @@ internal sealed class StreamPlanner
 
         var rows = new EventTable(new TableSchema(_stream.Name, pairs), _hub, parts.TimeColumn)
         {
-            Rules = new StreamRules { EmptyWindows = _rules.EmptyWindows },
+            Rules = _rules with { Ttl = null },
         };
         try
         {
             var groups = await PlanAsync(await _binder.Parser.PrintAsync(parts.Groups, cancellationToken), [rows], [], cancellationToken);
             var references = _references.Where(r => query.Object("from_table")!.Everything().Any(n => n.Type() == "BASE_TABLE" && Same(n.Text("table_name"), r.Name))).Select(r => r.Name);
             // Groups are whole in one place if they are told apart by what brings the events together.
-            var areApart = !groups.Windowed!.LooksAcrossGroups && plan.Tables[0].Keys.All(k => parts.Keys.Contains(k, StringComparer.OrdinalIgnoreCase));
+            var areApart = groups.Windowed is { LooksAcrossGroups: false, ShuffleKeys: null }
+                && plan.Tables[0].Keys.All(k => parts.Keys.Contains(k, StringComparer.OrdinalIgnoreCase));
             return groups with
             {
                 References = [.. references],
@@ -275,6 +276,8 @@ internal sealed class StreamPlanner
         var (start, end) = (TreeBuilder.Column(SplitNames.Groups, partial.StartColumn), TreeBuilder.Column(SplitNames.Groups, partial.EndColumn));
         var finalSql = await PerWindowRows.WrapAsync(context, final, start, end, result.Count, cancellationToken);
         var keys = partial.GroupColumns.Where(g => g != partial.StartColumn).ToList();
+        var shuffleKeys = _rules.HasFormerLayout ? null : KeysOfAllSets(query, keys.Count);
+        looksAcrossGroups |= shuffleKeys is [];
         return new StreamPlan(
             result,
             partial.Sql,
@@ -285,8 +288,20 @@ internal sealed class StreamPlanner
                 looksAcrossGroups, block.Name, block.Columns, partial.EndColumn, finalSql)
             {
                 EmptyStateSql = partial.EmptySql,
+                ShuffleKeys = shuffleKeys,
             },
-            [.. block.Description.Where(d => !d.StartsWith("groups by ", StringComparison.Ordinal))]);
+            [.. block.Description.Where(d =>
+                !d.StartsWith("groups by ", StringComparison.Ordinal) && !d.Contains(Retractions.Gone, StringComparison.Ordinal))]);
+    }
+
+    /// <summary>The keys that every grouping set has, so that its subtotals are whole in one partition; null with only one set.</summary>
+    private static List<int>? KeysOfAllSets(JsonObject query, int keys)
+    {
+        var sets = query["group_sets"]!.AsArray().Select(set => set!.AsArray().Select(i => i!.GetValue<int>()).ToList()).ToList();
+        var groups = query.Objects("group_expressions").Index().Where(g => !WindowMarkers.In(g.Item)).Select(g => g.Index).ToList();
+        return sets.Count <= 1 ? null
+            : groups.Count != keys ? []
+            : [.. Enumerable.Range(0, keys).Where(key => sets.TrueForAll(set => set.Contains(groups[key])))];
     }
 
     /// <summary>The hub's name and the common one mean the same table.</summary>

@@ -44,8 +44,7 @@ internal static class ChangingSources
     /// <summary>The spec of a JSON stream whose column paths show that it reads Debezium's events; null for other streams.</summary>
     /// <param name="spec">The spec.</param>
     /// <param name="query">Its query over the events as they are.</param>
-    /// <param name="retractsWindows">Whether windows may retract; see <see cref="StreamDefinition.RetractsWindows"/>.</param>
-    public static StreamSpec? Imply(StreamSpec spec, StreamQuery query, bool retractsWindows)
+    public static StreamSpec? Imply(StreamSpec spec, StreamQuery query)
     {
         if (spec.Format != StreamFormat.Json || spec.Rules.HasDeletes) return null;
         foreach (var isWrapped in (bool[])[false, true])
@@ -56,7 +55,7 @@ internal static class ChangingSources
             var isOfRows = images.Contains(RowChanges.After) && !images.Contains(RowChanges.Before) && !query.HasHistory;
             var hasWindowsOfRows = query.IsWindowed && query.TimeColumn != EventBatch.EnqueuedTimeColumn
                 && !envelope.Any(name => Mentions($"{spec.Query} {spec.TimeExpression}", name));
-            if (isOfRows && (query.IsTotal || (retractsWindows && hasWindowsOfRows)))
+            if (isOfRows && (query.IsTotal || (!spec.Rules.HasFormerLayout && hasWindowsOfRows)))
                 return Retracting(spec, ChangelogKind.Implied, isWrapped);
             if (isWrapped && (images.Contains(RowChanges.After) || images.Contains(RowChanges.Before)))
                 return spec with { Format = spec.Format with { Rows = new RowChanges(spec, isWrapped) } };

@@ -21,10 +21,10 @@ public sealed record StreamDefinition(
     public bool GathersEvents { get; init; }
 
     /// <summary>
-    /// Whether windows over paths such as <c>$.after.amount</c> retract updated and deleted rows. False in a generation that an earlier
-    /// version began, whose open windows have another layout.
+    /// False in a generation that an earlier version began. Its state is laid out and partitioned as then, so its windows do not retract
+    /// rows and its grouping sets are shuffled by all their keys.
     /// </summary>
-    public bool RetractsWindows { get; init; }
+    public bool HasCurrentLayout { get; init; }
 
     /// <summary>The model that scores its rows; null where none does.</summary>
     public ModelPin? Model { get; init; }

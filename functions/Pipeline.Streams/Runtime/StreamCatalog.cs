@@ -90,7 +90,7 @@ internal sealed partial class StreamCatalog(DefinitionStore definitions, StreamC
             if (await definitions.FindAsync(name, cancellationToken) is not var (definition, version))
                 return null;
             var compiled = await compiler.CompileAsync(name, definition.Spec, definition.Model, cancellationToken,
-                definition.RetractsWindows);
+                definition.HasCurrentLayout);
             var stream = new ActiveStream(definition, version, compiled with { GathersEvents = definition.GathersEvents });
             lock (_broken)
                 _broken.Remove(name);

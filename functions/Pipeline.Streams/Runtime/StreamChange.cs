@@ -167,7 +167,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
     private static Dictionary<int, long> Begun(StreamDefinition old) => new((IEnumerable<KeyValuePair<int, long>>?)old.From.After ?? []);
 
     private static bool HasSameRules(StreamDefinition old, ActiveStream? active, JsonElement document, CompiledStream changed) =>
-        (active is null || active.Spec.Rules.Changelog == changed.Spec.Rules.Changelog) && TtlOf(old.Spec) == TtlOf(document);
+        TtlOf(old.Spec) == TtlOf(document) && (active is null || (active.Spec.Rules.Changelog == changed.Spec.Rules.Changelog
+            && active.Query.ShuffleKeys.SequenceEqual(changed.Query.ShuffleKeys)));
 
     private static string? TtlOf(JsonElement spec) => RowChanges.Field(RowChanges.Field(spec, "state"), "ttl").ToString();
 

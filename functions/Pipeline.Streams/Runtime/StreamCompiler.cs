@@ -15,18 +15,18 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     /// <param name="document">The spec.</param>
     /// <param name="pin">The version of its model that it was put with; null where it is put right now.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <param name="retractsWindows">See <see cref="StreamDefinition.RetractsWindows"/>.</param>
+    /// <param name="hasCurrentLayout">See <see cref="StreamDefinition.HasCurrentLayout"/>.</param>
     /// <exception cref="SpecException">It is not valid; all faults at once.</exception>
     public async Task<CompiledStream> CompileAsync(
-        string name, JsonElement document, ModelPin? pin, CancellationToken cancellationToken, bool retractsWindows = true)
+        string name, JsonElement document, ModelPin? pin, CancellationToken cancellationToken, bool hasCurrentLayout = true)
     {
         var faults = new List<SpecFault>();
         var (spec, sinkReaders) = ReadFields(SpecReader.Open(document, faults), name);
         setup.Check(spec, faults);
 
-        spec = ChangingSources.Declare(spec, faults);
+        spec = ChangingSources.Declare(spec with { Rules = spec.Rules with { HasFormerLayout = !hasCurrentLayout } }, faults);
         var query = await QueryAsync(spec, faults, cancellationToken);
-        if (query is not null && ChangingSources.Imply(spec, query, retractsWindows) is { } following)
+        if (query is not null && ChangingSources.Imply(spec, query) is { } following)
             (spec, query) = (following, await QueryAsync(following, faults, cancellationToken));
         if (query is not null) ChangingSources.Check(spec, query, faults);
         var scorer = query is not null && spec.Score is { } score ? await ScorerAsync(score, pin, query, faults, cancellationToken) : null;

@@ -49,6 +49,8 @@ public sealed class ChangingTablePropertyTests
     [InlineData("with t as (select symbol from trades), c as (select symbol as s, count(*) as n from t group by symbol) "
         + "select s, n from c order by n desc, s limit 3")]
     [InlineData("select s, count(*) from (select left(symbol, 1) as s from (select symbol, count(*) from trades group by 1)) group by s")]
+    [InlineData("select id % 3 as d, symbol, count(*) from trades group by rollup (d, symbol)")]
+    [InlineData("select id % 3 as d, symbol, count(*) from trades group by rollup (d), symbol")]
     public async Task Query_OverRunningTotals_IsThatOfTheBatch(string query)
     {
         await using var table = new TableBed(3);

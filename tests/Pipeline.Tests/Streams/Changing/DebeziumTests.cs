@@ -39,7 +39,7 @@ public sealed class DebeziumTests
         await table.RestartAsync();
         var file = Path.Combine(table.Bed.Folder, "streams", "s", "stream.json");
         var definition = JsonNode.Parse(await File.ReadAllTextAsync(file))!.AsObject();
-        Assert.True(definition.Remove("retractsWindows"));
+        Assert.True(definition.Remove("hasCurrentLayout"));
         await File.WriteAllTextAsync(file, definition.ToJsonString());
         SendChanges(table);
         Assert.Equal(["""["north",18,3]"""], await table.FlushAsync());
