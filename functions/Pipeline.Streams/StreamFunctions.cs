@@ -31,6 +31,7 @@ public sealed class StreamFunctions
     {
         var isTrial = Responses.Number(request.Query, "dryRun", 0, 1) == 1;
         var (view, isNew) = await _streams.PutAsync(name, await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), isTrial, cancellationToken);
+        _runtime.TickSoon();
         return Responses.Ok(view, isNew && !isTrial ? StatusCodes.Status201Created : StatusCodes.Status200OK);
     }
 
@@ -79,7 +80,8 @@ public sealed class StreamFunctions
     public Task<IActionResult> ResumeAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/streams/{name}/resume")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => ShowAsync(name, () => _streams.SetStatusAsync(name, StreamStatus.Running, cancellationToken));
+        CancellationToken cancellationToken) =>
+        StartAsync(name, () => _streams.SetStatusAsync(name, StreamStatus.Running, cancellationToken));
 
     /// <summary>Rewinds a stream to recompute its results from an earlier position in the log.</summary>
     [Function("RewindStream")]
@@ -91,7 +93,8 @@ public sealed class StreamFunctions
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/streams/{name}/rewind")] HttpRequest request,
         string name,
         CancellationToken cancellationToken) =>
-        ShowAsync(name, async () => await _streams.RewindAsync(name, await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), cancellationToken));
+        StartAsync(name, async () =>
+            await _streams.RewindAsync(name, await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), cancellationToken));
 
     /// <summary>Emits all open windows of a stream, as if its input had ended. Events that arrive later correct them.</summary>
     [Function("FlushStream")]
@@ -152,4 +155,11 @@ public sealed class StreamFunctions
         Responses.Ok(await find() ?? throw Unknown(name));
 
     private static NotFoundException Unknown(string name) => new("stream", name, "/api/streams");
+
+    private async Task<IActionResult> StartAsync(string name, Func<Task<StreamView?>> change)
+    {
+        var result = await ShowAsync(name, change);
+        _runtime.TickSoon();
+        return result;
+    }
 }

@@ -10,7 +10,7 @@ public sealed partial class DuckDbSession
     private const string ShortLived = "PARQUET_VERSION v2, WRITE_BLOOM_FILTER false, COMPRESSION snappy";
 
     /// <summary>For many files of a few thousand rows.</summary>
-    private const string SmallFiles = ShortLived + ", USE_TMP_FILE false";
+    private const string SmallFiles = ShortLived + ", DICTIONARY_SIZE_LIMIT 1, USE_TMP_FILE false";
 
     // DuckDB buffers a whole row group, and sizes each column's dictionary by it: its 122,880 rows of 2,000 columns would take gigabytes.
     private const int DefaultRowGroupRows = 122_880;
@@ -97,22 +97,24 @@ public sealed partial class DuckDbSession
     /// <param name="compression"><c>zstd</c>, <c>snappy</c>, <c>gzip</c> or <c>uncompressed</c>.</param>
     /// <param name="partitionBy">Columns that are left out of the files: each file has the rows of one value of them.</param>
     /// <param name="cancellationToken">Interrupts the query; what was written is then incomplete.</param>
+    /// <param name="favorsSpeed">Whether zstd uses its fastest level.</param>
     internal Task<IReadOnlyList<WrittenFile>> WriteAsync(
-        string sql, IReadOnlyList<ColumnSchema> stored, string path, string compression, IReadOnlyList<string> partitionBy, CancellationToken cancellationToken)
+        string sql, IReadOnlyList<ColumnSchema> stored, string path, string compression, IReadOnlyList<string> partitionBy,
+        CancellationToken cancellationToken, bool favorsSpeed = false)
     {
         if (compression is not ("zstd" or "snappy" or "gzip" or "uncompressed"))
         {
             throw new ArgumentException($"Unknown compression '{compression}': use zstd, snappy, gzip or uncompressed.", nameof(compression));
         }
 
-        var options = $"COMPRESSION {compression}";
+        var options = $"COMPRESSION {compression}{(favorsSpeed && compression == "zstd" ? ", COMPRESSION_LEVEL 1" : "")}";
         options += partitionBy.Count == 0 ? ", USE_TMP_FILE false" : $", PARTITION_BY ({string.Join(", ", partitionBy.Select(SqlText.Name))}), OVERWRITE_OR_IGNORE true";
         return CopyAsync(sql, stored, stored.Select(c => c.Type), path, options, cancellationToken);
     }
 
     /// <summary>Plans <see cref="WriteExactAsync"/> once, for running it often over one file.</summary>
     internal PreparedSql PrepareExact(string sql, IReadOnlyList<ColumnSchema> columns, string path) =>
-        Prepare(CopySql(sql, columns, columns.Select(c => ParquetCarrier.Exact(c.Type)!), path, "DICTIONARY_SIZE_LIMIT 1, " + SmallFiles));
+        Prepare(CopySql(sql, columns, columns.Select(c => ParquetCarrier.Exact(c.Type)!), path, SmallFiles));
 
     /// <summary>Plans <see cref="WriteResultAsync"/> once, for running it often over one file.</summary>
     internal PreparedSql PrepareResult(string sql, IReadOnlyList<ColumnSchema> columns, string path)

@@ -13,16 +13,18 @@ public sealed class EventBatch
     /// <summary>The column with the event's sequence number in its partition; every stream has it.</summary>
     public const string SequenceNumberColumn = "sequence_number";
 
+    private readonly EventColumn[] _columns;
+
     /// <summary>Makes an empty batch.</summary>
     /// <param name="columns">The stream's own columns.</param>
     public EventBatch(IReadOnlyList<EventColumnSchema> columns)
     {
-        Columns = [.. columns.Select(c => new EventColumn(c))];
+        _columns = [.. columns.Select(c => new EventColumn(c))];
         All = [.. Columns, EnqueuedTimes, SequenceNumbers];
     }
 
     /// <summary>The stream's own columns, in their order.</summary>
-    public IReadOnlyList<EventColumn> Columns { get; }
+    public IReadOnlyList<EventColumn> Columns => _columns;
 
     /// <summary>How many whole events there are.</summary>
     public int Count { get; private set; }
@@ -42,6 +44,9 @@ public sealed class EventBatch
     /// <summary>The places of events that do not count in all their windows, each with the horizon of its time.</summary>
     internal List<(int Index, long Horizon)> Late { get; } = [];
 
+    /// <summary>One of the <see cref="Columns"/>, without the cost of an interface call.</summary>
+    internal EventColumn Column(int index) => _columns[index];
+
     /// <summary>Ends an event whose values are appended to all <see cref="Columns"/>.</summary>
     /// <param name="sequenceNumber">Its place in its partition; greater than that of the event before.</param>
     /// <param name="enqueuedTime">When the hub took it, in microseconds since 1970-01-01 UTC.</param>
@@ -49,10 +54,8 @@ public sealed class EventBatch
     /// <exception cref="InvalidOperationException">A column has no value, or more than one.</exception>
     public void Add(long sequenceNumber, long enqueuedTime, long horizon = long.MinValue)
     {
-        // By index: an enumerator would be made for each event.
-        for (var i = 0; i < Columns.Count; i++)
+        foreach (var column in _columns)
         {
-            var column = Columns[i];
             if (column.Count != Count + 1)
             {
                 throw new InvalidOperationException(
@@ -69,7 +72,7 @@ public sealed class EventBatch
     /// <summary>Forgets what was appended of an event that was not added.</summary>
     public void Discard()
     {
-        foreach (var column in Columns)
+        foreach (var column in _columns)
         {
             column.Truncate(Count);
         }

@@ -24,7 +24,7 @@ public sealed class EventColumn
     /// <param name="schema">Its name and type.</param>
     public EventColumn(EventColumnSchema schema)
     {
-        Schema = schema;
+        (Schema, Type) = (schema, schema.Type);
         _width = schema.Type == EventColumnType.Varchar ? 8 : schema.Width;
         _values = [];
     }
@@ -36,7 +36,7 @@ public sealed class EventColumn
     public string Name => Schema.Name;
 
     /// <summary>The type.</summary>
-    public EventColumnType Type => Schema.Type;
+    public EventColumnType Type { get; }
 
     /// <summary>How many values there are, nulls among them.</summary>
     public int Count { get; private set; }
@@ -111,10 +111,19 @@ public sealed class EventColumn
     /// <exception cref="ArgumentException">The bytes are not UTF-8. Nothing was added.</exception>
     public void Append(ReadOnlySpan<byte> utf8)
     {
+        if (!TryAppend(utf8))
+        {
+            throw new ArgumentException($"A value in column {Name} is not valid UTF-8.", nameof(utf8));
+        }
+    }
+
+    /// <summary>Adds a text, unless it is not UTF-8.</summary>
+    internal bool TryAppend(ReadOnlySpan<byte> utf8)
+    {
         Expect(Type == EventColumnType.Varchar, "a string");
         if (!Utf8.IsValid(utf8))
         {
-            throw new ArgumentException($"A value in column {Name} is not valid UTF-8.", nameof(utf8));
+            return false;
         }
 
         if (_text.Length - _textLength < utf8.Length)
@@ -125,6 +134,7 @@ public sealed class EventColumn
         utf8.CopyTo(_text.AsSpan(_textLength));
         Put(NextValid(), ((long)utf8.Length << 32) | (uint)_textLength);
         _textLength += utf8.Length;
+        return true;
     }
 
     /// <summary>Takes all values away; the buffers stay for the next batch.</summary>
@@ -181,19 +191,22 @@ public sealed class EventColumn
 
     private void Put<T>(int offset, T value) where T : unmanaged => Unsafe.WriteUnaligned(ref _values[offset], value);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int NextValid() => Next() * _width;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private int Next()
     {
-        if (Count == _capacity)
-        {
-            _capacity = Math.Max(1024, checked(_capacity * 2));
-            Grow(ref _values, _capacity * _width);
-            Array.Resize(ref _validity, (_capacity + 63) >> 6);
-            if (_hasNulls) _validity.AsSpan((Count + 63) >> 6).Fill(ulong.MaxValue);
-        }
-
+        if (Count == _capacity) GrowValues();
         return Count++;
+    }
+
+    private void GrowValues()
+    {
+        _capacity = Math.Max(1024, checked(_capacity * 2));
+        Grow(ref _values, _capacity * _width);
+        Array.Resize(ref _validity, (_capacity + 63) >> 6);
+        if (_hasNulls) _validity.AsSpan((Count + 63) >> 6).Fill(ulong.MaxValue);
     }
 
     private static void Grow(ref byte[] buffer, int least)

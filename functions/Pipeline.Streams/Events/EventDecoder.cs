@@ -6,12 +6,14 @@ namespace Pipeline.Streams;
 internal abstract class EventDecoder
 {
     private readonly int _timeColumn;
+    private readonly int _columnCount;
 
     /// <summary>Makes the part that all formats share.</summary>
     protected EventDecoder(IReadOnlyList<EventColumnSchema> schema, int timeColumn)
     {
         Schema = schema;
         _timeColumn = timeColumn;
+        _columnCount = schema.Count;
     }
 
     /// <summary>The columns, in the batch's order.</summary>
@@ -57,16 +59,23 @@ internal abstract class EventDecoder
         if (Read(body, batch) is { } reason)
             return reason;
         // By index: an enumerator would be made for each event.
-        for (var i = 0; i < Schema.Count; i++)
+        for (var i = 0; i < _columnCount; i++)
         {
-            if (batch.Columns[i].Count == batch.Count)
-                batch.Columns[i].AppendNull();
+            if (batch.Column(i).Count == batch.Count)
+                batch.Column(i).AppendNull();
         }
         return null;
     }
 
     /// <summary>Appends the values that the event has.</summary>
     protected abstract string? Read(ReadOnlySpan<byte> body, EventBatch batch);
+
+    /// <summary>Forgets the values that were appended for the current event.</summary>
+    protected void Restart(EventBatch batch)
+    {
+        EventTime = null;
+        batch.Discard();
+    }
 
     /// <summary>Reads a time as a text, which may hold a number.</summary>
     protected static bool TryTime(ReadOnlySpan<byte> text, out long micros, out EpochUnit? unit)

@@ -1,7 +1,7 @@
 using System.Buffers.Text;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using System.Text.Unicode;
 
 namespace Pipeline.Streams;
 
@@ -13,17 +13,57 @@ internal sealed class JsonEventDecoder : EventDecoder
     private static readonly JsonReaderState s_severalValues =
         new(new JsonReaderOptions { AllowMultipleValues = true, MaxDepth = Nesting.MaxDepth });
 
+    // Where events differ in layout, learning one is rare enough to cost nothing.
+    private const int MaxMissesBetweenLayouts = 1_024;
+
     private readonly JsonFieldTree _fields;
 
     // Columns whose value comes from a field in another case: it counts unless the event has the column's own field, too.
     private readonly HashSet<int> _inOtherCase = [];
     private byte[] _unescaped = new byte[256];
+    private JsonLayout? _layout;
+    private int _misses;
+    private int _missesToLearn = 1;
 
     public JsonEventDecoder(IReadOnlyList<EventColumnSchema> schema, int timeColumn, IReadOnlyList<IReadOnlyList<string>> paths)
         : base(schema, timeColumn) => _fields = JsonFieldTree.Of(paths);
 
     /// <inheritdoc/>
     protected override string? Read(ReadOnlySpan<byte> body, EventBatch batch)
+    {
+        if (_layout is { } layout)
+        {
+            if (TryRead(layout, body, batch))
+                return null;
+            Restart(batch);
+        }
+        var reason = Parse(body, batch);
+        if (reason is null && ++_misses >= _missesToLearn)
+            (_layout, _misses, _missesToLearn) = (JsonLayout.Of(body, _fields), 0, Math.Min(2 * _missesToLearn, MaxMissesBetweenLayouts));
+        return reason;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private bool TryRead(JsonLayout layout, ReadOnlySpan<byte> rest, EventBatch batch)
+    {
+        foreach (var (before, columns) in layout.Slots)
+        {
+            if (!rest.StartsWith(before))
+                return false;
+            rest = rest[before.Length..];
+            var token = JsonLayout.ReadScalar(ref rest, out var value);
+            if (token == JsonTokenType.None)
+                return false;
+            foreach (var column in columns)
+            {
+                if (!TryAppend(token, value, column, batch.Column(column)))
+                    return false;
+            }
+        }
+        return rest.SequenceEqual(layout.End);
+    }
+
+    private string? Parse(ReadOnlySpan<byte> body, EventBatch batch)
     {
         _inOtherCase.Clear();
         var reader = new Utf8JsonReader(body, isFinalBlock: true, s_severalValues);
@@ -90,9 +130,7 @@ internal sealed class JsonEventDecoder : EventDecoder
             }
             if (!isExact)
                 _inOtherCase.Add(column);
-            if (reader.TokenType == JsonTokenType.Null)
-                values.AppendNull();
-            else if (!TryAppend(ref reader, body, column, values))
+            if (!TryAppend(ref reader, body, column, values))
                 return WrongType(values.Schema, Kind(reader.TokenType) + Shown(ref reader));
         }
         return null;
@@ -101,74 +139,64 @@ internal sealed class JsonEventDecoder : EventDecoder
     private bool TryAppend(ref Utf8JsonReader reader, ReadOnlySpan<byte> body, int column, EventColumn values)
     {
         var token = reader.TokenType;
+        if (values.Type == EventColumnType.Varchar && token is JsonTokenType.StartObject or JsonTokenType.StartArray)
+        {
+            var ahead = reader;
+            ahead.Skip();
+            return values.TryAppend(body[(int)reader.TokenStartIndex..(int)ahead.BytesConsumed]);
+        }
+        if (values.Type != EventColumnType.Varchar || !reader.ValueIsEscaped)
+            return TryAppend(token, reader.ValueSpan, column, values);
+        if (_unescaped.Length < reader.ValueSpan.Length)
+            _unescaped = new byte[reader.ValueSpan.Length * 2];
+        try
+        {
+            return values.TryAppend(_unescaped.AsSpan(0, reader.CopyString(_unescaped)));
+        }
+        catch (InvalidOperationException)
+        {
+            return false; // half of a surrogate pair
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private bool TryAppend(JsonTokenType token, ReadOnlySpan<byte> value, int column, EventColumn values)
+    {
+        if (token == JsonTokenType.Null)
+        {
+            values.AppendNull();
+            return true;
+        }
+        var isNumeric = token is JsonTokenType.Number or JsonTokenType.String;
         switch (values.Type)
         {
-            case EventColumnType.BigInt when token is JsonTokenType.Number or JsonTokenType.String && EventValues.TryWhole(reader.ValueSpan, out var whole):
+            case EventColumnType.BigInt when isNumeric && EventValues.TryWhole(value, out var whole):
                 values.Append(whole);
                 return true;
-            case EventColumnType.Double when token is JsonTokenType.Number or JsonTokenType.String
-                && Utf8Parser.TryParse(reader.ValueSpan, out double number, out var read) && read == reader.ValueSpan.Length && double.IsFinite(number):
+            case EventColumnType.Double when isNumeric
+                && Utf8Parser.TryParse(value, out double number, out var read) && read == value.Length && double.IsFinite(number):
                 values.Append(number);
                 return true;
             case EventColumnType.Boolean when token is JsonTokenType.True or JsonTokenType.False:
                 values.Append(token == JsonTokenType.True);
                 return true;
-            case EventColumnType.Decimal when token is JsonTokenType.Number or JsonTokenType.String && !reader.ValueIsEscaped
-                && EventValues.TryDecimal(reader.ValueSpan, values.Schema, out var unscaled):
+            case EventColumnType.Decimal when isNumeric && EventValues.TryDecimal(value, values.Schema, out var unscaled):
                 values.Append(unscaled);
                 return true;
-            case EventColumnType.Date when token == JsonTokenType.String && EventValues.TryDate(reader.ValueSpan, out var days):
+            case EventColumnType.Date when token == JsonTokenType.String && EventValues.TryDate(value, out var days):
                 values.Append(days);
                 return true;
-            case EventColumnType.Timestamp when TryTime(ref reader, out var micros, out var unit):
+            case EventColumnType.Timestamp when token == JsonTokenType.String && TryTime(value, out var micros, out var unit):
                 AppendTime(values, column, micros, unit);
                 return true;
-            case EventColumnType.Varchar when token == JsonTokenType.String:
-                return TryAppendText(ref reader, values);
-            case EventColumnType.Varchar:
-                var ahead = reader;
-                ahead.Skip();
-                var json = body[(int)reader.TokenStartIndex..(int)ahead.BytesConsumed];
-                if (!Utf8.IsValid(json))
-                    return false;
-                values.Append(json);
+            case EventColumnType.Timestamp when token == JsonTokenType.Number && EpochTime.TryRead(value, out var micros, out var unit):
+                AppendTime(values, column, micros, unit);
                 return true;
+            case EventColumnType.Varchar:
+                return values.TryAppend(value);
             default:
                 return false;
         }
-    }
-
-    private static bool TryTime(ref Utf8JsonReader reader, out long micros, out EpochUnit? unit)
-    {
-        (micros, unit) = (0, null);
-        if (reader.TokenType == JsonTokenType.String)
-            return TryTime(reader.ValueSpan, out micros, out unit);
-        if (reader.TokenType != JsonTokenType.Number || !EpochTime.TryRead(reader.ValueSpan, out micros, out var known))
-            return false;
-        unit = known;
-        return true;
-    }
-
-    private bool TryAppendText(ref Utf8JsonReader reader, EventColumn values)
-    {
-        var text = reader.ValueSpan;
-        if (reader.ValueIsEscaped)
-        {
-            if (_unescaped.Length < text.Length)
-                _unescaped = new byte[text.Length * 2];
-            try
-            {
-                text = _unescaped.AsSpan(0, reader.CopyString(_unescaped));
-            }
-            catch (InvalidOperationException)
-            {
-                return false; // half of a surrogate pair
-            }
-        }
-        if (!Utf8.IsValid(text))
-            return false;
-        values.Append(text);
-        return true;
     }
 
     private static string Shown(ref Utf8JsonReader reader) =>

@@ -8,29 +8,15 @@ namespace Pipeline.Streams;
 /// </summary>
 /// <param name="session">The partition's state.</param>
 /// <param name="services">What all workers share.</param>
-/// <param name="flushLater">Has <see cref="FlushAsync"/> called after <see cref="StepInterval"/>.</param>
+/// <param name="flushLater">Has <see cref="FlushAsync"/> called after <see cref="CommitPace.MinStepInterval"/>.</param>
 /// <param name="throwIfInterrupted">Called between the batches that are read from the log.</param>
 /// <param name="catchUpLater">Has <see cref="CatchUpAsync(CancellationToken)"/> called in the background.</param>
 internal sealed partial class InputProcessor(
     PartitionSession session, WorkerServices services, Action flushLater, Action throwIfInterrupted, Action catchUpLater) : IPartitionProcessor
 {
-    /// <summary>How long events may wait for the query.</summary>
-    public static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(50);
-
     // More at a time costs memory, and all of it again should the commit fail.
     private const int MaxEventsAtOnce = 131_072;
     private const long MaxBytesAtOnce = 64L << 20;
-
-    // A query over many events costs little more than over few, and so does a commit. So the query runs where a window ends, or at intervals. A
-    // commit follows where it has output, or at longer intervals: after a crash, uncommitted events are read from the log again.
-    private const int MaxUncommitted = 200_000;
-    private static readonly TimeSpan CommitInterval = TimeSpan.FromMilliseconds(250);
-
-    // Behind the hub, throughput matters more than latency: commits are rarer, and windows close only for a commit.
-    private const int MaxUncommittedInBacklog = 500_000;
-    private const int MinBacklogDelivery = 1_000;
-    private static readonly TimeSpan BacklogCommitInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MinBacklogAge = TimeSpan.FromMilliseconds(250);
 
     // A delivery or a tick serves other streams too, so it leaves longer backlogs to the background.
     private const int MaxEventsInCall = 50_000;
@@ -45,10 +31,9 @@ internal sealed partial class InputProcessor(
 
     private readonly EventPseudonyms? _pseudonyms = EventPseudonyms.Of(session.Spec);
 
-    private long _committedAt;
-    private long _steppedAt;
+    private readonly CommitPace _pace = new(session, services.Time);
+
     private long _bytes;
-    private long? _backlogAt;
     private DateTimeOffset _arrivedAt = session.State.LastArrival;
 
     // Rows of events, and partial rows for the shuffle, are wanted at once; windows when they end.
@@ -56,7 +41,7 @@ internal sealed partial class InputProcessor(
 
     private bool IsFull => _intake.Batch.Count >= MaxEventsAtOnce || _bytes >= MaxBytesAtOnce;
 
-    private bool IsWaiting => _intake.Batch.Count > 0 || ((GivesAtOnce || _backlogAt is not null) && _intake.IsDirty);
+    private bool IsWaiting => _intake.Batch.Count > 0 || ((GivesAtOnce || _pace.IsBacklog) && _intake.IsDirty);
 
     /// <summary>Takes events as the hub's trigger delivers them, in order. Known ones are skipped; missing ones before them are read from the
     /// log first.</summary>
@@ -64,12 +49,11 @@ internal sealed partial class InputProcessor(
     {
         if (events.Count == 0 || !await CatchUpAsync(events[0], cancellationToken))
             return;
-        var isBacklog = events.Count >= MinBacklogDelivery && services.Time.GetUtcNow() - Micros.ToTime(events[^1].Enqueued) >= MinBacklogAge;
-        await TakeAsync(events, isBacklog, cancellationToken);
+        await TakeAsync(events, _pace.IsBehind(events), cancellationToken);
         if (!_intake.IsDirty)
             return;
         var endsWindow = EndsWindow();
-        if (session.State.Commit == 0 || (!isBacklog && (services.Time.GetElapsedTime(_steppedAt) >= StepInterval || endsWindow)))
+        if (session.State.Commit == 0 || (!_pace.IsBacklog && (_pace.IsStepDue || endsWindow)))
             await StepAsync(mustCommit: endsWindow && _stream.Compiled.IsShuffled, cancellationToken);
         if (IsWaiting)
             flushLater();
@@ -78,15 +62,15 @@ internal sealed partial class InputProcessor(
     /// <summary>Reads all that the log has beyond the state.</summary>
     public Task CatchUpAsync(CancellationToken cancellationToken) => CatchUpAsync(long.MaxValue, cancellationToken);
 
-    /// <summary>Processes the events that still wait for the query, unless a backlog is still arriving.</summary>
+    /// <summary>Processes the events that still wait for the query, unless more are expected.</summary>
     public Task FlushAsync(CancellationToken cancellationToken)
     {
-        if (_backlogAt is { } at && services.Time.GetElapsedTime(at) < StepInterval && IsWaiting && !IsCommitDue())
+        if (IsWaiting && _pace.ExpectsMore(_intake.Uncommitted))
         {
             flushLater();
             return Task.CompletedTask;
         }
-        return IsWaiting ? StepAsync(mustCommit: GivesAtOnce || _backlogAt is not null, cancellationToken) : Task.CompletedTask;
+        return IsWaiting ? StepAsync(mustCommit: GivesAtOnce || _pace.IsBacklog, cancellationToken) : Task.CompletedTask;
     }
 
     /// <inheritdoc/>
@@ -142,7 +126,7 @@ internal sealed partial class InputProcessor(
             events = _pseudonyms.Replace(events, await services.Keys.GetAsync(cancellationToken));
         session.Times?.Read(events);
         _arrivedAt = services.Time.GetUtcNow();
-        _backlogAt = isBacklog ? services.Time.GetTimestamp() : null;
+        _pace.Took(isBacklog);
         for (var i = 0; i < events.Count; i++)
         {
             var one = events[i];
@@ -156,10 +140,17 @@ internal sealed partial class InputProcessor(
     }
 
     // Sessions and sliding windows may end at any time: they wait for the next step. So do windows of the past where a step sends a message to
-    // every partition of the shuffle, as nobody waits for them.
-    private bool EndsWindow() => _stream.Query.Window is { Slide: > 0 } window && _intake.Watermark is { } watermark && (_stream.Compiled.IsShuffled
-        ? window.Slide >= 2 * Micros.Of(StepInterval) && Micros.Of(services.Time.GetUtcNow()) - watermark < window.Slide && window.EndsBetween(session.State.Watermark ?? long.MinValue, watermark)
-        : window.EndsBetween(session.Task.ClosedTo, watermark));
+    // every partition of the shuffle or the rate is high, as nobody waits for them.
+    private bool EndsWindow()
+    {
+        if (_stream.Query.Window is not { Slide: > 0 } window || _intake.Watermark is not { } watermark)
+            return false;
+        var isCurrent = Micros.Of(services.Time.GetUtcNow()) - watermark < window.Slide;
+        return _stream.Compiled.IsShuffled
+            ? isCurrent && window.Slide >= 2 * Micros.Of(CommitPace.MinStepInterval)
+                && window.EndsBetween(session.State.Watermark ?? long.MinValue, watermark)
+            : (isCurrent || !_pace.IsStretched) && window.EndsBetween(session.Task.ClosedTo, watermark);
+    }
 
     /// <summary>Applies the query to the events that were taken, and commits where there is a reason.</summary>
     private async Task StepAsync(bool mustCommit, CancellationToken cancellationToken)
@@ -175,7 +166,7 @@ internal sealed partial class InputProcessor(
             if (session.RejectsNewKeys)
                 _intake.CountDropped(session.Task.RejectNewKeys(mark));
         }
-        _steppedAt = services.Time.GetTimestamp();
+        _pace.Stepped();
         _bytes = 0;
         if (!mustCommit && CanDefer())
         {
@@ -203,17 +194,9 @@ internal sealed partial class InputProcessor(
 
     // The rows of a query without windows are written by each step, and are not worth merging.
     private bool CanDefer() =>
-        _backlogAt is not null && (_stream.Query.IsWindowed || _sender is not null) && _intake.Poison.Count == 0 && !IsCommitDue();
+        _pace.IsBacklog && (_stream.Query.IsWindowed || _sender is not null) && _intake.Poison.Count == 0 && !IsCommitDue();
 
-    private bool IsCommitDue()
-    {
-        // The limit of the state is checked at commits.
-        var (maxEvents, interval) = _backlogAt is null
-            ? (MaxUncommitted, GivesAtOnce ? StepInterval : CommitInterval)
-            : (Math.Min(MaxUncommittedInBacklog, _stream.Spec.State.MaxKeys / 10), BacklogCommitInterval);
-        return session.State.Commit == 0 || _intake.Uncommitted >= maxEvents || _sender?.Bytes >= MaxBytesAtOnce / 2
-            || services.Time.GetElapsedTime(_committedAt) >= interval;
-    }
+    private bool IsCommitDue() => _pace.IsCommitDue(_intake.Uncommitted, GivesAtOnce) || _sender?.Bytes >= MaxBytesAtOnce / 2;
 
     private Task CommitIntakeAsync(bool idle, CancellationToken cancellationToken)
     {
@@ -231,7 +214,7 @@ internal sealed partial class InputProcessor(
             Idle = idle,
         };
         _intake.Clear();
-        _committedAt = services.Time.GetTimestamp();
+        _pace.Committed();
         return session.CommitAsync(position, cancellationToken);
     }
 

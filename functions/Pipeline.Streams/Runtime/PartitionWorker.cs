@@ -332,7 +332,7 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
 
         async Task FlushAsync()
         {
-            await Task.Delay(InputProcessor.StepInterval, services.Time);
+            await Task.Delay(CommitPace.MinStepInterval, services.Time);
             Volatile.Write(ref _flushing, 0);
             try
             {

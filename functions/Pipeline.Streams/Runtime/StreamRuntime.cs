@@ -15,6 +15,8 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     private readonly StreamCatalog _catalog;
     private readonly WorkerServices _services;
     private readonly ILogger _logger;
+    private readonly SemaphoreSlim _ticking = new(1, 1);
+    private bool _isDisposed;
 
     // Without leases, this process must be the only one.
     internal StreamRuntime(StreamCatalog catalog, WorkerServices services, PartitionLeases? leases)
@@ -68,6 +70,41 @@ public sealed partial class StreamRuntime : IAsyncDisposable
             await Scheduler.AdoptOrphansAsync(stream => PlacesAsync(stream, cancellationToken), cancellationToken);
             return;
         }
+        await _ticking.WaitAsync(cancellationToken);
+        try
+        {
+            if (!_isDisposed)
+                await TickAllAsync(cancellationToken);
+        }
+        finally
+        {
+            _ticking.Release();
+        }
+    }
+
+    /// <summary>In a single process, starts a stream that was just applied, resumed or rewound, without waiting for the timer.</summary>
+    internal void TickSoon()
+    {
+        if (Scheduler is not null || _ticking.CurrentCount == 0)
+            return;
+        using (ExecutionContext.SuppressFlow())
+            _ = Task.Run(TickOnceAsync);
+
+        async Task TickOnceAsync()
+        {
+            try
+            {
+                await TickAsync(CancellationToken.None);
+            }
+            catch (Exception e)
+            {
+                _logger.LogDebug(e, "Streams will start with the timer's next tick");
+            }
+        }
+    }
+
+    private async Task TickAllAsync(CancellationToken cancellationToken)
+    {
         var running = (await _catalog.StreamsAsync(cancellationToken)).Where(s => s.Definition.Status == StreamStatus.Running).ToList();
         await RetireAsync(running);
         var due = new List<(ActiveStream Stream, StreamPlace Place, bool IsWarm, bool IsFirst)>();
@@ -140,6 +177,9 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     {
         if (Scheduler is not null)
             await Scheduler.DisposeAsync();
+        await _ticking.WaitAsync();
+        _isDisposed = true;
+        _ticking.Release();
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelTicks };
         await Parallel.ForEachAsync(Workers.All, options, async (worker, _) => await Workers.RemoveAsync(worker));
     }

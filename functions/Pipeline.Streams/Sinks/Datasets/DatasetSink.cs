@@ -239,10 +239,11 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
         {
             session.AddTable(new TableSchema(Table, ParquetCarrier.WithStoredNames(columns)), files);
             session.Confine(byColumn ? target + Path.DirectorySeparatorChar : target);
+            var values = string.Join(", ", ParquetCarrier.WithStoredNames(columns).Select(ValueOf));
             written = byColumn
-                ? await session.WriteAsync($"SELECT *, strftime({SqlText.Name(spec.TimeColumn!)}, {SqlText.Literal(spec.By!.SqlFormat)}) FROM {Table}",
-                    [.. stored, new ColumnSchema(FolderColumn, "VARCHAR")], target, Compression, [FolderColumn], cancellationToken)
-                : await session.WriteAsync($"SELECT * FROM {Table}", stored, target, Compression, [], cancellationToken);
+                ? await session.WriteAsync($"SELECT {values}, strftime({SqlText.Name(spec.TimeColumn!)}, {SqlText.Literal(spec.By!.SqlFormat)}) FROM {Table}",
+                    [.. stored, new ColumnSchema(FolderColumn, "VARCHAR")], target, Compression, [FolderColumn], cancellationToken, favorsSpeed: true)
+                : await session.WriteAsync($"SELECT {values} FROM {Table}", stored, target, Compression, [], cancellationToken, favorsSpeed: true);
         }
 
         var added = new List<DeltaAdd>();
@@ -259,6 +260,11 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
 
         return added;
     }
+
+    // A table stores timestamps with a time zone. The plain cast goes through ICU's calendar, even for UTC.
+    private static string ValueOf(ColumnSchema column) => SqlText.Name(column.Name) is var name && column.Type == "TIMESTAMP"
+        ? $"CASE WHEN isfinite({name}) THEN make_timestamptz(epoch_us({name})) ELSE CAST({name} AS TIMESTAMPTZ) END"
+        : name;
 
     private string Compression => spec.Compression ?? DatasetSinkSpec.UsualCompression;
 
