@@ -70,7 +70,8 @@ internal sealed class EventHubsEndpoint : IAsyncDisposable
             var tokens = new SharedAccessTokens(EventHubsKey.Name, key, options.TimeProvider);
             server = Listen(options.Port, options.PreferredPort, port =>
                 AmqpServer.Start(port, options.Address, store.Hubs, tokens, options.TimeProvider, options.Logger));
-            var kafka = Listen(options.KafkaPort, options.PreferredKafkaPort, port => KafkaServer.Start(port, store, key, options.TimeProvider, options.Logger));
+            var kafka = Listen(options.KafkaPort, options.PreferredKafkaPort, port =>
+                KafkaServer.Start(port, store, key, options.TimeProvider, options.Logger));
             return new EventHubsEndpoint(id, store, claim, server, kafka, key);
         }
         catch

@@ -24,7 +24,8 @@ internal static class StreamEngineServices
                 provider.GetService<IHubNamespace>()))
             .AddSingleton<SourceSetup>()
             .AddSingleton(provider => new HubService(
-                provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<IPartitionLog>(), provider.GetRequiredService<DefinitionStore>(),
+                provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<IPartitionLog>(),
+                provider.GetRequiredService<DefinitionStore>(),
                 provider.GetRequiredService<IEventHubSender>(), provider.GetService<IHubNamespace>()))
             .AddSingleton<IShuffleChannel, ShuffleChannel>()
             .AddSingleton<DefinitionStore>()
@@ -50,7 +51,8 @@ internal static class StreamEngineServices
                 provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<StreamCompiler>(), provider.GetRequiredService<StreamCatalog>(),
                 provider.GetRequiredService<StateStore>(), provider.GetRequiredService<SinkStates>(), provider.GetRequiredService<IPartitionLog>(),
                 provider.GetRequiredService<IShuffleChannel>(), provider.GetRequiredService<GenerationEnd>(), provider.GetRequiredService<StreamChanges>(), provider.GetRequiredService<StreamRuntime>(),
-                provider.GetRequiredService<Quarantine>(), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<SourceSetup>()))
+                provider.GetRequiredService<Quarantine>(), provider.GetRequiredService<TimeProvider>(),
+                provider.GetRequiredService<SourceSetup>()))
             .AddSingleton(provider => new LiveQueries(
                 provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<IPartitionLog>(),
                 provider.GetRequiredService<PseudonymKeys>(), provider.GetRequiredService<TimeProvider>())

@@ -94,7 +94,8 @@ public sealed class StreamFunctions
         string name,
         CancellationToken cancellationToken) =>
         StartAsync(name, async () =>
-            await _streams.RewindAsync(name, await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), cancellationToken));
+            await _streams.RewindAsync(name, await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken),
+                cancellationToken));
 
     /// <summary>Emits all open windows of a stream, as if its input had ended. Events that arrive later correct them.</summary>
     [Function("FlushStream")]

@@ -43,7 +43,8 @@ public sealed class StreamService
         await using var made = await _compiler.CompileAsync(name, document, null, cancellationToken);
         var newHubs = await _sources.PrepareAsync(made, isTrial, cancellationToken);
         var compiled = made.GathersEvents && !(isTrial && newHubs.Count > 0)
-            && (await HubPartition.AllAsync(_log, made.Spec.Sources.Select(s => s.Hub), cancellationToken)).Count == 1 ? made with { GathersEvents = false } : made;
+            && (await HubPartition.AllAsync(_log, made.Spec.Sources.Select(s => s.Hub), cancellationToken)).Count == 1
+                ? made with { GathersEvents = false } : made;
         var now = _time.GetUtcNow();
         var found = await _definitions.FindAsync(name, cancellationToken);
         var active = found is null ? null : await CurrentAsync(found.Value.Definition, cancellationToken);
@@ -199,7 +200,8 @@ public sealed class StreamService
             alarms.AddRange(state.Alarms);
             if (state.KeySample is { } sample) samples.Add((place.Partition, sample));
         }
-        foreach (var partition in (await InputsAsync(definition, alarms, cancellationToken)).Where(p => !places.Any(place => place.Stage == StreamStage.Input && place.Partition == p)))
+        foreach (var partition in (await InputsAsync(definition, alarms, cancellationToken))
+            .Where(p => !places.Any(place => place.Stage == StreamStage.Input && place.Partition == p)))
         {
             // It has not begun, but events may wait for it.
             var state = new PartitionState();
@@ -269,7 +271,8 @@ public sealed class StreamService
         state.Counters, state.Keys, state.Bytes, state.Outbox.Count, state.Commit, state.CommittedAt, state.TimeUnit,
         place.Stage == StreamStage.Input && HubPartition.Of(place.Partition).Source is > 0 and var source ? definition.Hubs[source] : null);
 
-    private async Task<IEnumerable<int>> InputsAsync(StreamDefinition definition, List<StreamAlarm> alarms, CancellationToken cancellationToken)
+    private async Task<IEnumerable<int>> InputsAsync(StreamDefinition definition, List<StreamAlarm> alarms,
+        CancellationToken cancellationToken)
     {
         try
         {

@@ -112,7 +112,9 @@ internal sealed class PartitionLog : IDisposable
     /// <exception cref="PositionUnknownException">The position is behind the end of the log.</exception>
     public PartitionReader OpenReader(LogPosition position) => new(this, Find(position), _options.ReadBytes);
 
-    /// <summary>A reader of a backlog, which takes up to <paramref name="maxBytes"/> and about <paramref name="maxEvents"/> at once.</summary>
+    /// <summary>
+    /// A reader of a backlog, which takes up to <paramref name="maxBytes"/> and about <paramref name="maxEvents"/> at once.
+    /// </summary>
     public PartitionReader OpenReader(LogPosition position, int maxBytes, int maxEvents)
     {
         var cursor = Find(position);

@@ -41,7 +41,8 @@ internal sealed class LocalHubs(Func<EventHubsEndpoint?> endpoint, IConfiguratio
             {
                 var stored = reader.ReadAvailable();
                 if (stored.Count == 0 || stored[0].SequenceNumber != next)
-                    throw new EventHubException($"The event hub '{hub.Name}' deleted events of partition {partition} while they were read.");
+                    throw new EventHubException(
+                        $"The event hub '{hub.Name}' deleted events of partition {partition} while they were read.");
                 batch.Clear();
                 for (var i = 0; i < stored.Count && next + i <= last; i++)
                 {

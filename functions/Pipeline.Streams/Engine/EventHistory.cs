@@ -143,11 +143,13 @@ internal sealed class EventHistory : IDisposable
     private IEnumerable<ColumnSchema> Columns(int table) => _plan.Tables[table].Events.Schema.Columns.Append(new ColumnSchema(HistoryPlan.Batch, "BIGINT"));
 
     private string IsRecent(RememberedEvents table) =>
-        $"{SqlText.Name(table.Events.TimeColumn)} >= make_timestamp({SqlText.Number(_horizon)}) - to_microseconds({SqlText.Number(table.Keep)})";
+        $"{SqlText.Name(table.Events.TimeColumn)} >= make_timestamp({SqlText.Number(_horizon)}) "
+        + $"- to_microseconds({SqlText.Number(table.Keep)})";
 
     // In a backlog, most events expire before the next commit, and are never written.
     private IEnumerable<string> FileSql(string condition) => _plan.Tables.Select((table, i) =>
-        $"SELECT {string.Join(", ", Columns(i).Select(c => $"{SqlText.Name(c.Name)} AS {SqlText.Name(FileName(i, c.Name))}"))} FROM {HistoryPlan.TableName(i)} WHERE {condition}"
+        $"SELECT {string.Join(", ", Columns(i).Select(c => $"{SqlText.Name(c.Name)} AS {SqlText.Name(FileName(i, c.Name))}"))} "
+        + $"FROM {HistoryPlan.TableName(i)} WHERE {condition}"
         + (table.KeptSql is null && _horizon > -Farthest ? $" AND {IsRecent(table)}" : ""));
 
     private void GiveOut(long horizon, CancellationToken cancellationToken)

@@ -13,7 +13,9 @@ internal static class ShuffleHash
         _ => Hash(plan.Shuffled(plan.Keys).Select(k => Text(plan.StateColumns.First(c => c.Name == k))), partitions),
     };
 
-    /// <summary>The partition of some strings. It equals <c>md5_number_lower</c>, a slow macro that goes through a string of bits.</summary>
+    /// <summary>
+    /// The partition of some strings. It equals <c>md5_number_lower</c>, a slow macro that goes through a string of bits.
+    /// </summary>
     internal static string Hash(IEnumerable<string> texts, int partitions) =>
         $"CAST(CAST(md5_number(concat_ws('|', {string.Join(", ", texts)})) >> 64 AS UBIGINT) % {SqlText.Number(partitions)} AS INTEGER)";
 

@@ -38,7 +38,8 @@ internal sealed class ShuffleWriter : IDisposable
         if (_fill?.Hash != hash)
         {
             _fill?.Statement.Dispose();
-            _fill = (hash, _session.Prepare($"INSERT INTO {Table} SELECT {_columns}, {hash} FROM {WindowSql.State} ORDER BY {WindowSql.Batch}"));
+            _fill = (hash,
+                _session.Prepare($"INSERT INTO {Table} SELECT {_columns}, {hash} FROM {WindowSql.State} ORDER BY {WindowSql.Batch}"));
         }
 
         _fill.Value.Statement.Run(cancellationToken);

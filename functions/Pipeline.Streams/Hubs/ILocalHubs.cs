@@ -7,7 +7,9 @@ internal interface ILocalHubs
     ILocalHub? Find(string name);
 }
 
-/// <summary>A hub in this process. Its members mean what those of <see cref="IPartitionLog"/> and <see cref="IShuffleChannel"/> do.</summary>
+/// <summary>
+/// A hub in this process. Its members mean what those of <see cref="IPartitionLog"/> and <see cref="IShuffleChannel"/> do.
+/// </summary>
 internal interface ILocalHub
 {
     /// <summary>The number of partitions.</summary>

@@ -39,7 +39,8 @@ internal sealed class HubTail(IPartitionLog log, TimeProvider time)
     {
         for (var began = time.GetTimestamp(); ; await Task.Delay(s_interval, time, cancellationToken))
         {
-            var events = await Task.WhenAll(Enumerable.Range(0, next.Length).Select(partition => ReadAsync(hub, partition, next, Share(most, next.Length), cancellationToken)));
+            var events = await Task.WhenAll(Enumerable.Range(0, next.Length)
+                .Select(partition => ReadAsync(hub, partition, next, Share(most, next.Length), cancellationToken)));
             if (!waits || Array.Exists(events, e => e.Count > 0) || time.GetElapsedTime(began) >= s_patience)
                 return [.. events.SelectMany(e => e).OrderBy(e => e.Enqueued)];
         }

@@ -38,7 +38,8 @@ public sealed class LiveQueries
     internal async Task<JobResult> ReadAsync(LiveQuery query, string? token, int top, CancellationToken cancellationToken)
     {
         var applied = await FindAsync(query.Source, cancellationToken);
-        var hub = applied?.Hub ?? HubService.NamesOf(_hubs, Local).FirstOrDefault(h => Same(h, query.Source)) ?? throw await UnknownAsync(query.Source, cancellationToken);
+        var hub = applied?.Hub ?? HubService.NamesOf(_hubs, Local).FirstOrDefault(h => Same(h, query.Source))
+            ?? throw await UnknownAsync(query.Source, cancellationToken);
         var place = token is null ? new Place(await _tail.BeginAsync(hub, top, cancellationToken), query.Limit, null) : Place.Read(token);
         var events = await _tail.ReadAsync(hub, place.Next, top, waits: token is not null, cancellationToken);
         if (events.Count == 0) return new JobResult([], [], 0, [], place.ToString());

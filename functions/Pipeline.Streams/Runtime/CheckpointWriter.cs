@@ -67,7 +67,8 @@ internal sealed partial class CheckpointWriter(StreamPlace place, StreamTask tas
         var token = _disposed.Token;
         if (NeedsSnapshot(state))
         {
-            Start([.. state.RowFiles()], isSnapshot: true, () => services.Compactor.SnapshotAsync(place, state, task.Query, options, token));
+            Start([.. state.RowFiles()], isSnapshot: true, () =>
+                services.Compactor.SnapshotAsync(place, state, task.Query, options, token));
         }
         else if (LatestTier(state.Deltas) is { Count: > 1 } deltas)
         {

@@ -12,7 +12,8 @@ namespace Pipeline.Streams;
 /// <param name="throwIfInterrupted">Called between the batches that are read from the log.</param>
 /// <param name="catchUpLater">Has <see cref="CatchUpAsync(CancellationToken)"/> called in the background.</param>
 internal sealed partial class InputProcessor(
-    PartitionSession session, WorkerServices services, Action flushLater, Action throwIfInterrupted, Action catchUpLater) : IPartitionProcessor
+    PartitionSession session, WorkerServices services, Action flushLater, Action throwIfInterrupted, Action catchUpLater)
+    : IPartitionProcessor
 {
     // More at a time costs memory, and all of it again should the commit fail.
     private const int MaxEventsAtOnce = 131_072;
@@ -286,7 +287,8 @@ internal sealed partial class InputProcessor(
             catchUpLater();
             return CatchUp.Deferred;
         }
-        await foreach (var events in services.Log.ScanAsync(hub, partition, first, last, session.Spec.Properties.Count > 0, cancellationToken))
+        var withProperties = session.Spec.Properties.Count > 0;
+        await foreach (var events in services.Log.ScanAsync(hub, partition, first, last, withProperties, cancellationToken))
         {
             throwIfInterrupted();
             var isLast = events.Count > 0 && events[^1].SequenceNumber >= last;

@@ -372,7 +372,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
             catch (Exception e)
             {
                 var level = e is PartitionInterruptedException || IsRetired ? LogLevel.Debug : LogLevel.Warning;
-                services.Logger.Log(level, e, "{Place} of stream '{Stream}' could not catch up; retrying", place.Origin(0).Place, place.Stream);
+                services.Logger.Log(level, e, "{Place} of stream '{Stream}' could not catch up; retrying", place.Origin(0).Place,
+                    place.Stream);
             }
         }
 

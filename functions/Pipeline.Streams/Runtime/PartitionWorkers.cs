@@ -69,7 +69,8 @@ internal sealed class PartitionWorkers(StreamCatalog catalog, WorkerServices ser
     {
         if (_workers.Count <= MaxWarm)
             return;
-        foreach (var worker in All.Where(w => (leases is null || w.IsLoaded) && !w.IsCatchingUp).OrderByDescending(w => w.UsedAt).Skip(MaxWarm))
+        var warm = All.Where(w => (leases is null || w.IsLoaded) && !w.IsCatchingUp);
+        foreach (var worker in warm.OrderByDescending(w => w.UsedAt).Skip(MaxWarm))
             await (leases is null ? RemoveAsync(worker) : worker.UnloadAsync());
     }
 

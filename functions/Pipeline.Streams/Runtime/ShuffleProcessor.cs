@@ -214,7 +214,8 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private long Settled(long watermark) =>
         !session.Stream.Query.IsTotal ? SettledAt(watermark) : Watermark() is { } slowest ? SettledAt(slowest) : Never;
 
-    // A sender that is idle goes on where it stood: until then, windows that closed without it are kept to be corrected. So are all while it is expected.
+    // A sender that is idle goes on where it stood: until then, windows that closed without it are kept to be corrected. So are all while
+    // it is expected.
     private long SettledAt(long watermark) =>
         !HasRoomForEvents ? watermark
         : ExpectsIdle ? Never

@@ -6,7 +6,8 @@ using Pipeline.Storage;
 namespace Pipeline.Streams;
 
 /// <summary>Checks specs against all that they name, and makes of them what runs.</summary>
-internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, DatasetCatalog datasets, IRowScorers models, SourceSetup setup, IDataPolicy policy)
+internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, DatasetCatalog datasets, IRowScorers models, SourceSetup setup,
+    IDataPolicy policy)
 {
     private readonly List<IStreamSinkKind> _kinds = [.. kinds];
 

@@ -75,7 +75,9 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
         return await WriteAsync(NewPath(place, name, extension), content, cancellationToken);
     }
 
-    /// <summary>Writes rows for a partition of the shuffle, outside the sender's folder: they may wait there after it has moved on.</summary>
+    /// <summary>
+    /// Writes rows for a partition of the shuffle, outside the sender's folder: they may wait there after it has moved on.
+    /// </summary>
     public Task<StateBlob> HandOverAsync(StreamPlace place, long commit, int target, Stream content, CancellationToken cancellationToken) =>
         WriteAsync($"{HandoverPrefix(place, commit)}{target}-{Guid.NewGuid():N}.parquet", content, cancellationToken);
 

@@ -3,7 +3,9 @@ using Pipeline.Benchmarks.Measuring;
 
 namespace Pipeline.Benchmarks.Backlog;
 
-/// <summary>Streams from hub to dataset, beside Apache Flink on the same events. Both engines stay up for all runs, and take turns.</summary>
+/// <summary>
+/// Streams from hub to dataset, beside Apache Flink on the same events. Both engines stay up for all runs, and take turns.
+/// </summary>
 internal sealed class FlinkBenchmark : IBenchmark
 {
     public string Name => "flink";
@@ -72,7 +74,8 @@ internal sealed class FlinkBenchmark : IBenchmark
 
     private static Figures Report(Run run, IReadOnlyDictionary<string, double> rates, string? flinkVersion)
     {
-        var table = new MarkdownTable("events/s", "backlog", $"Flink {flinkVersion}".Trim(), "ratio", "backlog over AMQP", "live, with send");
+        var table = new MarkdownTable("events/s", "backlog", $"Flink {flinkVersion}".Trim(), "ratio", "backlog over AMQP",
+            "live, with send");
         foreach (var name in AuctionQuery.All.Select(query => query.Name))
         {
             var ratio = Rate("backlog") / Rate("flink");

@@ -36,7 +36,9 @@ internal sealed class FlinkPeer(HostProcess process, string version) : IAsyncDis
         }
     }
 
-    /// <summary>Runs a query into CSV files below <c>rows</c>, and gives the job's net runtime: without planning and cluster start.</summary>
+    /// <summary>
+    /// Runs a query into CSV files below <c>rows</c>, and gives the job's net runtime: without planning and cluster start.
+    /// </summary>
     public async Task<double> RunAsync(AuctionQuery query, AuctionEvents events, string output, CancellationToken cancellationToken)
     {
         var request = new { events = events.Folder, output, columns = query.Columns, sql = query.FlinkSql };

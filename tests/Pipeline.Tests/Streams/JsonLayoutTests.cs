@@ -13,8 +13,9 @@ public class JsonLayoutTests
 
     private static readonly string[] s_pieces =
     [
-        "0", "-0", "01", "-", "1.", "1.5", ".5", "1e", "1e+", "2E-3", "1e400", "9223372036854775808", "null", "nul", "true", "false", "\"7\"",
-        "\"\"", "\"a\\n\"", "\"\\u0031\"", "\"\t\"", "\"é\"", "\"", "\\", "{}", "[]", "{\"x\":1}", ",", " ", "}", "]", ":", "", "e",
+        "0", "-0", "01", "-", "1.", "1.5", ".5", "1e", "1e+", "2E-3", "1e400", "9223372036854775808", "null", "nul", "true", "false",
+        "\"7\"", "\"\"", "\"a\\n\"", "\"\\u0031\"", "\"\t\"", "\"é\"", "\"", "\\", "{}", "[]", "{\"x\":1}",
+        ",", " ", "}", "]", ":", "", "e",
     ];
 
     [Theory]
@@ -62,6 +63,7 @@ public class JsonLayoutTests
         batch.Clear();
         return decoder.Decode(body, batch) is { } reason
             ? $"fault: {reason}"
-            : $"{decoder.EventTime} {string.Join(' ', batch.Columns.Select(c => $"{c.Count}{c.IsValid(0)}{Convert.ToHexString(c.BytesOf(0))}"))}";
+            : $"{decoder.EventTime} "
+                + string.Join(' ', batch.Columns.Select(c => $"{c.Count}{c.IsValid(0)}{Convert.ToHexString(c.BytesOf(0))}"));
     }
 }

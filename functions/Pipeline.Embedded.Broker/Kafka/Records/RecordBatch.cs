@@ -54,7 +54,8 @@ internal readonly record struct RecordBatch(
         if (count < 1) throw new RefusedException(ErrorCode.InvalidRecord, "The batch contains no records.");
         return new RecordBatch(
             (Compression)(attributes & CompressionMask), BinaryPrimitives.ReadInt64BigEndian(header[43..]),
-            BinaryPrimitives.ReadInt16BigEndian(header[51..]), BinaryPrimitives.ReadInt32BigEndian(header[53..]), count, bytes[HeaderSize..])
+            BinaryPrimitives.ReadInt16BigEndian(header[51..]), BinaryPrimitives.ReadInt32BigEndian(header[53..]), count,
+            bytes[HeaderSize..])
         {
             BaseTimestamp = BinaryPrimitives.ReadInt64BigEndian(header[27..]),
         };

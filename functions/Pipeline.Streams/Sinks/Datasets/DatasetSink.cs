@@ -241,9 +241,12 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
             session.Confine(byColumn ? target + Path.DirectorySeparatorChar : target);
             var values = string.Join(", ", ParquetCarrier.WithStoredNames(columns).Select(ValueOf));
             written = byColumn
-                ? await session.WriteAsync($"SELECT {values}, strftime({SqlText.Name(spec.TimeColumn!)}, {SqlText.Literal(spec.By!.SqlFormat)}) FROM {Table}",
-                    [.. stored, new ColumnSchema(FolderColumn, "VARCHAR")], target, Compression, [FolderColumn], cancellationToken, favorsSpeed: true)
-                : await session.WriteAsync($"SELECT {values} FROM {Table}", stored, target, Compression, [], cancellationToken, favorsSpeed: true);
+                ? await session.WriteAsync(
+                    $"SELECT {values}, strftime({SqlText.Name(spec.TimeColumn!)}, {SqlText.Literal(spec.By!.SqlFormat)}) FROM {Table}",
+                    [.. stored, new ColumnSchema(FolderColumn, "VARCHAR")], target, Compression, [FolderColumn], cancellationToken,
+                        favorsSpeed: true)
+                : await session.WriteAsync($"SELECT {values} FROM {Table}", stored, target, Compression, [], cancellationToken,
+                    favorsSpeed: true);
         }
 
         var added = new List<DeltaAdd>();

@@ -90,6 +90,7 @@ internal sealed class HubSink(string hub, string? key, (string? Id, string? Revi
         });
         // A key may have 128 characters; what follows could only tell apart what is alike so far, and goes to the same partition then.
         var text = keyAt < 0 ? null : RowJson.Value(row, keyAt);
-        return new OutgoingEvent(body, Topic is null && text?.Length > EventHubSender.LongestPartitionKey ? text[..EventHubSender.LongestPartitionKey] : text, null, properties);
+        var isTooLong = Topic is null && text?.Length > EventHubSender.LongestPartitionKey;
+        return new OutgoingEvent(body, isTooLong ? text![..EventHubSender.LongestPartitionKey] : text, null, properties);
     }
 }

@@ -19,7 +19,8 @@ internal sealed class HubSinkKind(HubSenders senders) : IStreamSinkKind
         if (setting is not null && senders.Fault(setting) is { } fault)
             Fault("connectionSetting", fault);
         sound &= CheckColumns(reader, context, key, idField, revisionField);
-        return sound ? new HubSink(hub!, key, (idField, revisionField), senders.Of(setting)) { LeavesBy = setting is null ? null : $"the hub {hub} of {setting}" } : null;
+        var leavesBy = setting is null ? null : $"the hub {hub} of {setting}";
+        return sound ? new HubSink(hub!, key, (idField, revisionField), senders.Of(setting)) { LeavesBy = leavesBy } : null;
 
         void Fault(string field, string detail)
         {

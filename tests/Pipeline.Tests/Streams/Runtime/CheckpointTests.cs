@@ -87,7 +87,8 @@ public sealed class CheckpointTests : IDisposable
     [Fact]
     public async Task Snapshot_FailingInTheBackground_IsWrittenByACommit()
     {
-        _bed.Store.Before = call => call.Operation == StoreOperation.Write && call.Path.Contains(StateStore.Compacted, StringComparison.Ordinal)
+        _bed.Store.Before = call =>
+            call.Operation == StoreOperation.Write && call.Path.Contains(StateStore.Compacted, StringComparison.Ordinal)
             ? throw new IOException("The compaction fails by order of the test.")
             : Task.CompletedTask;
         await using (var host = await StartAsync())
