@@ -77,6 +77,34 @@ public sealed class SchemaRegistryTests : IAsyncLifetime, IDisposable
             _bed.Sink.Rows());
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(""", "primaryKey": ["id"] """)]
+    public async Task Avro_OfDebezium_FollowsTheTable(string more)
+    {
+        const string Envelope = """
+            { "type": "record", "name": "Envelope", "fields": [
+              { "name": "before", "type": ["null", { "type": "record", "name": "Value", "fields": [
+                { "name": "id", "type": "long" },
+                { "name": "price", "type": { "type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2 } },
+                { "name": "day", "type": { "type": "int", "connect.name": "io.debezium.time.Date" } }] }] },
+              { "name": "after", "type": ["null", "Value"] }, { "name": "op", "type": "string" }] }
+            """;
+        var value = (RecordSchema)((UnionSchema)((RecordSchema)Avro.Schema.Parse(Envelope))["before"].Schema)[1];
+        GenericRecord Row(long id, decimal price) => Record(value, ("id", id), ("price", new AvroDecimal(price)), ("day", -1));
+        await SendAvroAsync(Envelope, ("before", null), ("after", Row(1, 1.25m)), ("op", "r"));
+        await SendAvroAsync(Envelope, ("before", null), ("after", Row(2, 5.00m)), ("op", "c"));
+        await SendAvroAsync(Envelope, ("before", Row(1, 1.25m)), ("after", Row(1, 2.75m)), ("op", "u"));
+        await SendAvroAsync(Envelope, ("before", Row(2, 5.00m)), ("after", null), ("op", "d"));
+        Send([]);
+
+        await RunAsync("select day, sum(price) as total, count(*) as n from trades group by day", $""", "format": "debezium" {more}""");
+        await _host.Runtime.FlushAsync("s", default);
+
+        Assert.Equal(["""["1969-12-31",2.75,1]"""], _bed.Sink.Rows());
+        Assert.Empty(await DeadLettersAsync());
+    }
+
     [Fact]
     public async Task Avro_WithPseudonyms_KeepsNoRealValue()
     {
