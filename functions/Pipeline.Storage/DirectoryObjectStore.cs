@@ -195,8 +195,10 @@ public sealed class DirectoryObjectStore : IObjectStore
     // do: one that is not mounted may be made again by what was under way.
     private void EnsureThere(string container, string path)
     {
+        // Read first: a concurrent first write may create the mark just after it was looked for.
+        var wasThere = _wasThere;
         if (File.Exists(Mark)) _wasThere = true;
-        else if (_wasThere) throw Unavailable(null, container, path, "found")!;
+        else if (wasThere) throw Unavailable(null, container, path, "found")!;
     }
 
     private string Mark => Path.Combine(Root, Private, "here");
