@@ -16,10 +16,11 @@ internal static class RegistrySettings
     /// <exception cref="EventHubException">There is none of that name, or it is not valid.</exception>
     public static SchemaRegistryConfig Read(IConfiguration configuration, string name)
     {
-        var settings = configuration.GetSection(Section).GetSection(name);
-        if (settings.GetChildren().FirstOrDefault(one => !s_keys.Contains(one.Key, StringComparer.OrdinalIgnoreCase)) is { } unknown)
-            throw new EventHubException($"There is no setting {Section}__{name}__{unknown.Key}. Use {string.Join(", ", s_keys)}.");
-        if (settings["url"] is not { Length: > 0 } urls)
+        var settings = configuration.GetSection(Section).GetSection(name).GetChildren()
+            .ToDictionary(one => one.Key, one => one.Value, StringComparer.OrdinalIgnoreCase);
+        if (settings.Keys.Except(s_keys, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
+            throw new EventHubException($"There is no setting {Section}__{name}__{unknown}. Use {string.Join(", ", s_keys)}.");
+        if (settings.GetValueOrDefault("url") is not { Length: > 0 } urls)
         {
             var others = configuration.GetSection(Section).GetChildren().Select(one => one.Key)
                 .Except([name], StringComparer.OrdinalIgnoreCase);
@@ -33,13 +34,13 @@ internal static class RegistrySettings
 
         // Few attempts: the stream retries by itself, for as long as it takes.
         var config = new SchemaRegistryConfig { Url = urls, RequestTimeoutMs = 5_000, MaxRetries = 2, RetriesWaitMs = 100 };
-        if (settings["username"] is { Length: > 0 } user)
+        if (settings.GetValueOrDefault("username") is { Length: > 0 } user)
             (config.BasicAuthCredentialsSource, config.BasicAuthUserInfo) =
-                (AuthCredentialsSource.UserInfo, $"{user}:{settings["password"]}");
-        if (settings["sslCaLocation"] is { Length: > 0 } authority)
+                (AuthCredentialsSource.UserInfo, $"{user}:{settings.GetValueOrDefault("password")}");
+        if (settings.GetValueOrDefault("sslCaLocation") is { Length: > 0 } authority)
             config.SslCaLocation = authority;
-        if (settings["sslKeystoreLocation"] is { Length: > 0 } keystore)
-            (config.SslKeystoreLocation, config.SslKeystorePassword) = (keystore, settings["sslKeystorePassword"] ?? "");
+        if (settings.GetValueOrDefault("sslKeystoreLocation") is { Length: > 0 } keystore)
+            (config.SslKeystoreLocation, config.SslKeystorePassword) = (keystore, settings.GetValueOrDefault("sslKeystorePassword") ?? "");
         return config;
     }
 

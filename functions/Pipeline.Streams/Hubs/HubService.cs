@@ -65,7 +65,7 @@ public sealed class HubService
     /// <summary>The names of the hubs that streams can read.</summary>
     internal static IReadOnlyList<string> NamesOf(HubSlots slots, IHubNamespace? local) => local is { IsInUse: true }
         ? [.. local.Names.Except([slots.ShuffleHub], StringComparer.OrdinalIgnoreCase).Order(StringComparer.OrdinalIgnoreCase)]
-        : slots.Names;
+        : [.. slots.Names.Order(StringComparer.OrdinalIgnoreCase)];
 
     private static List<string> UsersOf(string hub, IReadOnlyList<StreamDefinition> streams) =>
     [

@@ -53,7 +53,7 @@ public sealed class StreamCrashTests(ITestOutputHelper output) : IDisposable
         await TradeStream.ExpectAsync(asking, "bars", trades.Batch(BatchBySymbol));
         await TradeStream.ExpectAsync(asking, "totals", trades.Batch(BatchTotals));
         await TradeStream.ExpectDatasetAsync(asking, "dear", "select id, symbol, price from dear", trades.Batch(Dear), limit.Token);
-        await TradeStream.ExpectDatasetAsync(asking, "bars", "select symbol, window_start, n, total from bars where symbol <> 'flush'", trades.Batch(BatchBySymbol), limit.Token);
+        await TradeStream.ExpectDatasetAsync(asking, "bars", "select symbol, window_start, n, total from bars where symbol not like 'flush%'", trades.Batch(BatchBySymbol), limit.Token);
         Assert.Equal(4_204, (await TradeStream.StateAsync(asking, "bars")).Counters.Events);
     }
 

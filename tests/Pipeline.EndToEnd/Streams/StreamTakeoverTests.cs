@@ -54,7 +54,7 @@ public sealed class StreamTakeoverTests(ITestOutputHelper output) : IDisposable
         await RunningApp.UntilAsync(() => OwnersAsync(store, limit.Token), owners => owners.Distinct().Count() == 1);
         await TradeStream.ExpectAsync(other, "bars", trades.Batch(BatchBySymbol));
         await TradeStream.ExpectAsync(other, "totals", trades.Batch(BatchTotals));
-        await TradeStream.ExpectDatasetAsync(other, "bars", "select symbol, window_start, n, total from bars where symbol <> 'flush'", trades.Batch(BatchBySymbol), limit.Token);
+        await TradeStream.ExpectDatasetAsync(other, "bars", "select symbol, window_start, n, total from bars where symbol not like 'flush%'", trades.Batch(BatchBySymbol), limit.Token);
         Assert.Equal(Count + Partitions, (await TradeStream.StateAsync(other, "bars")).Counters.Events);
         var totals = await TradeStream.StateAsync(other, "totals");
         Assert.Equal((0, 0), (totals.Counters.Lost, totals.Alarms.Count));

@@ -43,7 +43,8 @@ internal sealed partial class TradeStream
     public static IReadOnlyList<OutgoingEvent> Flush(int partitions) =>
     [
         .. Enumerable.Range(0, partitions).Select(p => new OutgoingEvent(
-            Encoding.UTF8.GetBytes("""{"id":-1,"symbol":"flush","price":1,"time":"2026-01-31T13:00:00Z"}"""), PartitionId: p.ToString(CultureInfo.InvariantCulture))),
+            Encoding.UTF8.GetBytes($$"""{"id":-1,"symbol":"flush{{p}}","price":1,"time":"2026-01-31T13:00:00Z"}"""),
+            PartitionId: p.ToString(CultureInfo.InvariantCulture))),
     ];
 
     /// <summary>Sends over AMQP through the app's own sender.</summary>

@@ -53,6 +53,13 @@ public sealed partial class WorkerHttpTests(OfficialWorker worker) : IClassFixtu
         {
             var official = await AnswerAsync(worker.App, method, path, body);
             var embedded = await AnswerAsync(worker.Embedded, method, path, body);
+            if (name is "PutHub" or "DeleteHub" && body != "{ not json")
+            {
+                // Only an app that shares a process with its hubs can change them.
+                Assert.Matches("^409 .*four hub triggers", official);
+                continue;
+            }
+
             if (official != embedded) differences.Add($"{name}: {method} /{path} {body}\n  worker:   {official}\n  embedded: {embedded}");
         }
 
