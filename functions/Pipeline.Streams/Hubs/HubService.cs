@@ -26,7 +26,7 @@ public sealed class HubService
     {
         var streams = (await _streams.ReadAllAsync(cancellationToken)).Definitions;
         var hubs = new List<HubView>();
-        foreach (var name in NamesOf(_slots, _local))
+        foreach (var name in NamesOf(_slots, _local).Order(StringComparer.OrdinalIgnoreCase))
             hubs.Add(await ViewAsync(name, streams, cancellationToken));
         return new HubList(hubs);
     }
@@ -65,7 +65,7 @@ public sealed class HubService
     /// <summary>The names of the hubs that streams can read.</summary>
     internal static IReadOnlyList<string> NamesOf(HubSlots slots, IHubNamespace? local) => local is { IsInUse: true }
         ? [.. local.Names.Except([slots.ShuffleHub], StringComparer.OrdinalIgnoreCase).Order(StringComparer.OrdinalIgnoreCase)]
-        : [.. slots.Names.Order(StringComparer.OrdinalIgnoreCase)];
+        : slots.Names;
 
     private static List<string> UsersOf(string hub, IReadOnlyList<StreamDefinition> streams) =>
     [

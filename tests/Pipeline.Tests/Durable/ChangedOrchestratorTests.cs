@@ -98,7 +98,15 @@ public sealed class ChangedOrchestratorTests : DurableTest
         official = Official(id);
         await Hub.StopAsync(Limit);
         await OpenAsync(Options with { VerifyReplay = false });
-        await Client.RaiseEventAsync(id, "go", 1, Limit);
+        try
+        {
+            await Client.RaiseEventAsync(id, "go", 1, Limit);
+        }
+        catch (InstanceStateException)
+        {
+            // The changed code was replayed before the event, and has ended the instance. The caller checks how.
+        }
+
         return await EndAsync(id);
     }
 
