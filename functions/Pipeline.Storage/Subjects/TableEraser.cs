@@ -48,13 +48,35 @@ public sealed class TableEraser
         var clean = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
         for (var attempt = 1; ; attempt++)
         {
-            if (await SnapshotAsync(dataset, ct) is not { } snapshot || SubjectSql.For(subject, snapshot.Table("t").Columns) is not { } sql) return [];
-            var holders = await HoldersAsync(snapshot, sql, visible: false, clean, ct);
-            if (holders.Count == 0) return await EraseHistoryAsync(dataset, sql, ct);
-            if (attempt > Attempts) throw new StorageException($"Cannot erase rows of dataset '{dataset}': all {Attempts} attempts had write conflicts.") { MayHeal = true };
-            // A plain folder becomes a table, which has the same files.
-            if (await _tables.FindAsync(dataset, ct) is { } table) await ReplaceAsync(table, snapshot.Table("t"), sql, [.. holders.Select(h => h.File)], ct);
+            try
+            {
+                if (await TryEraseAsync(dataset, subject, clean, ct) is { } rest) return rest;
+            }
+            catch (Exception e) when (e is ObjectNotFoundException or ConditionFailedException && attempt <= Attempts)
+            {
+                // A concurrent erasure, cleanup or upload deleted or replaced a file after it was listed.
+            }
+
+            if (attempt > Attempts)
+            {
+                var message = $"Cannot erase rows of dataset '{dataset}': all {Attempts} attempts had write conflicts.";
+                throw new StorageException(message) { MayHeal = true };
+            }
         }
+    }
+
+    // Null if the current version still had such rows: the next attempt checks that they are gone.
+    private async Task<IReadOnlyList<SubjectRest>?> TryEraseAsync(
+        string dataset, DataSubject subject, ConcurrentDictionary<string, bool> clean, CancellationToken ct)
+    {
+        if (await SnapshotAsync(dataset, ct) is not { } snapshot) return [];
+        var schema = snapshot.Table("t");
+        if (SubjectSql.For(subject, schema.Columns) is not { } sql) return [];
+        var holders = await HoldersAsync(snapshot, sql, visible: false, clean, ct);
+        if (holders.Count == 0) return await EraseHistoryAsync(dataset, sql, ct);
+        // A plain folder becomes a table, which has the same files.
+        if (await _tables.FindAsync(dataset, ct) is { } table) await ReplaceAsync(table, schema, sql, [.. holders.Select(h => h.File)], ct);
+        return null;
     }
 
     // Only versions that count are looked at; a deleted dataset has none.

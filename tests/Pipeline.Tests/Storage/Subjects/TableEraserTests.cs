@@ -65,6 +65,31 @@ public sealed class TableEraserTests
     }
 
     [Fact]
+    public async Task Erase_OvertakenByAnotherErasureAtEveryRead_Completes()
+    {
+        using var duck = new DuckDb();
+        var subject = new DataSubject([new SubjectKey("email", "anna@example.org")]);
+        for (var step = 1; ; step++)
+        {
+            using var bed = new DatasetBed();
+            using var other = new DatasetBed(shared: bed.Folder);
+            Directory.CreateDirectory(bed.Folder["datasets", "d"]);
+            duck.Write("SELECT 'anna@example.org' AS email UNION ALL SELECT 'ben'", bed.Folder["datasets", "d", "a.parquet"]);
+            var reads = 0;
+            bed.Store.Before = call => !call.IsChange && Interlocked.Increment(ref reads) == step
+                ? Eraser(other).EraseAsync("d", subject, default) : Task.CompletedTask;
+
+            await Eraser(bed).EraseAsync("d", subject, default);
+
+            Assert.Equal(["ben"], await other.RowsAsync("d", "email"));
+            Assert.Empty(StoreSearch.Find(bed.Folder["datasets"], "anna@example.org"));
+            if (reads >= step) continue;
+            Assert.True(step > 5, $"There were only {step} reads.");
+            return;
+        }
+    }
+
+    [Fact]
     public async Task Erase_OfSomebodyWhoIsNotThere_ChangesNothing()
     {
         using var table = new SubjectTable(4);
