@@ -6,6 +6,7 @@ using Pipeline.Benchmarks.Durable;
 using Pipeline.Benchmarks.Governance;
 using Pipeline.Benchmarks.Grid;
 using Pipeline.Benchmarks.Measuring;
+using Pipeline.Benchmarks.Queries;
 using Pipeline.Benchmarks.Simulation;
 using Pipeline.Benchmarks.Streams;
 using Pipeline.Benchmarks.Training;
@@ -19,11 +20,11 @@ internal static class Catalog
     [
         new DurableBenchmark(), new BatchBenchmark(), new TpchBenchmark(), new StreamsBenchmark(), new TrainingBenchmark(),
         new SimulationBenchmark(), new GridBenchmark(), new DashboardBenchmark(), new SubjectsBenchmark(), new ClusterBenchmark(),
-        new FlinkBenchmark(),
+        new FlinkBenchmark(), new SuiteBenchmark(), new FlexBenchmark(),
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =
-        DurableMeasurements.All.Concat(BatchMeasurements.All).Concat(TableMeasurements.All).Concat(UploadMeasurements.All).Concat(PseudonymMeasurements.All).Concat(ShuffleMeasurements.All).Concat(TpchMeasurements.All).Concat(AmqpMeasurements.All).Concat(NexmarkMeasurements.All).Concat(WindowLatency.All).Concat(StreamMemory.All).Concat(StreamPartitions.All)
+        DurableMeasurements.All.Concat(BatchMeasurements.All).Concat(TableMeasurements.All).Concat(UploadMeasurements.All).Concat(PseudonymMeasurements.All).Concat(ShuffleMeasurements.All).Concat(AmqpMeasurements.All).Concat(NexmarkMeasurements.All).Concat(WindowLatency.All).Concat(StreamMemory.All).Concat(StreamPartitions.All)
             .Concat(StreamKeys.All).Concat(SinkCost.All).Concat(TrainingMeasurements.All).Concat(SimulationMeasurements.All).Concat(GridMeasurements.All).Concat(AlignmentMeasurements.All).Concat(DashboardMeasurements.All).Concat(SubjectMeasurements.All).ToDictionary();
 
     public static string Usage(string[] asked)

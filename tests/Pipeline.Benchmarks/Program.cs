@@ -29,7 +29,7 @@ try
     var figures = await benchmark.RunAsync(new Run(quick, Console.Out), interrupted.Token);
     Console.WriteLine();
     Console.WriteLine(figures.Line(benchmark.Name));
-    return 0;
+    return figures.HasFailures ? 1 : 0;
 }
 catch (OperationCanceledException) when (interrupted.IsCancellationRequested)
 {

@@ -15,11 +15,12 @@ internal sealed class LocalCluster(AzuriteAccount account) : IAsyncDisposable
 
     public AzuriteAccount Account => account;
 
-    public static async Task<LocalCluster> StartAsync(CancellationToken cancellationToken)
+    /// <summary>Starts Azurite, with its data in memory unless a folder is given.</summary>
+    public static async Task<LocalCluster> StartAsync(CancellationToken cancellationToken, string? dataFolder = null)
     {
         var node = Path.GetFullPath(SamplesFolder.Find("..", "tests", "Pipeline.EndToEnd"));
         return Directory.Exists(Path.Combine(node, "node_modules", "azurite"))
-            ? new LocalCluster(await AzuriteAccount.StartAsync(node, cancellationToken))
+            ? new LocalCluster(await AzuriteAccount.StartAsync(node, cancellationToken, dataFolder))
             : throw new BenchmarkException($"This benchmark needs Azurite. Run 'npm ci' in {node}.");
     }
 
@@ -52,9 +53,12 @@ internal sealed class LocalCluster(AzuriteAccount account) : IAsyncDisposable
     /// <param name="storage">Its connection string.</param>
     /// <param name="core">The only core that it may use, on Linux; null for all.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public async Task<MemberProcess> AddAsync(string name, string roles, string storage, int? core, CancellationToken cancellationToken)
+    /// <param name="environment">Further settings.</param>
+    public async Task<MemberProcess> AddAsync(
+        string name, string roles, string storage, int? core, CancellationToken cancellationToken,
+        Dictionary<string, string>? environment = null)
     {
-        var settings = new Dictionary<string, string> { ["AzureWebJobsStorage"] = storage };
+        var settings = new Dictionary<string, string>(environment ?? []) { ["AzureWebJobsStorage"] = storage };
         var member = new MemberProcess(Path.Combine(_folder.Path, name), settings, "--role", roles, "--slots", "1")
         {
             Launcher = core is { } only && OperatingSystem.IsLinux() ? ["taskset", "--cpu-list", Figures.Whole(only)] : [],

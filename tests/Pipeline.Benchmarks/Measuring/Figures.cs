@@ -7,6 +7,9 @@ internal sealed class Figures
 {
     private readonly List<(string Key, double Value)> _figures = [];
 
+    /// <summary>Whether part of the benchmark failed: the figures are printed, and the exit code is 1.</summary>
+    public bool HasFailures { get; init; }
+
     public void Add(string key, double value) => _figures.Add((key, value));
 
     /// <summary>The line that a script reads: <c>NAME key=value key=value</c>, in every culture the same.</summary>

@@ -65,11 +65,17 @@ internal sealed class JobsApp : IAsyncDisposable
         using var submitted = await _http.PostAsync(Relative("api/jobs"), new StringContent(spec, Encoding.UTF8, "application/json"), cancellationToken);
         await CheckAsync(submitted, cancellationToken);
         var id = (await submitted.Content.ReadFromJsonAsync<JobAccepted>(Responses.Json, cancellationToken))!.Id;
-        using var ended = await _http.GetAsync(Relative($"wait/{id}"), cancellationToken);
-        await CheckAsync(ended, cancellationToken);
+        await WaitAsync(id, cancellationToken);
         using var result = await _http.GetAsync(Relative($"api/jobs/{id}/result"), cancellationToken);
         await CheckAsync(result, cancellationToken);
         return (id, (await result.Content.ReadFromJsonAsync<JobResult>(Responses.Json, cancellationToken))!);
+    }
+
+    /// <summary>Waits until a job has ended, without polling.</summary>
+    public async Task WaitAsync(string id, CancellationToken cancellationToken)
+    {
+        using var ended = await _http.GetAsync(Relative($"wait/{id}"), cancellationToken);
+        await CheckAsync(ended, cancellationToken);
     }
 
     public async Task<JobOutput> OutputAsync(string id, CancellationToken cancellationToken) => (await FindAsync(id, cancellationToken)).Output!;

@@ -18,15 +18,17 @@ internal sealed class AzuriteAccount : IAsyncDisposable
 
     /// <param name="nodeFolder">The folder with node_modules.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public static async Task<AzuriteAccount> StartAsync(string nodeFolder, CancellationToken cancellationToken)
+    /// <param name="dataFolder">Stores the data on disk instead, for more than fits in memory.</param>
+    public static async Task<AzuriteAccount> StartAsync(string nodeFolder, CancellationToken cancellationToken, string? dataFolder = null)
     {
         var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(64));
+        string[] persistence = dataFolder is null ? ["--inMemoryPersistence"] : ["--location", dataFolder];
         string[] command =
         [
             "node", "--require", Path.Combine(nodeFolder, "Fixtures", "exit-with-parent.cjs"),
             Path.Combine(nodeFolder, "node_modules", "azurite", "dist", "src", "azurite.js"),
             "--blobPort", "0", "--queuePort", "0", "--tablePort", "0",
-            "--inMemoryPersistence", "--skipApiVersionCheck", "--silent", "--disableTelemetry",
+            .. persistence, "--skipApiVersionCheck", "--silent", "--disableTelemetry",
         ];
         var process =
             HostProcess.Start(command, Path.GetTempPath(), new Dictionary<string, string> { ["AZURITE_ACCOUNTS"] = $"pipeline:{key}" });
