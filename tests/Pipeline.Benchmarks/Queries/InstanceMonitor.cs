@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
+using System.Text;
 
 namespace Pipeline.Benchmarks.Queries;
 
@@ -37,7 +39,7 @@ internal sealed class InstanceMonitor(int processId, string tempFolder)
     {
         try
         {
-            return entry is DirectoryInfo folder ? folder.EnumerateFileSystemInfos().Sum(SizeOf) : ((FileInfo)entry).Length;
+            return entry is DirectoryInfo folder ? folder.EnumerateFileSystemInfos().Sum(SizeOf) : DiskUsage((FileInfo)entry);
         }
         catch (IOException)
         {
@@ -45,4 +47,20 @@ internal sealed class InstanceMonitor(int processId, string tempFolder)
             return 0;
         }
     }
+
+    // Tasks fetch column chunks into sparse files, which take less disk than their length. Outside Linux, the length is an upper bound.
+    private static long DiskUsage(FileInfo file)
+    {
+        const int CurrentDirectory = -100, BlocksMask = 0x400, BlocksField = 6, BlockBytes = 512;
+        if (!OperatingSystem.IsLinux())
+            return file.Length;
+        // struct statx has the same 256 bytes on every architecture; see statx(2).
+        var status = new long[32];
+        var path = Encoding.UTF8.GetBytes(file.FullName + '\0');
+        return Statx(CurrentDirectory, path, flags: 0, BlocksMask, status) == 0 ? status[BlocksField] * BlockBytes : 0;
+    }
+
+    [DllImport("libc", EntryPoint = "statx")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Statx(int directory, byte[] path, int flags, int mask, [Out] long[] status);
 }

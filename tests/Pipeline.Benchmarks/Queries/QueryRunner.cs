@@ -69,7 +69,7 @@ internal sealed class QueryRunner(PipelineClient client, Func<string, Cancellati
         catch (PipelineException e)
         {
             var error = (await client.GetJobAsync(id, cancellationToken)).Error;
-            throw new BenchmarkException($"The job has no result: {error?.ToString() ?? e.Message}");
+            throw new BenchmarkException($"The job has no result: {(error is null ? e.Message : $"task {error.Task}: {error.Message}")}");
         }
 
         samples.Add("job", clock.Elapsed.TotalMilliseconds);
