@@ -26,7 +26,8 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
             var plan = await plans.WriteAsync(run, spec.Find<BatchPlan>() ?? await planner.PlanAsync(spec.Once(BatchSpec.Read), run.JobId, cancellationToken), cancellationToken);
             var shown = PlanExplanation.Stages(plan).Select(s => new StageProgress(s.Name, s.DependsOn, 0, s.Tasks)).ToList();
             return new BatchShape(
-                [.. plan.Stages.Select(s => s.Shape)], plan.Options.ParallelTasks, watch.ElapsedMilliseconds, Plan: shown.Count <= MostStagesShown ? shown : null,
+                [.. plan.Stages.Select((s, i) => s.Shape with { DependsOn = plan.DependenciesOf(i) })],
+                plan.Options.ParallelTasks, watch.ElapsedMilliseconds, Plan: shown.Count <= MostStagesShown ? shown : null,
                 Shuffles: plan.Stages.Count > 0 || plan.Output is not null, Races: store.LocalPath(JobFiles.Container, JobFiles.Spec(run.JobId)) is null);
         }
         catch (Exception e)
@@ -40,7 +41,8 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     /// <summary>Shares the partitions that a stage reads out among its tasks.</summary>
     [Function(nameof(LayOutPartitions))]
     public Task<StageLayout> LayOutPartitions([ActivityTrigger] BatchTaskRef stage, CancellationToken cancellationToken) =>
-        GuardAsync(new JobRun(stage.JobId, stage.Run), stage.Stage, async (plan, token) => new StageLayout(await runner.LayOutAsync(plan, stage, token)), stage.StageName,
+        GuardAsync(new JobRun(stage.JobId, stage.Run), plan => plan.AncestorsOf(stage.Stage),
+            async (plan, token) => new StageLayout(await runner.LayOutAsync(plan, stage, token)), stage.StageName,
             error => new StageLayout(0, error), cancellationToken);
 
     /// <summary>Runs a task of a stage.</summary>
@@ -54,7 +56,7 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     /// <summary>Makes the result.</summary>
     [Function(nameof(RunFinalTask))]
     public Task<BatchOutcome> RunFinalTask([ActivityTrigger] JobRun run, CancellationToken cancellationToken) =>
-        GuardAsync(run, int.MaxValue, (plan, token) => runner.RunFinalTaskAsync(plan, run, token), "final",
+        GuardAsync(run, plan => Enumerable.Range(0, plan.Stages.Count), (plan, token) => runner.RunFinalTaskAsync(plan, run, token), "final",
             error => new BatchOutcome(new TaskReport(Error: error), [], []), cancellationToken);
 
     /// <summary>Removes what the tasks of a job that failed have left for each other.</summary>
@@ -63,15 +65,18 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
         await runner.RemoveRemainsAsync(await plans.ReadAsync<BatchPlan>(run, cancellationToken), run, cancellationToken);
 
     private Task<TaskReport> GuardAsync(BatchTaskRef task, Func<BatchPlan, BatchTaskRef, CancellationToken, Task<TaskReport>> work, CancellationToken cancellationToken) =>
-        GuardAsync(new JobRun(task.JobId, task.Run), task.Stage + 1, (plan, token) =>
+        GuardAsync(new JobRun(task.JobId, task.Run), plan => plan.AncestorsOf(task.Stage).Append(task.Stage), (plan, token) =>
         {
             var (container, path) = plan.OutputOf(task);
             return OvertakenTask.RunAsync(t => work(plan, task, t), async t => await store.FindAsync(container, path, t) is not null, time, token);
         }, task.ToString(), error => new TaskReport(Error: error), cancellationToken);
 
-    private async Task<T> GuardAsync<T>(JobRun run, int stages, Func<BatchPlan, CancellationToken, Task<T>> work, string name, Func<JobError, T> failed, CancellationToken cancellationToken)
+    private async Task<T> GuardAsync<T>(
+        JobRun run, Func<BatchPlan, IEnumerable<int>> laidOut, Func<BatchPlan, CancellationToken, Task<T>> work, string name,
+        Func<JobError, T> failed, CancellationToken cancellationToken)
     {
-        var plan = await layouts.ApplyAsync(await plans.ReadAsync<BatchPlan>(run, cancellationToken), run, stages, cancellationToken);
+        var plan = await plans.ReadAsync<BatchPlan>(run, cancellationToken);
+        plan = await layouts.ApplyAsync(plan, run, laidOut(plan), cancellationToken);
         return await JobTask.GuardAsync(store, time, run.JobId, name, token => work(plan, token), JobFaults.Describe, failed, cancellationToken);
     }
 }

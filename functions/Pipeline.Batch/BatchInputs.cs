@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -45,7 +46,19 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     private async Task AddInPlaceAsync(TaskInput input, BatchPlan plan, BatchTaskRef task, TaskPart part, CancellationToken cancellationToken)
     {
         var (from, table) = (task.Stage - 1, plan.Stages[task.Stage - 1].Shuffle!.Table);
-        await AddTableAsync(input, plan.Tables.First(t => t.Name == table.Read.Table) with { Name = table.Names[0], Read = table.Read.Columns }, plan.Stages[from].Tasks[task.Index].Files, part, cancellationToken);
+        var split = plan.Stages[from].Tasks[task.Index];
+        if (plan.Stages[from].Scan is { } scan)
+        {
+            await AddShareAsync(input, plan, scan.Large, split, part, cancellationToken);
+            await AddAsync(input, plan, new JobRun(task.JobId, task.Run), [.. scan.Inputs.Except(plan.Stages[task.Stage].Inputs)], cancellationToken);
+            input.Session.AddQuery(table.Names[0], scan.PartialSql);
+        }
+        else
+        {
+            var source = plan.Tables.First(t => t.Name == table.Read.Table) with { Name = table.Names[0], Read = table.Read.Columns };
+            await AddTableAsync(input, source, split.Files, part, cancellationToken);
+        }
+
         var collectors = Enumerable.Range(0, plan.Stages[from].TaskCount).Select(i => plan.TaskOf(task.JobId, task.Run, from, i)).ToList();
         foreach (var (number, (_, other)) in plan.OthersOf(from).Index())
             await AddSegmentsAsync(input, other, collectors, (segment, _, _) => segment.Number == number, null, cancellationToken);
@@ -81,7 +94,10 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
         }, cancellationToken);
         // In the order of the rows in the table.
         foreach (var name in table.Names)
-            input.Session.AddDerived(new DerivedTable(name, "", table.Columns, []), [.. segments.SelectMany((of, i) => of.Where(s => isRead(s.Segment, name, i)).Select(s => s.File))], condition);
+        {
+            var files = segments.SelectMany((of, i) => of.Where(s => isRead(s.Segment, name, i)).Select(s => s.File));
+            input.Session.AddShuffled(name, table, [.. files], condition);
+        }
     }
 
     /// <summary>Adds tables and the states of earlier stages, whole but for those of one block, of which a part of the groups will do.</summary>
@@ -136,6 +152,19 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
             Interlocked.Add(ref bytes, file.Length);
         }, cancellationToken);
         return (rows, bytes);
+    }
+
+    /// <summary>The footers of those of some files of a dataset that are still as they were planned on, by path.</summary>
+    internal async Task<IReadOnlyDictionary<string, ParquetFooter>> ReadFootersAsync(IEnumerable<BatchFile> files, CancellationToken cancellationToken)
+    {
+        var distinct = files.DistinctBy(file => file.Path).ToList();
+        var found = new ConcurrentDictionary<string, ParquetFooter>(StringComparer.Ordinal);
+        await ParallelAsync(distinct.Count, async i =>
+        {
+            if (await store.FindAsync(DatasetFolders.Container, distinct[i].Path, cancellationToken) is { } file && file.Is(distinct[i].ETag))
+                found[file.Path] = await footers.ReadAsync(file, cancellationToken);
+        }, cancellationToken);
+        return found;
     }
 
     /// <summary>How many rows a Parquet file of a result or a state holds.</summary>

@@ -14,7 +14,7 @@ public static class BatchOrchestrator
     /// grows without bound.</summary>
     public const int MaxFanOut = 256;
 
-    private const string ChunkName = "BatchChunk";
+    internal const string ChunkName = "BatchChunk";
 
     /// <summary>Runs the job.</summary>
     [Function(Name)]
@@ -37,14 +37,19 @@ public static class BatchOrchestrator
             throw progress.Fail(refused);
 
         progress.Planned(shape);
-        var overtaken = new List<Task>();
+        var stages = new StageScheduler(context, new JobRun(job.Id, run), shape, progress);
         try
         {
-            return await RunStagesAsync(context, new JobRun(job.Id, run), shape, overtaken, progress);
+            await stages.RunAsync();
+            if (stages.Failure is var (stage, error))
+                throw progress.Fail(error, stage);
+            // What they write must not come after the end.
+            await Task.WhenAll(stages.Overtaken);
+            return await RunFinalAsync(context, new JobRun(job.Id, run), shape, progress);
         }
         catch (JobFailedException) when (shape.Shuffles)
         {
-            await Task.WhenAll(overtaken);
+            await Task.WhenAll(stages.Overtaken);
             await RemoveRemainsAsync(context, new JobRun(job.Id, run));
             throw;
         }
@@ -53,32 +58,16 @@ public static class BatchOrchestrator
     /// <summary>Looks after a run of tasks for <see cref="RunAsync"/>, and returns their sum.</summary>
     [Function(ChunkName)]
     public static Task<TaskReport> RunChunkAsync([OrchestrationTrigger] TaskOrchestrationContext context, BatchChunk chunk) =>
-        RunTasksAsync(context, chunk, [], _ => { });
+        RunTasksAsync(context, chunk, [], start => start());
 
-    private static async Task<JobOutput> RunStagesAsync(TaskOrchestrationContext context, JobRun run, BatchShape shape, List<Task> overtaken, BatchProgress progress)
+    private static async Task<JobOutput> RunFinalAsync(TaskOrchestrationContext context, JobRun run, BatchShape shape, BatchProgress progress)
     {
-        for (var stage = 0; stage < shape.Stages.Count; stage++)
-        {
-            var planned = shape.Stages[stage];
-            var first = new BatchTaskRef(run.JobId, run.Run, stage, 0, 0, planned.Name);
-            if (planned.Reduces)
-                progress.LaidOut(planned, planned = planned.With(await LayOutAsync(context, first, progress)));
-            foreach (var (level, tasks) in planned.Levels().Index())
-            {
-                var name = level == 0 ? planned.Name : $"{planned.Name} merge {level}";
-                progress.Enter(name, planned.Deals);
-                await RunStageAsync(context, new BatchChunk(first with { Level = level, StageName = name }, tasks, shape.ParallelTasks, shape.Races), overtaken, progress);
-            }
-        }
-
-        // What they write must not come after the end.
-        await Task.WhenAll(overtaken);
         progress.Enter("final");
         try
         {
             var final = await context.CallActivityAsync<BatchOutcome>(
                 nameof(BatchActivities.RunFinalTask), run, JobOrchestration.Retries);
-            progress.Done((final.IsWrittenBefore ? final.Report with { Rows = 0, Bytes = 0 } : final.Report).Of("final"));
+            progress.Done("final", (final.IsWrittenBefore ? final.Report with { Rows = 0, Bytes = 0 } : final.Report).Of("final"));
             return progress.Output(final, shape.PlanMs);
         }
         catch (TaskFailedException e)
@@ -99,50 +88,16 @@ public static class BatchOrchestrator
         }
     }
 
-    private static async Task<int> LayOutAsync(TaskOrchestrationContext context, BatchTaskRef stage, BatchProgress progress)
-    {
-        try
-        {
-            var layout = await context.CallActivityAsync<StageLayout>(nameof(BatchActivities.LayOutPartitions), stage, JobOrchestration.Retries);
-            return layout.Error is { } error ? throw progress.Fail(error) : layout.Tasks;
-        }
-        catch (TaskFailedException e)
-        {
-            throw progress.Fail(JobOrchestration.ErrorOf(e, stage.StageName));
-        }
-    }
-
-    private static async Task RunStageAsync(TaskOrchestrationContext context, BatchChunk all, List<Task> overtaken, BatchProgress progress)
-    {
-        var (first, tasks, parallel, races) = all;
-        TaskReport sum;
-        if (tasks <= MaxFanOut)
-        {
-            sum = await RunTasksAsync(context, all, overtaken, progress.Done);
-        }
-        else
-        {
-            var chunks = (tasks + MaxFanOut - 1) / MaxFanOut;
-            var atOnce = (parallel + MaxFanOut - 1) / MaxFanOut;
-            sum = await FanOutAsync(chunks, atOnce, i =>
-            {
-                var start = i * MaxFanOut;
-                var chunk = new BatchChunk(first with { Index = start }, Math.Min(MaxFanOut, tasks - start), Math.Max(1, parallel / atOnce), races);
-                return context.CallSubOrchestratorAsync<TaskReport>(ChunkName, chunk, new SubOrchestrationOptions(instanceId: OrchestrationId.Of(context.InstanceId, $"{first.Run}-{first.Stage}-{first.Level}-{i}")));
-            }, progress.Done);
-        }
-        if (sum.Error is { } error)
-            throw progress.Fail(error);
-    }
-
-    private static async Task<TaskReport> RunTasksAsync(TaskOrchestrationContext context, BatchChunk tasks, List<Task> overtaken, Action<TaskReport> done)
+    /// <summary>Runs tasks, each once <paramref name="schedule"/> starts it, and returns their sum.</summary>
+    internal static async Task<TaskReport> RunTasksAsync(
+        TaskOrchestrationContext context, BatchChunk tasks, List<Task> overtaken, Func<Func<Task<TaskReport>>, Task<TaskReport>> schedule)
     {
         using var stragglers = new PeerProgress(context, tasks.Count, overtaken);
         return await FanOutAsync(tasks.Count, tasks.Parallel, i =>
         {
             var task = tasks.First with { Index = tasks.First.Index + i };
-            return tasks.Races ? stragglers.RunAsync(() => RunTaskAsync(context, task)) : RunTaskAsync(context, task);
-        }, done);
+            return schedule(() => tasks.Races ? stragglers.RunAsync(() => RunTaskAsync(context, task)) : RunTaskAsync(context, task));
+        });
     }
 
     private static async Task<TaskReport> RunTaskAsync(TaskOrchestrationContext context, BatchTaskRef task)
@@ -159,6 +114,6 @@ public static class BatchOrchestrator
         }
     }
 
-    private static Task<TaskReport> FanOutAsync(int count, int parallel, Func<int, Task<TaskReport>> run, Action<TaskReport> done) =>
-        FanOut.RunAsync(count, parallel, TaskReport.None, run, (sum, report) => sum.Add(report), sum => sum.Error is not null, done);
+    internal static Task<TaskReport> FanOutAsync(int count, int parallel, Func<int, Task<TaskReport>> run) =>
+        FanOut.RunAsync(count, parallel, TaskReport.None, run, (sum, report) => sum.Add(report), sum => sum.Error is not null, _ => { });
 }

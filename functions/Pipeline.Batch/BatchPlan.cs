@@ -52,6 +52,30 @@ public sealed record BatchPlan(
     internal IEnumerable<(int Stage, ShuffledTable Table)> ShufflesFor(int scan) =>
         Stages[scan].Scan!.Shuffled.Select(table => (Stages.Take(scan).Index().Last(s => s.Item.Shuffle?.Table.Names[0] == table.Names[0]).Index, table));
 
+    /// <summary>The stages that must end before one starts.</summary>
+    internal IReadOnlyList<int> DependenciesOf(int index)
+    {
+        var stage = Stages[index];
+        var names = stage.Inputs.Concat(stage.Scan?.RuntimeFilters.Select(filter => filter.Stage) ?? []).ToHashSet();
+        var shuffles = stage.MayStay ? OthersOf(index) : stage.Scan is null ? [] : ShufflesFor(index);
+        // The parts of the result are numbered through, so a stage that writes some must know how many come before its own.
+        var earlier = Stages.Take(index).Index().Where(s => names.Contains(s.Item.Name) || (stage.Sorts && s.Index == index - 1)
+            || (MakesResult(s.Item) && (stage.IsOutput || (MakesResult(stage) && s.Item.Shape.Reduces))));
+        return [.. earlier.Select(s => s.Index).Union(shuffles.Select(s => s.Stage)).Order()];
+    }
+
+    /// <summary>The stages that have ended when one starts.</summary>
+    internal IEnumerable<int> AncestorsOf(int index)
+    {
+        var found = new HashSet<int> { index };
+        for (var i = index; i > 0; i--)
+        {
+            if (found.Contains(i)) found.UnionWith(DependenciesOf(i));
+        }
+
+        return found.Where(i => i != index);
+    }
+
     /// <summary>The other tables that are dealt out for the same scan, which comes right behind the stage.</summary>
     internal IEnumerable<(int Stage, ShuffledTable Table)> OthersOf(int stage) => ShufflesFor(stage + 1).Where(s => s.Stage != stage);
 
@@ -59,7 +83,7 @@ public sealed record BatchPlan(
     internal bool ReadsInPlace(int scan) => Stages[scan].Scan is { Shuffled.Count: > 0 } && Stages[scan - 1].Collectors > 0;
 
     /// <summary>Whether the states of a stage are the result, or some of it.</summary>
-    internal bool MakesResult(BatchStage stage) => StatesAreResult && (stage.Sorts || stage is { Scan: not null, Shuffle: null, Pieces: 0 });
+    internal bool MakesResult(BatchStage stage) => StatesAreResult && (stage.Sorts || stage is { Scan.IsIntermediate: false, Shuffle: null, Pieces: 0 });
 
     /// <summary>The tasks whose states are the result, in the order of its rows; none where the final task makes it.</summary>
     internal IEnumerable<BatchTaskRef> ResultTasks(JobRun run) =>

@@ -49,7 +49,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     {
         var notes = new List<string>();
         var split = query.Split;
-        var stages = split is null ? [] : await new StagePlanner(tables, Shares(spec, tables)).PlanAsync(split, query.Reads, cancellationToken);
+        var stages = split is null ? [] : await new StagePlanner(tables, Shares(spec, tables), split, query.Reads).PlanAsync(cancellationToken);
         if (split is null)
         {
             notes.Add($"The query runs as one task: {query.Reason}");
@@ -70,6 +70,13 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
                 notes.Add($"The query does not read table '{table.Schema.Name}'.");
         }
 
+        var bottlenecks = split is not null ? query.Bottlenecks
+            : tables.Any(t => t.IsLocal) && query.Reason == QueryPlanner.TooSmall ? []
+            : [new Bottleneck(read.Sum(table => table.Files.Sum(file => file.Bytes)), "the query is not split")];
+        notes.AddRange(bottlenecks.Where(b => b.Bytes > spec.Options.MemoryPerTask / 2).DistinctBy(b => b.Reason).Select(b =>
+            $"Warning: one task gets about {ByteSize.Format(b.Bytes)} of Parquet, because {b.Reason}. It has "
+            + $"{ByteSize.Format(spec.Options.MemoryPerTask)} of memory (memoryPerTask) and may fail on an instance with little disk. "
+            + "Filter or aggregate earlier, or add a key to the join or window."));
         var statesAreResult = split is { PartialsAreResult: true } || stages is [.., { Sorts: true }];
         if (statesAreResult && spec.Output is { PartitionBy.Count: > 0 })
             stages.Add(new BatchStage("write", null, null, []) { Partitions = TaskPacking.Partitions(stages.Sum(s => s.Tasks.Sum(t => t.Bytes)), Shares(spec, tables)) });
@@ -153,9 +160,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         try
         {
             var largest = Largest(spec, tables);
-            var plan = await PlanAsync(largest);
-            var read = tables.Where(t => plan.Reads.Any(r => Same(r.Table, t.Schema.Name))).ToList();
-            return largest is null || read.Exists(t => t.Schema.Name == largest) || Largest(spec, read) is not { } next ? plan : await PlanAsync(next);
+            return await queries.PlanAsync(spec.Query, [.. tables.Select(t => t.Schema)], largest, cancellationToken,
+                reads => new TableMeter(tables, Shares(spec, tables)).MeasureAsync(reads, cancellationToken));
         }
         catch (SqlException e)
         {
@@ -163,9 +169,6 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             faults.Add(new SpecFault("/query", spec.Parameters.Count > 0 ? e.Reason : e.Message));
             return null;
         }
-
-        Task<QueryPlan> PlanAsync(string? largest) => queries.PlanAsync(spec.Query, [.. tables.Select(t => t.Schema)], largest, cancellationToken,
-            reads => new StagePlanner(tables, Shares(spec, tables)).MeasureAsync(reads, cancellationToken));
     }
 
     private static void CheckPartitionBy(BatchOutputSpec output, List<string> names, List<SpecFault> faults)
@@ -182,7 +185,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     // What stages read of a table whose rows their tasks share out; null where a step reads all of it.
     private static List<string>? Shared(SplitQuery split, string table) =>
         split.Blocks.SelectMany(b => b.Inputs).Concat(split.Derived.SelectMany(d => d.Inputs)).Concat(split.FinalInputs).Contains(table, StringComparer.OrdinalIgnoreCase) ? null
-            : [.. split.Blocks.SelectMany(b => b.Shuffled.Count > 0 ? b.Shuffled.Select(s => s.Read) : [b.Large]).Where(r => Same(r.Table, table)).SelectMany(r => r.Columns).Distinct(StringComparer.OrdinalIgnoreCase)];
+            : [.. split.Blocks.Select(b => b.Large).Where(r => Same(r.Table, table)).SelectMany(r => r.Columns)
+                .Distinct(StringComparer.OrdinalIgnoreCase)];
 
     private static async Task<BatchTable> ReadAsync(OpenTable table, TableRead read, bool partitioned, CancellationToken cancellationToken)
     {

@@ -17,7 +17,6 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
     private JobProgress _progress = new("plan");
     private TaskReport _sum = TaskReport.None;
     private List<StageProgress> _stages = [];
-    private bool _isDealing;
     private long _bytesShuffled;
 
     public void Planning() => Show();
@@ -41,21 +40,18 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
         }
     }
 
-    /// <param name="stage">The stage's name.</param>
-    /// <param name="isDealing">Whether its tasks deal tables out to others.</param>
-    public void Enter(string stage, bool isDealing = false)
+    public void Enter(string stage)
     {
-        _isDealing = isDealing;
         _progress = _progress with { Stage = stage, StageNumber = _progress.StageNumber + 1 };
         Show();
     }
 
-    public void Done(TaskReport report)
+    public void Done(string stage, TaskReport report, bool isShuffle = false)
     {
         _sum = _sum.Add(report);
-        _sums[_progress.Stage] = _sums.GetValueOrDefault(_progress.Stage, TaskReport.None).Add(report);
-        _bytesShuffled += _isDealing ? report.Bytes : 0;
-        if (_stages.FindIndex(s => s.Name == _progress.Stage) is var at and >= 0)
+        _sums[stage] = _sums.GetValueOrDefault(stage, TaskReport.None).Add(report);
+        _bytesShuffled += isShuffle ? report.Bytes : 0;
+        if (_stages.FindIndex(s => s.Name == stage) is var at and >= 0)
             _stages[at] = _stages[at] with { TasksDone = _stages[at].TasksDone + report.Tasks };
         _progress = _progress with
         {
@@ -67,7 +63,8 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
     }
 
     /// <summary>Shows why the job fails, and gives the exception to end it with.</summary>
-    public JobFailedException Fail(JobError error) => context.Fail(_progress, error, Tasks());
+    public JobFailedException Fail(JobError error, string? stage = null) =>
+        context.Fail(_progress with { Stage = stage ?? _progress.Stage }, error, Tasks());
 
     public JobOutput Output(BatchOutcome final, long planMs)
     {

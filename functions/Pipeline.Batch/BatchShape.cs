@@ -3,7 +3,7 @@ using Pipeline.Jobs;
 namespace Pipeline.Batch;
 
 /// <summary>What the orchestration needs to know of a plan: how many tasks there are of what.</summary>
-/// <param name="Stages">The stages before the final task, in the order in which they run.</param>
+/// <param name="Stages">The stages before the final task, each after those that it depends on.</param>
 /// <param name="ParallelTasks">How many tasks run at the same time.</param>
 /// <param name="PlanMs">Milliseconds that planning took.</param>
 /// <param name="Error">Why there is no plan, where trying again cannot help.</param>

@@ -16,6 +16,10 @@ public sealed record BatchShapeStage(string Name, int Tasks, bool Merges, bool R
     /// <summary>How many it reads here.</summary>
     public int FanIn { get; init; } = UsualFanIn;
 
+    /// <summary>The numbers of the stages that must end before it starts; null for the one before it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<int>? DependsOn { get; init; }
+
     /// <summary>How many levels it has; 0: as many as its states need.</summary>
     [JsonIgnore]
     public int Depth { get; private init; }

@@ -20,7 +20,7 @@ public sealed record BatchStage(string Title, ScanBlock? Scan, DerivedTable? Der
     [JsonIgnore]
     public IReadOnlyList<IReadOnlyList<PartitionShare>>? Shares { get; init; }
 
-    /// <summary>The table that its tasks deal out: one of the job's, or where it is a scan, the rows that it gives. Null for other kinds.</summary>
+    /// <summary>The table that its tasks deal out: the rows that it emits or, in plans of earlier releases, a table of the job. Null for other kinds.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TableShuffle? Shuffle { get; init; }
 
@@ -66,9 +66,12 @@ public sealed record BatchStage(string Title, ScanBlock? Scan, DerivedTable? Der
 
     /// <summary>How many tasks it has, merges aside.</summary>
     [JsonIgnore]
-    public int TaskCount => Ranges?.Count ?? Shares?.Count ?? (Collectors > 0 ? Collectors : Planned);
+    public int TaskCount => Ranges?.Count ?? Shares?.Count ?? (Collectors > 0 ? Collectors : Unpruned is null ? Planned : Tasks.Count);
 
-    private int Planned => Partitions > 0 ? Partitions : Derived is null ? Tasks.Count : 1;
+    /// <summary>How many tasks it had before runtime filters pruned them; null if they have not.</summary>
+    internal int? Unpruned { get; init; }
+
+    private int Planned => Partitions > 0 ? Partitions : Derived is null ? Unpruned ?? Tasks.Count : 1;
 
     /// <summary>How many of its states one merge task reads at most.</summary>
     public int FanIn { get; init; } = BatchShapeStage.UsualFanIn;
@@ -82,7 +85,12 @@ public sealed record BatchStage(string Title, ScanBlock? Scan, DerivedTable? Der
 
     /// <summary>What the orchestration needs to know of it.</summary>
     [JsonIgnore]
-    public BatchShapeStage Shape => new(Title, Planned, Merges, Reduces: Sorts || MayStay || Scan is { Shuffled.Count: > 0 }, Deals: Shuffle is not null || Pieces > 0) { FanIn = FanIn };
+    public BatchShapeStage Shape => new(
+        Title, Planned, Merges, Reduces: Sorts || MayStay || Scan is { Shuffled.Count: > 0 } or { RuntimeFilters.Count: > 0 },
+        Deals: Shuffle is not null || Pieces > 0)
+    {
+        FanIn = FanIn,
+    };
 }
 
 /// <summary>A table that the tasks of a stage deal out.</summary>

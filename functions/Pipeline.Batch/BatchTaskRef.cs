@@ -1,3 +1,5 @@
+using Pipeline.Jobs;
+
 namespace Pipeline.Batch;
 
 /// <summary>Names a task of a batch job; the task itself stands in the plan.</summary>
@@ -9,6 +11,8 @@ namespace Pipeline.Batch;
 /// <param name="StageName">What people call the stage or level, for instance <c>scan 1 merge 2</c>.</param>
 public sealed record BatchTaskRef(string JobId, string Run, int Stage, int Level, int Index, string StageName)
 {
+    internal JobRun JobRun => new(JobId, Run);
+
     /// <inheritdoc/>
     public override string ToString() => $"{StageName}/{Index}";
 }

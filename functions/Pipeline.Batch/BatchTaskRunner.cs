@@ -10,10 +10,20 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
 {
     private const int ParallelDeletes = 8;
 
+    private readonly TaskSessions _sessions = new(store, time);
+
     /// <summary>Shares the partitions that a stage reads out among its tasks.</summary>
     /// <returns>How many these are.</returns>
-    public Task<int> LayOutAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken) =>
-        WithLostAsync(plan, () => layouts.MakeAsync(plan, stage, cancellationToken), cancellationToken);
+    public async Task<int> LayOutAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken)
+    {
+        if (plan.Stages[stage.Stage].Scan is { RuntimeFilters.Count: > 0 })
+        {
+            var tasks = await new RuntimePruner(inputs, _sessions).PruneAsync(plan, stage, cancellationToken);
+            plan = await layouts.KeepAsync(plan, stage, tasks, cancellationToken);
+        }
+
+        return await WithLostAsync(plan, () => layouts.MakeAsync(plan, stage, cancellationToken), cancellationToken);
+    }
 
     /// <summary>Runs a task of a stage over its share, and leaves its state, or its part of the result.</summary>
     public Task<TaskReport> RunStageTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken)
@@ -21,10 +31,12 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         var stage = plan.Stages[task.Stage];
         if (stage.IsOutput)
             return WithLostAsync(plan, () => partitioned.WriteAsync(plan, task, cancellationToken), cancellationToken);
-        if (stage is { Scan: null, Shuffle: { } shuffle })
-            return stage.Collectors > 0 ? WithLostAsync(plan, () => CollectAsync(plan, task, cancellationToken), cancellationToken) : DealAsync(plan, task, shuffle, cancellationToken);
-        if (stage.Derived is { } derived)
-            return RunStepAsync(plan, new JobRun(task.JobId, task.Run), derived.Sql, derived.Inputs, plan.OutputOf(task), (session, sql, path) => session.WriteExactAsync(sql, derived.Columns, path, cancellationToken), cancellationToken);
+        if (stage.Collectors > 0)
+            return WithLostAsync(plan, () => CollectAsync(plan, task, cancellationToken), cancellationToken);
+        if (stage is { Scan: null, Derived: null, Shuffle: { } shuffle })
+            return DealAsync(plan, task, shuffle, cancellationToken);
+        if (stage is { Derived: { } derived, Shuffle: null })
+            return RunStepAsync(plan, task.JobRun, derived.Sql, derived.Inputs, plan.OutputOf(task), (session, sql, path) => session.WriteExactAsync(sql, derived.Columns, path, cancellationToken), cancellationToken);
         return WithLostAsync(plan, async () =>
         {
             try
@@ -33,7 +45,7 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
                     ? await MakeStateAsync(plan, task, plan.FinalSql, input => sorted.AddRangeAsync(input, plan, task, TaskPart.Whole, cancellationToken), cancellationToken)
                     : await MakeStateAsync(plan, task, stage.Sql, input => inputs.AddForAsync(input, plan, task, TaskPart.Whole, cancellationToken), cancellationToken);
             }
-            catch (SqlMemoryException e) when (!e.MayHeal)
+            catch (SqlMemoryException e) when (!e.MayHeal && stage.Derived is null)
             {
                 return stage.Sorts
                     ? await MakeStateAsync(plan, task, SortedResult.RowsOf(plan).Sql, input => divided.AddSortedAsync(input, plan, task, cancellationToken), cancellationToken)
@@ -56,7 +68,7 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         }
 
         Task<TaskReport> MergeAsync(string sql, Func<TaskInput, Task> addStates) =>
-            MakeAsync(plan, plan.OutputOf(task), [], addStates, (session, path) => session.WriteExactAsync(sql, scan.Columns, path, cancellationToken), cancellationToken);
+            MakeAsync(plan, task.JobRun, plan.OutputOf(task), [], addStates, (session, path) => session.WriteExactAsync(sql, scan.Columns, path, cancellationToken), cancellationToken);
     }
 
     /// <summary>Makes the result, and the dataset that the spec wants written.</summary>
@@ -66,6 +78,7 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         var report = plan.StatesAreResult ? new TaskReport() : await RunStepAsync(
             plan, run, plan.FinalSql, plan.FinalInputs, (plan.Container(), plan.Part(run, 0)), (session, sql, path) => WriteResultAsync(plan, session, sql, path, cancellationToken), cancellationToken);
 
+        _sessions.Close(run);
         var files = Enumerable.Range(0, parts).Select(i => plan.Part(run, i)).ToList();
         var (rows, bytes) = await inputs.MeasureAsync(plan.Container(), files, cancellationToken);
         var columns = await ResultSchemas.OffloadAsync(
@@ -85,6 +98,7 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
     /// <summary>Removes what the tasks of a job that failed have left for each other, of its result, and in its output dataset.</summary>
     public async Task RemoveRemainsAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken)
     {
+        _sessions.Close(run);
         await RemoveAsync(JobFiles.Container, run.Folder, cancellationToken);
         await RemoveAsync(JobFiles.Results, BatchFiles.Parts(run), cancellationToken);
         if (plan.Output is { } output)
@@ -103,13 +117,13 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
     {
         try
         {
-            return await MakeAsync(plan, target, plan.FilesOf(names), input => inputs.AddAsync(input, plan, run, names, cancellationToken), (session, path) => write(session, sql, path), cancellationToken);
+            return await MakeAsync(plan, run, target, plan.FilesOf(names), input => inputs.AddAsync(input, plan, run, names, cancellationToken), (session, path) => write(session, sql, path), cancellationToken);
         }
         catch (SqlMemoryException e) when (!e.MayHeal)
         {
-            if (await GroupedStep.DivideAsync(sql, plan.BlocksOf(names), plan.SchemasOf(names), plan.Stages.Count, cancellationToken) is not { } step)
+            if (await GroupedStep.DivideAsync(sql, plan.BlocksOf(names), plan.SchemasOf(names), cancellationToken) is not { } step)
                 throw;
-            return await MakeAsync(plan, target, plan.FilesOf(names), input => divided.AddGroupsAsync(input, plan, run, step, cancellationToken), (session, path) => write(session, step.Sql, path), cancellationToken);
+            return await MakeAsync(plan, run, target, plan.FilesOf(names), input => divided.AddGroupsAsync(input, plan, run, step, cancellationToken), (session, path) => write(session, step.Sql, path), cancellationToken);
         }
     }
 
@@ -130,7 +144,7 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
                 session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes, sql), folder, cancellationToken), cancellationToken);
         }
 
-        return MakeAsync(plan, plan.OutputOf(task), reads, addTables, async (session, path) =>
+        return MakeAsync(plan, task.JobRun, plan.OutputOf(task), reads, addTables, async (session, path) =>
         {
             if (!plan.MakesResult(stage))
                 return await session.WriteExactAsync(sql, stage.Columns, path, cancellationToken);
@@ -141,7 +155,7 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         }, cancellationToken);
     }
 
-    // Deals out a share of a table.
+    // Hash-partitions a split of a table. Only plans of earlier releases have such stages.
     private Task<TaskReport> DealAsync(BatchPlan plan, BatchTaskRef task, TableShuffle shuffle, CancellationToken cancellationToken)
     {
         var (table, share) = (shuffle.Table, plan.Stages[task.Stage].Tasks[task.Index]);
@@ -155,7 +169,12 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         {
             var files = new List<WrittenFile>();
             foreach (var (number, (_, table)) in plan.OthersOf(task.Stage).Index())
-                files.AddRange(await session.WritePartitionsAsync($"SELECT *, {SqlText.Number(number)} FROM {SqlText.Name(table.Names[0])}", table.Columns, folder, cancellationToken));
+            {
+                var columns = string.Join(", ", table.Columns.Select(column => SqlText.Name(column.Name)));
+                var sql = $"SELECT {columns}, {SqlText.Number(number)} FROM {SqlText.Name(table.Names[0])}";
+                files.AddRange(await session.WritePartitionsAsync(sql, table.Columns, folder, cancellationToken));
+            }
+
             return files;
         }, cancellationToken);
 
@@ -166,7 +185,7 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         if (await store.FindAsync(JobFiles.Container, BatchFiles.Shuffle(task), cancellationToken) is { } finished)
             return new TaskReport(Bytes: finished.Length, RowsRead: reads.Sum(f => f.Rows), BytesRead: reads.Sum(f => f.Bytes));
         IReadOnlyList<WrittenFile> files = [];
-        return await WorkAsync(plan, addTables, async (session, path) =>
+        return await WorkAsync(plan, task.JobRun, addTables, async (session, path) =>
         {
             files = await write(session, Partitions(path));
             return files.Sum(f => f.Rows);
@@ -233,6 +252,7 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
     // Makes one file, and commits it by one atomic write.
     private async Task<TaskReport> MakeAsync(
         BatchPlan plan,
+        JobRun run,
         (string Container, string Path) target,
         IEnumerable<BatchFile> reads,
         Func<TaskInput, Task> addTables,
@@ -243,7 +263,7 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
             return finished;
         try
         {
-            return await WorkAsync(plan, addTables, write, async path =>
+            return await WorkAsync(plan, run, addTables, write, async path =>
             {
                 await using var file = File.OpenRead(path);
                 return await store.CommitAsync(target.Container, target.Path, file, cancellationToken);
@@ -264,13 +284,12 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
     }
 
     // Opens a session, lets its tables be added, closes it to all else, writes, and saves what was written.
-    private async Task<TaskReport> WorkAsync(
-        BatchPlan plan, Func<TaskInput, Task> addTables, Func<DuckDbSession, string, Task<long>> write, Func<string, Task<ObjectInfo>> save, CancellationToken cancellationToken)
+    private Task<TaskReport> WorkAsync(
+        BatchPlan plan, JobRun run, Func<TaskInput, Task> addTables, Func<DuckDbSession, string, Task<long>> write,
+        Func<string, Task<ObjectInfo>> save, CancellationToken cancellationToken) => _sessions.RunAsync(plan, run, async input =>
     {
-        using var folder = TaskFolder.Create();
-        using var session = Open(plan.Options, folder, time, plan.Threads);
+        var (session, folder) = input;
         var watch = Stopwatch.StartNew();
-        var input = new TaskInput(session, folder);
         await addTables(input);
         var fetchMs = watch.ElapsedMilliseconds;
 
@@ -284,7 +303,7 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         await inputs.EnsureUnchangedAsync(input, cancellationToken);
         var written = await save(local);
         return input.Report with { Rows = rows, Bytes = written.Length, FetchMs = fetchMs, QueryMs = queryMs, WriteMs = watch.ElapsedMilliseconds };
-    }
+    });
 
     internal static DuckDbSession Open(BatchOptions options, TaskFolder folder, TimeProvider time, int threads = 1) => DuckDbSession.Open(new DuckDbSessionOptions
     {

@@ -46,8 +46,9 @@ public sealed class DividedTask(BatchInputs inputs, SortedResult sorted, TimePro
         await inputs.AddAsync(input, plan, run, step.Inputs, cancellationToken);
         foreach (var (groups, some) in step.Parts)
         {
-            input.Session.AddPartials(some, await InPartsAsync(
-                input, plan, TaskPart.Whole.Halves, some.PartialSql, some.Columns, (own, part) => inputs.AddAsync(own, plan, run, [groups.Name, .. some.Inputs], cancellationToken, (groups, part)), cancellationToken));
+            input.Session.AddDerived(some, await InPartsAsync(
+                input, plan, TaskPart.Whole.Halves, some.Sql, some.Columns,
+                (own, part) => inputs.AddAsync(own, plan, run, some.Inputs, cancellationToken, (groups, part)), cancellationToken));
         }
     }
 

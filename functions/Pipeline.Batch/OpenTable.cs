@@ -7,7 +7,7 @@ namespace Pipeline.Batch;
 internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset, string name)
 {
     private readonly Dictionary<string, ParquetFooter> _footers = new(StringComparer.Ordinal);
-    private ((string? Partitions, string? Statistics) Filter, IReadOnlyList<(DatasetFile File, int Index)> Groups)? _kept;
+    private readonly Dictionary<(string? Partitions, string? Statistics), IReadOnlyList<(DatasetFile File, int Index)>> _kept = [];
 
     public DatasetSnapshot Dataset => dataset;
 
@@ -32,9 +32,18 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     {
         // A plan in several tasks is made first, and then one in a single task, where that is faster.
         var filter = (read.Filter?.Partitions, read.Filter?.Statistics);
-        if (_kept is not { } kept || kept.Filter != filter) _kept = kept = (filter, await KeepAsync(read, cancellationToken));
+        if (!_kept.TryGetValue(filter, out var kept)) _kept[filter] = kept = await KeepAsync(read, cancellationToken);
         var stored = StoredNames(read.Columns);
-        return [.. kept.Groups.GroupBy(g => g.File).Select(g => Slice(g.Key, [.. g.Select(x => x.Index)], stored))];
+        return [.. kept.GroupBy(g => g.File).Select(g => Slice(g.Key, [.. g.Select(x => x.Index)], stored))];
+    }
+
+    /// <summary>Prunes a read, and packs what is left into tasks of at least about <paramref name="smallest"/> bytes.</summary>
+    public async Task<(TableRead Read, IReadOnlyList<BatchTask> Tasks)> PackAsync(
+        TableRead read, BatchOptions options, long smallest, CancellationToken cancellationToken)
+    {
+        read = read with { Columns = await NeverNoneAsync(read.Columns, cancellationToken) };
+        var files = await PruneAsync(read, cancellationToken);
+        return (read, TaskPacking.Pack(files, SizeOf(read.Columns), options.TaskSize, options.ParallelTasks, smallest));
     }
 
     private async Task<IReadOnlyList<(DatasetFile File, int Index)>> KeepAsync(TableRead read, CancellationToken cancellationToken)
@@ -133,7 +142,8 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
         return new BatchFile(file.Object.Path, file.Object.ETag, groups, sizes.Sum(s => s.Rows), sizes.Sum(s => s.Bytes), file.Partition) { Deletes = file.Deletes };
     }
 
-    private static (long Rows, long Bytes) Measure(ParquetFooter footer, int group, HashSet<string> stored)
+    /// <summary>The rows of a row group, and the bytes of some of its columns.</summary>
+    public static (long Rows, long Bytes) Measure(ParquetFooter footer, int group, HashSet<string> stored)
     {
         var rowGroup = footer.RowGroups[group];
         return (rowGroup.Rows, footer.Columns.Zip(rowGroup.Chunks).Where(c => stored.Contains(c.First.Name)).Sum(c => c.Second.CompressedBytes));

@@ -21,11 +21,13 @@ internal static class PlanExplanation
     private static IEnumerable<string> Strategy(BatchPlan plan)
     {
         var scans = plan.Stages.Where(s => s.Scan is not null).ToList();
-        var dealt = plan.Stages.Where(s => s.Shuffle is not null).Select(s => $"{(s.Scan is null ? s.Shuffle!.Table.Read.Table : s.Scan.Kind == ScanBlockKind.Aggregate ? "groups" : "joined rows")} by {s.Shuffle!.Table.Title}").Distinct().ToList();
+        var dealt = plan.Stages.Where(s => s.Shuffle is not null).Select(s => $"{Emitted(s)} by {s.Shuffle!.Table.Title}").Distinct().ToList();
         if (dealt.Count > 0)
             yield return $"shuffle of {List(dealt)}";
         if (plan.Tables.Where(t => !t.Partitioned && scans.Exists(s => s.Inputs.Contains(t.Name, StringComparer.OrdinalIgnoreCase))).Select(t => t.Name).ToList() is { Count: > 0 } whole)
             yield return $"broadcast of {List(whole)}";
+        if (scans.Exists(s => s.Scan!.Description.Any(line => line.StartsWith(RuntimeFilter.Title, StringComparison.Ordinal))))
+            yield return "runtime filters";
         if (scans.Exists(s => s.Scan!.Kind == ScanBlockKind.Aggregate))
             yield return "two-phase aggregation";
         if (scans.Exists(s => s.Scan!.Kind == ScanBlockKind.Distinct))
@@ -35,6 +37,13 @@ internal static class PlanExplanation
         yield return plan.Stages.Any(s => s.Sorts) ? "range-partitioned sort"
             : plan.StatesAreResult ? "result written by all tasks" : "result collected by one task";
     }
+
+    private static string Emitted(BatchStage stage) => stage.Scan switch
+    {
+        { Kind: ScanBlockKind.Aggregate } => "groups",
+        { Shuffled: [] } scan => scan.Large.Table,
+        _ => "intermediate rows",
+    };
 
     private static string List(List<string> names) =>
         names.Count < 2 ? string.Concat(names) : $"{string.Join(", ", names.Take(names.Count - 1))} and {names[^1]}";
@@ -50,13 +59,6 @@ internal static class PlanExplanation
             yield break;
         }
 
-        if (stage is { Scan: null, Shuffle: { Table: var table, Partitions: var partitions } })
-        {
-            yield return new PlanStage(stage.Title, [], stage.TaskCount, stage.Tasks.Sum(t => t.Bytes), stage.Tasks.Sum(t => t.Rows), stage.Tasks.Sum(t => t.Files.Sum(f => f.RowGroups.Count)),
-                [$"hash-partitions {table.Read.Table} on {table.Title} into {partitions} partitions", .. stage.MayStay ? ["switches to a broadcast join at run time if the other inputs are small"] : Array.Empty<string>()]);
-            yield break;
-        }
-
         if (stage.Sorts)
         {
             yield return new PlanStage(stage.Title, [plan.Stages[index - 1].Title], stage.TaskCount, 0, 0, 0, ["sorts the result: each task sorts one range, so the files are globally ordered", .. Scores(plan)]);
@@ -66,15 +68,16 @@ internal static class PlanExplanation
         var broadcast = Read(plan, stage.Inputs);
         yield return new PlanStage(
             stage.Title,
-            [.. stage.Scan is null ? [] : plan.ShufflesFor(index).Select(s => plan.Stages[s.Stage].Title), .. StagesAmong(plan, stage.Inputs)],
+            [.. plan.DependenciesOf(index).Select(input => LastLevel(plan.Stages[input]))],
             stage.TaskCount,
             stage.Tasks.Sum(t => t.Bytes) + broadcast.Sum(f => f.Bytes) * stage.TaskCount,
             stage.Tasks.Sum(t => t.Rows) + broadcast.Sum(f => f.Rows) * stage.TaskCount,
             stage.Tasks.Sum(t => t.Files.Sum(f => f.RowGroups.Count)) + broadcast.Sum(f => f.RowGroups.Count) * stage.TaskCount,
             [
-                .. stage.Scan?.Description ?? ["materialises a small table for later stages"],
+                .. stage.Scan?.Description ?? [.. stage.Derived?.Description ?? [], "runs as one task"],
                 .. stage.Shuffle is { Table.Title: var key, Partitions: var dealt }
                     ? [$"hash-partitions its output on {key} into {dealt} partitions"] : Array.Empty<string>(),
+                .. stage.MayStay ? ["switches to a broadcast join at run time if the other inputs are small"] : Array.Empty<string>(),
                 .. stage.Pieces > 0 ? [$"range-partitions its output into {stage.Pieces} blocks"] : Array.Empty<string>(),
                 .. plan.MakesResult(stage) ? Scores(plan) : [],
             ]);
@@ -111,16 +114,11 @@ internal static class PlanExplanation
         table.BytesTotal);
 
     private static List<BatchFile> Read(BatchPlan plan, IReadOnlyList<string> inputs) =>
-        [.. plan.Tables.Where(t => !t.Partitioned && inputs.Contains(t.Name, StringComparer.OrdinalIgnoreCase)).SelectMany(t => t.Files)];
+        [.. plan.Tables.Where(t => inputs.Contains(t.Name, StringComparer.OrdinalIgnoreCase)).SelectMany(t => t.Files)];
 
-    private static List<string> StagesAmong(BatchPlan plan, IReadOnlyList<string> inputs)
-    {
-        var names = new List<string>();
-        foreach (var stage in plan.Stages.Where(s => inputs.Contains(s.Name, StringComparer.OrdinalIgnoreCase)))
-        {
-            var levels = stage.Levels().Count;
-            names.Add(levels == 1 ? stage.Title : $"{stage.Title} merge {levels - 1}");
-        }
-        return names;
-    }
+    private static List<string> StagesAmong(BatchPlan plan, IReadOnlyList<string> inputs) =>
+        [.. plan.Stages.Where(s => inputs.Contains(s.Name, StringComparer.OrdinalIgnoreCase)).Select(LastLevel)];
+
+    private static string LastLevel(BatchStage stage) =>
+        stage.Levels().Count is var levels and > 1 ? $"{stage.Title} merge {levels - 1}" : stage.Title;
 }

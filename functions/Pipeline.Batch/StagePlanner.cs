@@ -2,147 +2,119 @@ using Pipeline.Sql;
 
 namespace Pipeline.Batch;
 
-/// <summary>Makes stages with tasks of the steps of a split query, from what the footers say of its tables.</summary>
-internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions options)
+/// <summary>Gives the stages of a split query their tasks and partitions, and puts each after those that it reads.</summary>
+internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions options, SplitQuery split, IReadOnlyList<TableRead> reads)
 {
-    private const int SampledGroups = 8;
-
-    // What a byte of Parquet takes in memory, about.
-    private const int Unpacked = 2;
-
     // With more of them, ranges of the result are more even, and tasks read more files.
     private const int PiecesOfRange = 4;
-    private const int MostPieces = 256;
+    private const int MaxPieces = 256;
 
-    // Of how many rows a filter leaves one, where nothing is known of it.
-    private const int LeftByFilter = 3;
+    // However little a shuffle is expected to emit, it has a partition for this many of the tasks that write it.
+    private const int WritersPerPartition = 16;
 
     private readonly List<BatchStage> _stages = [];
-    private readonly bool _alwaysShuffles = options.ShufflePartitions is not null;
+    private readonly Dictionary<string, long> _bytes = [];
+    private readonly ILookup<string, (ScanBlock Reader, ShuffledTable Table)> _shuffles =
+        split.Blocks.SelectMany(block => block.Shuffled.Select(table => (block, table))).ToLookup(read => read.table.Read.Table);
 
-    // What the stages of blocks read, by the names of these: their rows may be dealt out.
-    private readonly Dictionary<string, long> _bytesOfBlocks = [];
-
-    // In bytes; where a shuffle is asked for, not even nothing is left to one task.
-    private long MostForOneTask => _alwaysShuffles ? -1 : options.TaskSize ?? options.MemoryPerTask / Unpacked;
-
-    /// <summary>How much a query reads of its tables.</summary>
-    public async Task<TableSizes> MeasureAsync(IReadOnlyList<TableRead> reads, CancellationToken cancellationToken)
+    public async Task<List<BatchStage>> PlanAsync(CancellationToken cancellationToken)
     {
-        var sizes = new Dictionary<string, TableSize>(StringComparer.OrdinalIgnoreCase);
-        foreach (var read in reads)
-        {
-            var (needed, tasks) = await PackAsync(read, TaskPacking.SmallestShare, cancellationToken);
-            var groups = tasks.SelectMany(t => t.Files).SelectMany(f => f.RowGroups.Select(g => (File: f, Group: g))).Take(SampledGroups).ToList();
-            var chunks = groups.SelectMany(g => Table(read).Chunks(g.File, g.Group))
-                .ToLookup(c => c.Column, c => c.Chunk, StringComparer.OrdinalIgnoreCase);
-            var columns = needed.Columns.ToDictionary(c => c, c => chunks[c].Sum(x => x.CompressedBytes), StringComparer.OrdinalIgnoreCase);
-            var size = Table(read).SizeOf([]);
-            sizes[read.Table] = new TableSize(tasks.Sum(t => t.Bytes), tasks.Count, columns, groups.Sum(g => size(g.File, g.Group).Rows))
-            {
-                // Without a dictionary, a column has too many distinct values for one, or its writer makes none.
-                Plain = needed.Columns.Where(c => chunks[c].Any(x => !x.HasDictionary)).ToHashSet(StringComparer.OrdinalIgnoreCase),
-            };
-        }
-
-        return new TableSizes(sizes, FitOneTask: sizes.Values.Sum(s => s.Bytes) <= MostForOneTask) { AlwaysShuffled = _alwaysShuffles };
-    }
-
-    /// <summary>The stages, each after those that it reads.</summary>
-    /// <param name="split">The steps.</param>
-    /// <param name="reads">What the query reads of its tables.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public async Task<List<BatchStage>> PlanAsync(SplitQuery split, IReadOnlyList<TableRead> reads, CancellationToken cancellationToken)
-    {
-        var waiting = split.Blocks.Select(b => (b.Name, Inputs: (IReadOnlyList<string>)[.. b.Inputs, .. b.Shuffled.Select(s => s.Read.Table)])).Concat(split.Derived.Select(d => (d.Name, d.Inputs))).ToList();
-        var names = waiting.Select(w => w.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        while (waiting.Count > 0)
-        {
-            var (name, _) = waiting.First(w => w.Inputs.All(i => !names.Contains(i) || _stages.Exists(s => Same(s.Name, i))));
-            waiting.RemoveAll(w => w.Name == name);
-            if (split.Blocks.FirstOrDefault(b => b.Name == name) is not { } block)
-                _stages.Add(new BatchStage(Title("derive"), null, split.Derived.First(d => d.Name == name), []));
-            else if (block.Shuffled.Count > 0)
-                await AddShuffledAsync(block, cancellationToken);
-            else
-                await AddScanAsync(block, reads, cancellationToken);
-        }
-
-        if (split.IsSorted)
-            AddSort();
+        foreach (var input in split.FinalInputs) await AddAsync(input, cancellationToken);
+        SetPartitions();
+        if (split.IsSorted) AddSort();
         return _stages;
     }
+
+    private async Task AddAsync(string name, CancellationToken cancellationToken)
+    {
+        if (_stages.Exists(stage => stage.Name == name)) return;
+        if (split.Derived.FirstOrDefault(derived => derived.Name == name) is { } table)
+        {
+            foreach (var input in table.Inputs) await AddAsync(input, cancellationToken);
+            _stages.Add(new BatchStage(Title("derive"), null, table, []));
+        }
+        else if (split.Blocks.FirstOrDefault(block => block.Name == name) is { } block)
+        {
+            foreach (var input in block.Inputs.Concat(block.RuntimeFilters.Select(filter => filter.Stage))) await AddAsync(input, cancellationToken);
+            await (block.Shuffled.Count > 0 ? AddReduceAsync(block, cancellationToken) : AddScanAsync(block, cancellationToken));
+        }
+    }
+
+    private async Task AddScanAsync(ScanBlock block, CancellationToken cancellationToken)
+    {
+        // Each task reads the other tables besides, so that its split should be worth that.
+        var whole = 0L;
+        foreach (var other in reads.Where(read => block.Inputs.Contains(read.Table, StringComparer.OrdinalIgnoreCase)))
+            whole += (await Table(other).PruneAsync(other, cancellationToken)).Sum(file => file.Bytes);
+        var isShuffled = _shuffles.Contains(block.Name);
+        var smallest = Math.Max(isShuffled ? TaskPacking.SmallestDealt : TaskPacking.SmallestShare, 2 * whole);
+        var (large, tasks) = await Table(block.Large).PackAsync(block.Large, options, smallest, cancellationToken);
+        var fanIn = options.ShufflePartitions is { } merges
+            ? Math.Clamp((tasks.Count + merges - 1) / merges, 2, BatchShapeStage.UsualFanIn) : BatchShapeStage.UsualFanIn;
+        var title = Title(isShuffled && block.Kind == ScanBlockKind.Rows ? "shuffle" : "scan");
+        _stages.Add(new BatchStage(title, block with { Large = large }, null, TaskPacking.AtLeastOne(tasks)) { FanIn = fanIn });
+    }
+
+    // The largest input need not be shuffled if the others turn out small. It comes last, when their size is known.
+    private async Task AddReduceAsync(ScanBlock block, CancellationToken cancellationToken)
+    {
+        var mayBroadcast = block.Shuffled.Count > 1 && options.ShufflePartitions is null
+            && !block.PartialSql.Contains(SplitNames.Order, StringComparison.Ordinal);
+        var last = block.Shuffled.Where(table => mayBroadcast && CanStay(table, block)).MaxBy(table => table.MaxBytes);
+        foreach (var table in block.Shuffled.OrderBy(table => table == last)) await AddAsync(table.Read.Table, cancellationToken);
+        if (last is not null) _stages[^1] = _stages[^1] with { MayStay = true };
+        _stages.Add(new BatchStage(Title("reduce"), block, null, []));
+    }
+
+    private bool CanStay(ShuffledTable table, ScanBlock reader) => table.Sliceable.Count > 0 && _shuffles[table.Read.Table].Count() == 1
+        && split.Blocks.FirstOrDefault(block => block.Name == table.Read.Table) is { Shuffled: [], Kind: ScanBlockKind.Rows } scan
+        && !reader.Inputs.Contains(scan.Large.Table, StringComparer.OrdinalIgnoreCase);
+
+    // Shuffles that one stage reads need the same number of partitions, and a shuffle may have several readers.
+    private void SetPartitions()
+    {
+        var groups = new List<(HashSet<string> Stages, int Partitions)>();
+        foreach (var reader in split.Blocks.Where(block => block.Shuffled.Count > 0))
+        {
+            var writers = reader.Shuffled.Select(table => table.Read.Table).ToHashSet();
+            var wanted = options.ShufflePartitions ?? Math.Clamp(
+                _stages.Where(stage => writers.Contains(stage.Name)).Sum(stage => stage.Tasks.Count) / WritersPerPartition,
+                TaskPacking.Partitions(reader.Shuffled.Sum(BytesOf), options), TaskPacking.MostPartitions);
+            var related = groups.FindAll(group => group.Stages.Overlaps(writers));
+            groups.RemoveAll(related.Contains);
+            groups.Add(([.. writers, .. related.SelectMany(group => group.Stages)], related.Select(g => g.Partitions).Append(wanted).Max()));
+        }
+
+        int PartitionsOf(string writer) => groups.Find(group => group.Stages.Contains(writer)).Partitions;
+        foreach (var (index, stage) in _stages.Index().ToList())
+        {
+            _stages[index] = stage with
+            {
+                Shuffle = _shuffles[stage.Name].Select(read => new TableShuffle(read.Table, PartitionsOf(stage.Name))).FirstOrDefault(),
+                Partitions = stage.Scan is { Shuffled: [var first, ..] } ? PartitionsOf(first.Read.Table) : 0,
+            };
+        }
+    }
+
+    // Estimates compound their errors; few stages emit more than they read.
+    private long BytesOf(ShuffledTable table) => Math.Min(table.MaxBytes, _stages.Find(stage => stage.Name == table.Read.Table) switch
+    {
+        { Scan.Shuffled: [_, ..] inputs } => _bytes.TryGetValue(table.Read.Table, out var known) ? known : _bytes[table.Read.Table] = inputs.Sum(BytesOf),
+        { Scan: not null } scan => scan.Tasks.Sum(task => task.Bytes),
+        _ => table.MaxBytes,
+    });
 
     // One task sorts faster than several, as long as it has the memory.
     private void AddSort()
     {
-        var bytes = _stages.Sum(s => s.Tasks.Sum(t => t.Bytes));
-        if (bytes <= MostForOneTask)
-            return;
+        var bytes = _stages.Sum(stage => stage.Tasks.Sum(task => task.Bytes));
+        if (options.ShufflePartitions is null && bytes <= TableMeter.OneTaskBytes(options)) return;
         var ranges = TaskPacking.Partitions(bytes, options);
-        _stages[^1] = _stages[^1] with { Pieces = Math.Min(PiecesOfRange * ranges, MostPieces) };
+        _stages[^1] = _stages[^1] with { Pieces = Math.Min(PiecesOfRange * ranges, MaxPieces) };
         _stages.Add(new BatchStage(Title("sort"), null, null, []) { Partitions = ranges, Sorts = true });
-    }
-
-    private async Task AddScanAsync(ScanBlock block, IReadOnlyList<TableRead> reads, CancellationToken cancellationToken)
-    {
-        // Each task reads the other tables besides, so that its share should be worth that.
-        var whole = 0L;
-        foreach (var other in reads.Where(r => block.Inputs.Contains(r.Table, StringComparer.OrdinalIgnoreCase)))
-            whole += (await Table(other).PruneAsync(other, cancellationToken)).Sum(f => f.Bytes);
-        var (read, tasks) = await PackAsync(block.Large, Math.Max(TaskPacking.SmallestShare, 2 * whole), cancellationToken);
-        _bytesOfBlocks[block.Name] = tasks.Sum(t => t.Bytes);
-        var merged = options.ShufflePartitions is { } merges ? Math.Clamp((tasks.Count + merges - 1) / merges, 2, BatchShapeStage.UsualFanIn) : BatchShapeStage.UsualFanIn;
-        _stages.Add(new BatchStage(Title("scan"), block with { Large = read }, null, tasks) { FanIn = merged });
-    }
-
-    private async Task AddShuffledAsync(ScanBlock block, CancellationToken cancellationToken)
-    {
-        var dealt = new List<(ShuffledTable Table, IReadOnlyList<BatchTask> Tasks)>();
-        var bytes = 0L;
-        foreach (var table in block.Shuffled)
-        {
-            if (_stages.Exists(s => s.Name == table.Read.Table))
-            {
-                bytes += _bytesOfBlocks[table.Read.Table];
-                continue;
-            }
-
-            var (read, tasks) = await PackAsync(table.Read, TaskPacking.SmallestDealt, cancellationToken);
-            dealt.Add((table with { Read = read }, tasks));
-        }
-
-        // Joined rows are not there yet; they take about as much as what they are made of.
-        bytes += dealt.Sum(d => d.Tasks.Sum(t => t.Bytes));
-        _bytesOfBlocks[block.Name] = bytes;
-        var partitions = TaskPacking.Partitions(bytes, options);
-        foreach (var joined in block.Shuffled.Where(t => _bytesOfBlocks.ContainsKey(t.Read.Table)))
-        {
-            var at = _stages.FindIndex(s => s.Name == joined.Read.Table);
-            _stages[at] = _stages[at] with { Shuffle = new TableShuffle(joined, partitions) };
-        }
-
-        // The last one need not be dealt out if the others turn out small.
-        var last = block.Shuffled.Count < 2 || _alwaysShuffles ? -1 : dealt.Index().Where(d => d.Item.Table is { Names: [var name], Sliceable: var parts } && parts.Contains(name))
-            .OrderByDescending(d => d.Item.Tasks.Sum(t => t.Bytes) / (d.Item.Table.IsFiltered ? LeftByFilter : 1)).Select(d => d.Index).DefaultIfEmpty(-1).First();
-        if (last >= 0)
-            dealt = [.. dealt.Where((_, i) => i != last), dealt[last]];
-        foreach (var (table, tasks) in dealt)
-            _stages.Add(new BatchStage(Title("shuffle"), null, null, tasks) { Shuffle = new TableShuffle(table, partitions), MayStay = last >= 0 && table == dealt[^1].Table });
-        _stages.Add(new BatchStage(Title("reduce"), block with { Shuffled = [.. block.Shuffled.Where(t => _bytesOfBlocks.ContainsKey(t.Read.Table)), .. dealt.Select(d => d.Table)] }, null, []) { Partitions = partitions });
-    }
-
-    private async Task<(TableRead Read, IReadOnlyList<BatchTask> Tasks)> PackAsync(TableRead read, long smallest, CancellationToken cancellationToken)
-    {
-        var table = Table(read);
-        read = read with { Columns = await table.NeverNoneAsync(read.Columns, cancellationToken) };
-        var files = await table.PruneAsync(read, cancellationToken);
-        return (read, TaskPacking.Pack(files, table.SizeOf(read.Columns), options.TaskSize, options.ParallelTasks, smallest));
     }
 
     private string Title(string kind) => $"{kind} {_stages.Count + 1}";
 
-    private OpenTable Table(TableRead read) => tables.First(t => Same(t.Schema.Name, read.Table));
-
-    private static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
+    private OpenTable Table(TableRead read) => tables.First(table => NameScope.Same(table.Schema.Name, read.Table));
 }

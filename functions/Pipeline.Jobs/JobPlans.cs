@@ -8,7 +8,7 @@ namespace Pipeline.Jobs;
 public sealed class JobPlans(IObjectStore store)
 {
     // A plan never changes once it is written, so that a copy cannot be stale; a few suffice, as tasks come job by job.
-    private readonly ClassicLru<string, object> _cache = new(capacity: 16);
+    private readonly ClassicLru<string, object> _cache = new(capacity: 64);
 
     /// <summary>Writes a plan. Should this run have one already, that one holds: tasks may have begun on it.</summary>
     /// <param name="run">The run.</param>

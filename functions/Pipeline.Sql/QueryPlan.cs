@@ -1,6 +1,6 @@
 namespace Pipeline.Sql;
 
-/// <summary>How a checked query runs: split over the partitions of its large table, or whole in one task.</summary>
+/// <summary>How a checked query runs: in stages, or whole in one task.</summary>
 /// <param name="Sql">The query. Run as it is by a plan that is not split.</param>
 /// <param name="Result">The names and types of the result, the same however the query runs.</param>
 /// <param name="Reads">What the whole query reads of each table that it names.</param>
@@ -11,4 +11,8 @@ public sealed record QueryPlan(
     IReadOnlyList<ColumnSchema> Result,
     IReadOnlyList<TableRead> Reads,
     SplitQuery? Split,
-    string? Reason);
+    string? Reason)
+{
+    /// <summary>Where one task of a split query gets all rows of an input.</summary>
+    internal IReadOnlyList<Bottleneck> Bottlenecks { get; init; } = [];
+}

@@ -2,9 +2,12 @@ using System.Text.Json.Nodes;
 
 namespace Pipeline.Sql;
 
-/// <summary>Turns the SQL of a job into a plan: checks it, finds out what it reads, and splits it over the partitions of its large table.</summary>
+/// <summary>Turns the SQL of a job into a plan: checks it, finds out what it reads, and splits it into stages.</summary>
 public sealed class QueryPlanner
 {
+    /// <summary>The reason for one task where nothing speaks against several.</summary>
+    internal const string TooSmall = "no table is large enough to be worth splitting";
+
     private readonly TimeProvider _time;
 
     /// <summary>Makes a planner.</summary>
@@ -43,9 +46,9 @@ public sealed class QueryPlanner
     /// <summary>Checks and plans a query.</summary>
     /// <param name="sql">One SELECT in DuckDB's dialect.</param>
     /// <param name="tables">The tables that it may name.</param>
-    /// <param name="largeTable">The table whose partitions the work is spread over; null plans one task.</param>
+    /// <param name="largeTable">The table that tasks split, unless sizes are measured; null plans one task.</param>
     /// <param name="cancellationToken">Stops planning.</param>
-    /// <param name="measure">Tells how much is read of tables, so that large ones can be dealt out by their keys; without that, tasks share out one table only.</param>
+    /// <param name="measure">Tells how much is read of tables, so that all large ones are split; without that, nothing is shuffled.</param>
     /// <exception cref="SqlException">The query is wrong or not allowed.</exception>
     public async Task<QueryPlan> PlanAsync(
         string sql, IReadOnlyList<TableSchema> tables, string? largeTable, CancellationToken cancellationToken, Func<IReadOnlyList<TableRead>, Task<TableSizes>>? measure = null)
@@ -73,78 +76,34 @@ public sealed class QueryPlanner
 
         var result = await binder.BindAsync(sql, cancellationToken);
 
-        var normal = query.Copy();
-        var reason = await new FunctionRewriter(binder, tables, _time).RewriteAsync(normal, cancellationToken);
-        NameColumns(normal, result);
-        var whole = normal.Copy();
-        SplitContext? context = null;
+        var reads = new List<TableRead>();
+        var read = new List<TableSchema>();
+        foreach (var table in tables.Where(t => Reads(query, t)))
+        {
+            var columns = await ColumnUse.NeededAsync(binder, query, sql, result, table, cancellationToken);
+            reads.Add(new TableRead(table.Name, columns, null));
+            read.Add(table with { Columns = [.. table.Columns.IntersectBy(columns, column => column.Name)] });
+        }
+
+        var reason = await new FunctionRewriter(binder, tables, _time).RewriteAsync(query, cancellationToken)
+            ?? (large is null ? TooSmall
+                : measure is null && !Reads(query, large) ? $"the query does not read {large.Name}" : null);
+        var plan = new QueryPlan(sql, result, reads, null, reason);
+        if (reason is not null && !query.Everything().Any(node => node["where_clause"] is not null || node["condition"] is not null)) return plan;
         try
         {
-            context = new SplitContext(binder, tables, large ?? new TableSchema("", []), CteInliner.Run(normal));
+            var logical = new LogicalPlan(new ExpressionCompiler(binder, cancellationToken), read, query);
+            plan = plan with { Reads = reads.ConvertAll(table => table with { Filter = logical.FilterOf(table.Table) }) };
+            if (reason is not null) return plan;
+            var sizes = measure is null ? TableSizes.Unmeasured(large!.Name) : await measure(plan.Reads);
+            if (!reads.Exists(table => sizes.IsSplit(table.Table))) return plan with { Reason = TooSmall };
+            return plan with { Split = logical.Split(sizes, [.. result.Select(column => column.Type)]), Bottlenecks = logical.Bottlenecks };
         }
         catch (CannotSplitException e)
         {
-            reason = e.Message;
+            return plan with { Reason = reason ?? e.Message };
         }
-
-        var reads = new List<TableRead>();
-        foreach (var table in tables.Where(t => Reads(query, t)))
-        {
-            reads.Add(new TableRead(
-                table.Name,
-                await ColumnUse.NeededAsync(binder, query, sql, result, table, cancellationToken),
-                context is null ? null : await FilterExtractor.ExtractAsync(context, normal, table, cancellationToken)));
-        }
-
-        var read = reads.Find(r => r.Table == large?.Name);
-        reason ??= large is null ? "no table is large enough to be worth splitting" : read is null ? $"the query does not read {large.Name}" : null;
-        if (context is null || read is null || reason is not null)
-        {
-            return new QueryPlan(sql, result, reads, null, reason);
-        }
-
-        (QueryPlan? gathered, QueryPlan? joinedLast) = (null, null);
-        var sizes = measure is null || !MayShuffle(whole) ? null : await measure(reads);
-        // Where the largest table cannot be spread over tasks, the next one may be, unless each of its tasks would read more than one task does now.
-        foreach (var spread in sizes is { FitOneTask: false } ? sizes.Large.Prepend(read.Table).Distinct() : [read.Table])
-        {
-            try
-            {
-                var steps = whole.Copy();
-                context = new SplitContext(binder, tables, tables.First(t => t.Name == spread), CteInliner.Run(steps)) { Sizes = sizes };
-                var split = await new QuerySplitter(context, reads.First(r => r.Table == spread).Columns).SplitAsync(steps, result, cancellationToken);
-                var plan = new QueryPlan(sql, result, reads, split, null);
-                if (spread != read.Table && split.Blocks.Any(b => (b.Shuffled.Count == 0 && b.Inputs.Any(i => sizes!.IsShuffled(i, spread))) || (joinedLast is not null && b.Inputs.Contains(read.Table))))
-                {
-                    continue;
-                }
-
-                if (split.Blocks.Any(b => b.IsGathered))
-                {
-                    gathered ??= plan;
-                }
-                else if (sizes is { FitOneTask: false } && split.Blocks[^1].Kind != ScanBlockKind.Aggregate && split.FinalInputs.Any(i => sizes.Of(i).Tasks > 1))
-                {
-                    // One task would join the rows of a subquery with another large table.
-                    joinedLast ??= plan;
-                }
-                else
-                {
-                    return plan;
-                }
-            }
-            catch (CannotSplitException e)
-            {
-                reason ??= e.Message;
-            }
-        }
-
-        return joinedLast ?? gathered ?? new QueryPlan(sql, result, reads, null, reason);
     }
-
-    // Rows of several tasks meet only where tables are read side by side, where windows look at them, where equal ones count once, or in groups.
-    private static bool MayShuffle(JsonObject query) => query.Everything().Count(n => n.Type() == "BASE_TABLE") > 1
-        || query.Everything().Any(n => n.IsExpression("WINDOW") || DistinctRows.IsDistinct(n) || (AggregateCall.Is(n) && n.Flag("distinct")) || n["group_expressions"] is JsonArray { Count: > 0 } || n.Text("aggregate_handling") == "FORCE_AGGREGATES");
 
     private static bool Reads(JsonObject query, TableSchema table) => query.Everything()
         .Any(n => n.Type() == "BASE_TABLE" && string.Equals(n.Text("table_name"), table.Name, StringComparison.OrdinalIgnoreCase));

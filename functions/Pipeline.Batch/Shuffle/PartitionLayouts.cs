@@ -28,6 +28,7 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
         }
 
         var partitions = plan.Stages[stage.Stage].Partitions;
+        if (partitions == 0) return plan.Stages[stage.Stage].TaskCount;
         var layout = plan.ReadsInPlace(stage.Stage)
             ? [.. plan.Stages[stage.Stage - 1].Tasks.Select(_ => Array.Empty<PartitionShare>())]
             : PartitionLayout.Deal([.. (await ReadAsync(plan, stage, plan.ShufflesFor(stage.Stage), cancellationToken)).Select(t => (t.Table, Measure(t.Tasks, partitions)))], partitions, plan.Options);
@@ -63,24 +64,40 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
         return bytes;
     }
 
-    /// <summary>The plan with what was decided of its first stages.</summary>
+    /// <summary>Stores the tasks that runtime filters leave of a scan, and returns the plan with them.</summary>
+    internal async Task<BatchPlan> KeepAsync(BatchPlan plan, BatchTaskRef stage, IReadOnlyList<BatchTask> tasks, CancellationToken cancellationToken)
+    {
+        tasks = await plans.WriteAsync(new JobRun(stage.JobId, stage.Run), tasks, cancellationToken, PrunedName(stage.Stage));
+        return plan with { Stages = [.. plan.Stages.Select((own, index) => index == stage.Stage ? Pruned(own, tasks) : own)] };
+    }
+
+    /// <summary>The plan with what was decided of some stages.</summary>
     /// <param name="plan">The plan as it was written.</param>
     /// <param name="run">The run.</param>
-    /// <param name="stages">How many of the stages have begun.</param>
+    /// <param name="stages">The numbers of stages that have begun.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    internal async Task<BatchPlan> ApplyAsync(BatchPlan plan, JobRun run, int stages, CancellationToken cancellationToken)
+    internal async Task<BatchPlan> ApplyAsync(BatchPlan plan, JobRun run, IEnumerable<int> stages, CancellationToken cancellationToken)
     {
         List<BatchStage>? laidOut = null;
-        foreach (var (index, stage) in plan.Stages.Take(stages).Index().Where(s => s.Item.Shape.Reduces))
+        foreach (var index in stages.Where(index => plan.Stages[index].Shape.Reduces))
         {
+            var stage = plan.Stages[index];
+            if (stage.Scan is { RuntimeFilters.Count: > 0 }) stage = Pruned(stage, await LoadAsync<IReadOnlyList<BatchTask>>(PrunedName(index)));
             laidOut ??= [.. plan.Stages];
-            laidOut[index] = stage.MayStay ? stage with { Collectors = (await plans.ReadAsync<StageLayout>(run, cancellationToken, Name(index))).Tasks }
-                : stage.Sorts ? stage with { Ranges = await plans.ReadAsync<IReadOnlyList<SortRange>>(run, cancellationToken, Name(index)) }
-                : stage with { Shares = await plans.ReadAsync<IReadOnlyList<IReadOnlyList<PartitionShare>>>(run, cancellationToken, Name(index)) };
+            laidOut[index] = stage.MayStay ? stage with { Collectors = (await LoadAsync<StageLayout>(Name(index))).Tasks }
+                : stage.Sorts ? stage with { Ranges = await LoadAsync<IReadOnlyList<SortRange>>(Name(index)) }
+                : stage.Partitions > 0 ? stage with { Shares = await LoadAsync<IReadOnlyList<IReadOnlyList<PartitionShare>>>(Name(index)) }
+                : stage;
         }
 
         return laidOut is null ? plan : plan with { Stages = laidOut };
+
+        Task<T> LoadAsync<T>(string name) where T : class => plans.ReadAsync<T>(run, cancellationToken, name);
     }
+
+    private static BatchStage Pruned(BatchStage stage, IReadOnlyList<BatchTask> tasks) => stage with { Unpruned = stage.Tasks.Count, Tasks = tasks };
+
+    private static string PrunedName(int stage) => $"tasks-{SqlText.Number(stage)}";
 
     private static string Name(int stage) => $"layout-{SqlText.Number(stage)}";
 }

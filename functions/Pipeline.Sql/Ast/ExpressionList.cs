@@ -15,6 +15,24 @@ internal sealed class ExpressionList : IReadOnlyList<JsonObject>
 
     public JsonObject this[int index] => _items[index];
 
+    /// <summary>The different expressions of a kind in some trees, in order of appearance, without those within them.</summary>
+    public static ExpressionList Outermost(IEnumerable<JsonObject?> trees, Predicate<JsonObject> isWanted)
+    {
+        var found = new ExpressionList();
+        foreach (var tree in trees.OfType<JsonObject>()) Visit(tree);
+        return found;
+
+        void Visit(JsonObject node)
+        {
+            if (!isWanted(node)) node.Below().ToList().ForEach(Visit);
+            else if (found.IndexOf(node) < 0) found.Add(node);
+        }
+    }
+
+    /// <summary>A copy of a tree with a column in place of each expression of the list.</summary>
+    public JsonObject Replace(JsonObject tree, Func<int, string> column) => tree.Replace(node =>
+        node.IsExpression() && IndexOf(node) is var at and >= 0 ? TreeBuilder.Column(column(at)).WithAlias(node.Text("alias")) : null);
+
     public void Add(JsonObject expression)
     {
         _positions.TryAdd(expression, _items.Count);

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -109,22 +110,54 @@ internal sealed class SqlParser(DuckDbSession session)
     public async Task<string> PrintAsync(JsonObject node, CancellationToken cancellationToken) => (await PrintAsync([node], cancellationToken))[0];
 
     /// <summary>The texts of several trees.</summary>
-    public Task<IReadOnlyList<string>> PrintAsync(IReadOnlyCollection<JsonObject> nodes, CancellationToken cancellationToken)
-    {
-        var calls = nodes.Select(node => $"json_deserialize_sql({SqlText.Literal($"{{\"error\":false,\"statements\":[{{\"node\":{node.ToJsonString(WriteOptions)},\"named_param_map\":[]}}]}}")})");
-        return AskAsync($"SELECT {string.Join(", ", calls)}", cancellationToken);
-    }
+    public Task<IReadOnlyList<string>> PrintAsync(IReadOnlyCollection<JsonObject> nodes, CancellationToken cancellationToken) =>
+        AskAsync($"SELECT {string.Join(", ", nodes.Select(PrintCall))}", cancellationToken);
 
-    private async Task<IReadOnlyList<string>> AskAsync(string sql, CancellationToken cancellationToken)
+    /// <summary>The text of a tree, on this thread: the planner asks for many small ones.</summary>
+    public string Print(JsonObject node) => Ask($"SELECT {PrintCall(node)}");
+
+    /// <summary>The text of an expression without its alias, on this thread.</summary>
+    public string PrintExpression(JsonObject expression) => Print(new JsonObject
     {
-        if (s_known.TryGetValue(sql, out IReadOnlyList<string>? texts))
+        ["type"] = "SELECT_NODE",
+        ["modifiers"] = new JsonArray(),
+        ["cte_map"] = new JsonObject { ["map"] = new JsonArray() },
+        ["select_list"] = new JsonArray(expression.Copy().WithAlias("")),
+        ["from_table"] = new JsonObject { ["type"] = "EMPTY" },
+        ["aggregate_handling"] = "STANDARD_HANDLING",
+    })["SELECT ".Length..];
+
+    /// <summary>The tree of a SELECT that the planner wrote, on this thread.</summary>
+    /// <exception cref="CannotSplitException">DuckDB does not parse it.</exception>
+    public JsonObject ParseGenerated(string sql)
+    {
+        try
         {
-            return texts!;
+            return JsonNode.Parse(Ask($"SELECT json_serialize_sql({SqlText.Literal(sql)})"), null, ReadOptions)!["statements"] is JsonArray and [var only]
+                ? Detach(only!["node"]!.AsObject()) : throw new CannotSplitException("DuckDB cannot parse the SQL that it generates for it");
         }
-
-        texts = await session.RunAsync<IReadOnlyList<string>>(sql, reader => reader.Read() ? [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetString)] : [], cancellationToken);
-        return s_known.Set(sql, texts, new MemoryCacheEntryOptions { Size = sql.Length + texts.Sum(t => t.Length), SlidingExpiration = TimeSpan.FromMinutes(10) });
+        catch (JsonException)
+        {
+            throw new CannotSplitException("its stages would be nested too deeply");
+        }
     }
+
+    private static string PrintCall(JsonObject node) => "json_deserialize_sql("
+        + SqlText.Literal($$"""{"error":false,"statements":[{"node":{{node.ToJsonString(WriteOptions)}},"named_param_map":[]}]}""") + ")";
+
+    private string Ask(string sql) => (Known(sql) ?? Remember(sql, session.Read(sql, Texts)))[0];
+
+    private async Task<IReadOnlyList<string>> AskAsync(string sql, CancellationToken cancellationToken) =>
+        Known(sql) ?? Remember(sql, await session.RunAsync(sql, Texts, cancellationToken));
+
+    private static IReadOnlyList<string> Texts(DbDataReader reader) =>
+        reader.Read() ? [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetString)] : [];
+
+    /// <summary>The answer to a statement that reads no table, if it was given lately.</summary>
+    public static IReadOnlyList<string>? Known(string sql) => s_known.Get<IReadOnlyList<string>>(sql);
+
+    public static IReadOnlyList<string> Remember(string sql, IReadOnlyList<string> texts) => s_known.Set(
+        sql, texts, new MemoryCacheEntryOptions { Size = sql.Length + texts.Sum(t => t.Length), SlidingExpiration = TimeSpan.FromMinutes(10) });
 
     /// <summary>The texts of expressions, without their aliases.</summary>
     public async Task<IReadOnlyList<string>> PrintExpressionsAsync(IReadOnlyCollection<JsonObject> expressions, CancellationToken cancellationToken)

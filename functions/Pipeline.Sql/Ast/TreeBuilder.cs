@@ -43,6 +43,10 @@ internal static class TreeBuilder
 
     public static JsonObject Copy(this JsonObject node) => node.DeepClone().AsObject();
 
+    /// <summary>A copy without some properties.</summary>
+    public static JsonObject Without(this JsonObject node, params string[] properties) =>
+        new(node.Where(p => !properties.Contains(p.Key)).Select(p => KeyValuePair.Create(p.Key, p.Value?.DeepClone())));
+
     /// <summary>The same expression under another name.</summary>
     public static JsonObject WithAlias(this JsonObject expression, string alias)
     {

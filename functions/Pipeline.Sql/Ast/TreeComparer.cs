@@ -24,6 +24,9 @@ internal static class TreeComparer
         {
             case (JsonObject x, JsonObject y) when TypeName(x) is { } type && type == TypeName(y):
                 return null;
+            // DuckDB prints VALUES in parentheses, which it reads as a subquery.
+            case (JsonObject x, JsonObject y) when x.Type() == "EXPRESSION_LIST" && y.Type() == "SUBQUERY":
+                return Difference(x, y["subquery"]!["node"]!["from_table"]);
             case (JsonObject x, JsonObject y):
                 foreach (var name in x.Select(p => p.Key).Union(y.Select(p => p.Key)).Where(Matters))
                 {

@@ -8,7 +8,7 @@ internal sealed class QueryBinder : IDisposable
     private const ulong DescribeLength = 9; // "DESCRIBE "
 
     /// <summary>A table must have one column: one that no query can name.</summary>
-    private static readonly ColumnSchema NoColumn = new(SplitNames.Prefix + "none", "INTEGER");
+    private static readonly ColumnSchema NoColumn = new(SplitNames.None, "INTEGER");
 
     private readonly DuckDbSession _session = EmptySessions.Take();
     private readonly HashSet<string> _views = new(StringComparer.OrdinalIgnoreCase);
@@ -80,6 +80,26 @@ internal sealed class QueryBinder : IDisposable
         }
     }
 
+    /// <summary>The same for a part of a query that has bound, with stubs for its tables; on this thread, as there are many of them.</summary>
+    public IReadOnlyList<ColumnSchema>? TryDescribeConstant(string sql)
+    {
+        try
+        {
+            var statement = $"DESCRIBE {sql}";
+            var texts = SqlParser.Known(statement) ?? SqlParser.Remember(statement, _session.Read(statement, reader =>
+            {
+                var all = new List<string>();
+                while (reader.Read()) all.AddRange(reader.GetString(0), reader.GetString(1));
+                return all;
+            }));
+            return [.. texts.Chunk(2).Select(column => new ColumnSchema(column[0], column[1]))];
+        }
+        catch (Exception e) when (e is SqlException or SqlExecutionException or SqlMemoryException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>What <paramref name="sql"/> gives when a table lacks some columns; null if it does not bind then.</summary>
     public async Task<IReadOnlyList<ColumnSchema>?> DescribeWithoutAsync(string sql, TableSchema table, IReadOnlyList<string> columns, CancellationToken cancellationToken)
     {
@@ -107,21 +127,6 @@ internal sealed class QueryBinder : IDisposable
         catch (Exception e) when (e is SqlException or SqlExecutionException or SqlMemoryException or SqlTimeoutException)
         {
             return (null, 0);
-        }
-    }
-
-    /// <summary>The type of an expression over some columns, if it is null where all of them are; otherwise null.</summary>
-    public async Task<string?> TypeIfNullOfNullsAsync(string expression, IReadOnlyList<ColumnSchema> columns, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var nulls = string.Join(", ", columns.Select(c => $"CAST(NULL AS {c.Type}) AS {SqlText.Name(c.Name)}"));
-            return await _session.RunAsync(
-                $"SELECT typeof(v) FROM (SELECT TRY({expression}) AS v FROM (SELECT {nulls})) WHERE v IS NULL", reader => reader.Read() ? reader.GetString(0) : null, cancellationToken);
-        }
-        catch (Exception e) when (e is SqlException or SqlExecutionException or SqlMemoryException or SqlTimeoutException)
-        {
-            return null;
         }
     }
 

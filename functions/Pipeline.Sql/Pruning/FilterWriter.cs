@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Pipeline.Sql;
 
 /// <summary>Writes the conditions on one table as predicates over its partitions' values and over row groups' statistics.</summary>
-internal sealed class FilterWriter(SplitContext context, TableSchema table)
+internal sealed class FilterWriter(ExpressionCompiler compiler, TableSchema table)
 {
     /// <summary>Types whose statistics are ordered as DuckDB orders values.</summary>
     private static readonly HashSet<string> Ordered =
@@ -14,20 +14,35 @@ internal sealed class FilterWriter(SplitContext context, TableSchema table)
 
     private readonly List<ColumnSchema> _statistics = [];
 
-    public async Task<ScanFilter> WriteAsync(IReadOnlyList<JsonObject> conditions, CancellationToken cancellationToken)
+    /// <summary>The filter that keeps what any of some scans of one table needs; null if that is everything.</summary>
+    public static ScanFilter? Of(ExpressionCompiler compiler, IReadOnlyList<ScanNode> scans)
     {
-        var partitions = await WeakenAsync(conditions, OverPartitionsAsync, cancellationToken);
-        var statistics = await WeakenAsync(conditions, OverStatisticsAsync, cancellationToken);
-        return new ScanFilter(partitions, statistics, _statistics, await context.PrintExpressionsAsync(conditions, cancellationToken));
+        if (scans.Count == 0 || scans.Any(scan => scan.Conditions.Count == 0)) return null;
+        var writer = new FilterWriter(compiler, scans[0].Table);
+        var filters = scans.Select(writer.Write).ToList();
+        return filters is [var only] ? only : new ScanFilter(
+            Either(filters.ConvertAll(f => f.Partitions)), Either(filters.ConvertAll(f => f.Statistics)), writer._statistics,
+            [string.Join(" OR ", filters.Select(f => $"({string.Join(" AND ", f.Conditions)})"))]);
+    }
+
+    private static string? Either(List<string?> predicates) =>
+        predicates.Contains(null) ? null : string.Join(" OR ", predicates.Distinct().Select(predicate => $"({predicate})"));
+
+    private ScanFilter Write(ScanNode scan)
+    {
+        // The parameter of a lambda may have the name of a column.
+        var conditions = compiler.Parse(scan.Conditions.Select(condition => condition.Print(column => SqlText.Name(column.Title))))
+            .Where(condition => !condition.Everything().Any(node => node.IsExpression("LAMBDA"))).ToList();
+        return new ScanFilter(Weaken(conditions, OverPartitions), Weaken(conditions, OverStatistics), _statistics, conditions.ConvertAll(compiler.Print));
     }
 
     /// <summary>Conditions in which all that a leaf cannot express is taken to be true; null if nothing remains.</summary>
-    private static async Task<string?> WeakenAsync(IEnumerable<JsonObject> conjuncts, Func<JsonObject, CancellationToken, Task<string?>> leaf, CancellationToken cancellationToken)
+    private static string? Weaken(IEnumerable<JsonObject> conjuncts, Func<JsonObject, string?> leaf)
     {
         var parts = new List<string>();
         foreach (var conjunct in conjuncts)
         {
-            if (await WeakenAsync(conjunct, leaf, cancellationToken) is { } part)
+            if (Weaken(conjunct, leaf) is { } part)
             {
                 parts.Add($"({part})");
             }
@@ -36,17 +51,17 @@ internal sealed class FilterWriter(SplitContext context, TableSchema table)
         return parts.Count == 0 ? null : string.Join(" AND ", parts);
     }
 
-    private static async Task<string?> WeakenAsync(JsonObject condition, Func<JsonObject, CancellationToken, Task<string?>> leaf, CancellationToken cancellationToken)
+    private static string? Weaken(JsonObject condition, Func<JsonObject, string?> leaf)
     {
         switch (condition.Type())
         {
             case "CONJUNCTION_AND":
-                return await WeakenAsync(condition.Objects("children"), leaf, cancellationToken);
+                return Weaken(condition.Objects("children"), leaf);
             case "CONJUNCTION_OR":
                 var parts = new List<string>();
                 foreach (var child in condition.Objects("children"))
                 {
-                    if (await WeakenAsync(child, leaf, cancellationToken) is not { } part)
+                    if (Weaken(child, leaf) is not { } part)
                     {
                         return null;
                     }
@@ -56,31 +71,31 @@ internal sealed class FilterWriter(SplitContext context, TableSchema table)
 
                 return string.Join(" OR ", parts);
             default:
-                return await leaf(condition, cancellationToken);
+                return leaf(condition);
         }
     }
 
     /// <summary>A condition on partition columns only holds for all rows of a partition or for none.</summary>
-    private async Task<string?> OverPartitionsAsync(JsonObject condition, CancellationToken cancellationToken) =>
+    private string? OverPartitions(JsonObject condition) =>
         condition.Everything().Where(n => n.IsExpression("COLUMN_REF")).All(n => table.PartitionColumns.Contains(n.Texts("column_names")[0], StringComparer.OrdinalIgnoreCase))
-            ? (await context.PrintExpressionsAsync([condition], cancellationToken))[0]
+            ? compiler.Print(condition)
             : null;
 
-    private async Task<string?> OverStatisticsAsync(JsonObject condition, CancellationToken cancellationToken)
+    private string? OverStatistics(JsonObject condition)
     {
         switch (condition.Type())
         {
             case "COMPARE_EQUAL" or "COMPARE_NOTEQUAL" or "COMPARE_LESSTHAN" or "COMPARE_LESSTHANOREQUALTO" or "COMPARE_GREATERTHAN" or "COMPARE_GREATERTHANOREQUALTO":
                 var (left, right) = (condition.Object("left")!, condition.Object("right")!);
                 return Column(left) is not null
-                    ? await CompareAsync(left, condition.Type(), right, cancellationToken)
-                    : await CompareAsync(right, Mirror(condition.Type()), left, cancellationToken);
+                    ? Compare(left, condition.Type(), right)
+                    : Compare(right, Mirror(condition.Type()), left);
             case "COMPARE_BETWEEN":
                 return Both(
-                    await CompareAsync(condition.Object("input")!, "COMPARE_GREATERTHANOREQUALTO", condition.Object("lower")!, cancellationToken),
-                    await CompareAsync(condition.Object("input")!, "COMPARE_LESSTHANOREQUALTO", condition.Object("upper")!, cancellationToken));
+                    Compare(condition.Object("input")!, "COMPARE_GREATERTHANOREQUALTO", condition.Object("lower")!),
+                    Compare(condition.Object("input")!, "COMPARE_LESSTHANOREQUALTO", condition.Object("upper")!));
             case "COMPARE_IN":
-                return await AnyOfAsync([.. condition.Objects("children")], cancellationToken);
+                return AnyOf([.. condition.Objects("children")]);
             case "OPERATOR_IS_NULL" when Column(condition.Objects("children").First()) is { } column:
                 return $"coalesce({Use(column, "nulls")} > 0, true)";
             case "OPERATOR_IS_NOT_NULL" when Column(condition.Objects("children").First()) is { } column:
@@ -92,12 +107,12 @@ internal sealed class FilterWriter(SplitContext context, TableSchema table)
         }
     }
 
-    private async Task<string?> AnyOfAsync(IReadOnlyList<JsonObject> children, CancellationToken cancellationToken)
+    private string? AnyOf(IReadOnlyList<JsonObject> children)
     {
         var parts = new List<string>();
         foreach (var value in children.Skip(1))
         {
-            if (await CompareAsync(children[0], "COMPARE_EQUAL", value, cancellationToken) is not { } part)
+            if (Compare(children[0], "COMPARE_EQUAL", value) is not { } part)
             {
                 return null;
             }
@@ -108,7 +123,7 @@ internal sealed class FilterWriter(SplitContext context, TableSchema table)
         return parts.Count == 0 ? null : string.Join(" OR ", parts);
     }
 
-    private async Task<string?> CompareAsync(JsonObject left, string comparison, JsonObject value, CancellationToken cancellationToken)
+    private string? Compare(JsonObject left, string comparison, JsonObject value)
     {
         if (Column(left) is not { } column || !AggregateStates.IsConstant(value) || value.Everything().Any(n => n.IsExpression("COLLATE")))
         {
@@ -123,8 +138,8 @@ internal sealed class FilterWriter(SplitContext context, TableSchema table)
             return null;
         }
 
-        var text = (await context.PrintExpressionsAsync([value], cancellationToken))[0];
-        if (!value.IsExpression("CONSTANT") && (await context.Binder.TryDescribeAsync($"SELECT {text}", cancellationToken) is not [var type] || isText != (type.Type == "VARCHAR")))
+        var text = compiler.Print(value);
+        if (!value.IsExpression("CONSTANT") && (compiler.TryDescribe($"SELECT {text}") is not [var type] || isText != (type.Type == "VARCHAR")))
         {
             return null;
         }

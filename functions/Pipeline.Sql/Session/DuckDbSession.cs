@@ -21,6 +21,7 @@ public sealed partial class DuckDbSession : IDisposable
     private readonly DuckDbSessionOptions _options;
     private readonly TimeProvider _time;
     private readonly List<string> _readable = [];
+    private readonly List<string> _queries = [];
     private StatementValues? _values;
     private bool _isGuarded;
     private bool _disposed;
@@ -34,6 +35,9 @@ public sealed partial class DuckDbSession : IDisposable
 
     /// <summary>True once <see cref="Confine"/> was called.</summary>
     public bool IsConfined { get; private set; }
+
+    /// <summary>True once <see cref="Share"/> was called.</summary>
+    internal bool IsShared { get; private set; }
 
     /// <summary>The most bytes that a statement had moved to disk at once, since the session was confined.</summary>
     internal long BytesSpilled { get; private set; }
@@ -101,12 +105,43 @@ public sealed partial class DuckDbSession : IDisposable
     /// <param name="condition">Rows that are left out where it does not hold; null for none.</param>
     public void AddDerived(DerivedTable table, IReadOnlyList<string> files, string? condition = null) => AddView(table.Name, ExactSql(table.Columns, files, withOrder: false, condition));
 
+    /// <summary>Adds a view of a user's query. To define it binds it, so that waits until the session is confined.</summary>
+    internal void AddQuery(string name, string sql) => _queries.Add($"CREATE OR REPLACE VIEW {SqlText.Name(name)} AS {sql}");
+
+    /// <summary>Adds files of a shuffle under a name, in the order of the tasks that wrote them.</summary>
+    internal void AddShuffled(string name, ShuffledTable table, IReadOnlyList<string> files, string? condition) =>
+        AddView(name, ExactSql(table.Columns, files, table.HasOrder, condition));
+
     /// <summary>
     /// Closes the session: from here on it reads only the files added so far, writes only to <paramref name="writable"/>, and its
     /// settings are locked.
     /// </summary>
     /// <param name="writable">Paths of files, and of folders ending in a slash, that statements of this app may write to.</param>
     public void Confine(params IReadOnlyList<string> writable)
+    {
+        if (!IsShared) Restrict(writable);
+        _queries.ForEach(Execute);
+    }
+
+    /// <summary>Confines a new session for the tasks of one job, which take turns: each adds tables over these files and folders.</summary>
+    internal void Share(IReadOnlyList<string> files, IReadOnlyList<string> folders)
+    {
+        // Tasks check that no file changes while they read it.
+        Execute("SET parquet_metadata_cache = true");
+        _readable.AddRange(files);
+        Restrict([.. folders.Select(folder => folder + Path.DirectorySeparatorChar)]);
+        IsShared = true;
+        EndTask();
+    }
+
+    /// <summary>Forgets what a task has added. The next one replaces the views that it needs.</summary>
+    internal void EndTask()
+    {
+        _readable.Clear();
+        _queries.Clear();
+    }
+
+    private void Restrict(IReadOnlyList<string> writable)
     {
         if (IsConfined)
         {
@@ -276,7 +311,7 @@ public sealed partial class DuckDbSession : IDisposable
 
     private void AddView(string name, string sql)
     {
-        if (IsConfined)
+        if (IsConfined && !IsShared)
         {
             throw new InvalidOperationException("Cannot add a table after the session is confined.");
         }

@@ -32,7 +32,9 @@ internal static class SpareDatabases
     }.ConnectionString;
 
     // Answers must not depend on the machine that a task happens to run on, nor on an older file of the same name.
-    private static readonly string s_setUp = $"SET TimeZone = 'UTC'; SET enable_external_file_cache = false; {GeometryAsBytes}";
+    // Nor may they depend on the size of a partition: DuckDB's ASOF join for few rows treats nulls differently.
+    private static readonly string s_setUp =
+        $"SET TimeZone = 'UTC'; SET enable_external_file_cache = false; SET asof_loop_join_threshold = 0; {GeometryAsBytes}";
 
     // A column of GeoParquet is BLOB in every other file: well-known binary, which needs an extension to be more.
     private const string GeometryAsBytes = "SET enable_geoparquet_conversion = false;";

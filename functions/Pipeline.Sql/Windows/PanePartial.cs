@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Pipeline.Sql;
 
-/// <summary>The partial step of a windowed query: the splitter's, grouped by the pane of an event in place of its window.</summary>
+/// <summary>The partial step of a windowed query: the planner's, grouped by the pane of an event in place of its window.</summary>
 /// <param name="Sql">The statement.</param>
 /// <param name="GroupColumns">The columns of the groups, the pane's among them and the window's end left out.</param>
 /// <param name="FinerColumns">Further columns that it groups by.</param>
@@ -23,33 +23,32 @@ internal sealed record PanePartial(
     public string? EmptySql { get; init; }
 
     public static async Task<PanePartial> MakeAsync(
-        SplitContext context, WindowCall call, ScanBlock block, StreamRules rules, CancellationToken cancellationToken)
+        ExpressionCompiler compiler, QueryBinder binder, WindowCall call, ScanBlock block, StreamRules rules, CancellationToken cancellationToken)
     {
-        var tree = await context.ParseAsync(block.PartialSql, cancellationToken);
+        var tree = compiler.ParseQuery(block.PartialSql);
         var items = tree.Objects("select_list").Select(i => i.Copy()).ToList();
         var start = items.Find(i => WindowMarkers.TimeOf(i, WindowMarkers.Start) is not null)
             ?? throw new CannotSplitException("its window is not a grouping key");
         var end = items.Find(i => WindowMarkers.TimeOf(i, WindowMarkers.End) is not null)
             ?? throw new CannotSplitException("its window is not a grouping key");
         var (startColumn, endColumn) = (start.Text("alias"), end.Text("alias"));
-        var time = (await context.PrintExpressionsAsync([WindowMarkers.TimeOf(start, WindowMarkers.Start)!], cancellationToken))[0];
+        var time = compiler.Print(WindowMarkers.TimeOf(start, WindowMarkers.Start)!);
 
         var keys = items.Where(i => i != end && IsKey(i.Text("alias"))).ToList();
         var states = items.Where(i => i != end && !IsKey(i.Text("alias"))).ToList();
         var expires = call.Function == WindowCall.Always && rules.Ttl is not null;
         if (expires)
         {
-            time = SqlText.Name(call.TimeColumn);
-            var bucket = await context.ParseExpressionsAsync([ClockSql.Floor($"epoch_us({time})", rules.Ttl!.Value, 0)], cancellationToken);
+            var bucket = compiler.Parse([ClockSql.Floor($"epoch_us({time})", rules.Ttl!.Value, 0)]);
             keys.Add(bucket[0].WithAlias(WindowedPlan.TtlBucket));
         }
 
-        var empty = rules.EmptyWindows ? await EmptyAsync(context, tree.Copy(), states, block, cancellationToken) : null;
+        var empty = rules.EmptyWindows ? Empty(compiler, tree.Copy(), states, block) : null;
         var bounds = call.Function == "session" || expires
-            ? await context.ParseExpressionsAsync([$"epoch_us(min({time}))", $"epoch_us(max({time}))"], cancellationToken)
+            ? compiler.Parse([$"epoch_us(min({time}))", $"epoch_us(max({time}))"])
             : [];
         var named = bounds.Select((b, i) => b.WithAlias(i == 0 ? WindowedPlan.First : WindowedPlan.Last));
-        var pane = (await context.ParseExpressionsAsync([PaneExpression(call, time)], cancellationToken))[0].WithAlias(startColumn);
+        var pane = compiler.Parse([PaneExpression(call, time)])[0].WithAlias(startColumn);
         tree["select_list"] = new JsonArray([.. keys.Select(k => k == start ? pane : k), .. named, .. states]);
         tree["group_expressions"] = new JsonArray([.. Enumerable.Range(1, keys.Count).Select(i => TreeBuilder.Integer(i))]);
         tree["group_sets"] = new JsonArray(new JsonArray([.. Enumerable.Range(0, keys.Count).Select(i => (JsonNode)i)]));
@@ -58,15 +57,10 @@ internal sealed record PanePartial(
             throw new CannotSplitException("window_start and window_end cannot be used before grouping");
         }
 
-        var sql = await context.PrintAsync(tree, cancellationToken);
-        if (expires && await context.Binder.TryDescribeAsync(sql, cancellationToken) is null)
-        {
-            throw new CannotSplitException($"state.ttl needs the column {call.TimeColumn} in FROM. Select it in the subquery");
-        }
-
-        var columns = await context.Binder.BindAsync(sql, cancellationToken);
-        var merge = await context.ParseAsync(block.MergeSql, cancellationToken);
-        var merges = await context.PrintExpressionsAsync([.. merge.Objects("select_list").Where(i => !IsKey(Name(i))).Select(i => i.Copy())], cancellationToken);
+        var sql = compiler.PrintQuery(tree);
+        var columns = await binder.BindAsync(sql, cancellationToken);
+        var merge = compiler.ParseQuery(block.MergeSql);
+        var merges = merge.Objects("select_list").Where(i => !IsKey(Name(i))).Select(compiler.Print);
         return new PanePartial(
             sql, [.. keys.Select(k => k.Text("alias")).Where(IsGroup)], [.. keys.Select(k => k.Text("alias")).Where(k => !IsGroup(k))], columns,
             [.. merges.Zip(states, (text, state) => $"{text} AS {state.Text("alias")}")], startColumn, endColumn)
@@ -75,15 +69,14 @@ internal sealed record PanePartial(
         };
     }
 
-    private static async Task<string> EmptyAsync(
-        SplitContext context, JsonObject partial, List<JsonObject> states, ScanBlock block, CancellationToken cancellationToken)
+    private static string Empty(ExpressionCompiler compiler, JsonObject partial, List<JsonObject> states, ScanBlock block)
     {
-        var own = await context.ParseExpressionsAsync(["count(*)", "false"], cancellationToken);
+        var own = compiler.Parse(["count(*)", "false"]);
         partial["select_list"] = new JsonArray([own[0].Copy().WithAlias(SplitNames.Order), .. states.Select(s => s.Copy())]);
         // One null value, which the aggregates skip: without any, the window would have no row.
         if (block.CountsValues) partial["select_list"]![states.Count] = TreeBuilder.Integer(1).WithAlias(states[^1].Text("alias"));
         (partial["group_expressions"], partial["group_sets"], partial["where_clause"]) = (new JsonArray(), new JsonArray(), own[1].Copy());
-        return await context.PrintAsync(partial, cancellationToken);
+        return compiler.PrintQuery(partial);
     }
 
     /// <summary>The start of the pane in microseconds; rounds down before 1970, too.</summary>

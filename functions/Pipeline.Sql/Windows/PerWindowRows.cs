@@ -21,19 +21,6 @@ internal static class PerWindowRows
         return functions.Count > 0;
     }
 
-    /// <summary>Wraps the final step, so that its modifiers apply to each window, and rows come in an order that leaves no choice.</summary>
-    /// <param name="context">What parses and prints.</param>
-    /// <param name="final">The final step's tree; changed.</param>
-    /// <param name="start">The column of the window's start.</param>
-    /// <param name="end">The column of the window's end.</param>
-    /// <param name="columns">How many columns the result has.</param>
-    /// <param name="cancellationToken">Stops the work.</param>
-    public static async Task<string> WrapAsync(SplitContext context, JsonObject final, JsonObject start, JsonObject end, int columns, CancellationToken cancellationToken)
-    {
-        var (before, after) = Around(final, start, end, columns);
-        return before + await context.PrintAsync(final, cancellationToken) + after;
-    }
-
     /// <summary>Puts the positions of items where ORDER BY has their names.</summary>
     public static void OrderByPositions(JsonObject select)
     {
@@ -72,10 +59,15 @@ internal static class PerWindowRows
             }
 
             orders.Add(SplitNames.Key(keys.Count) + Ordering.Direction(order));
-            keys.Add(expression.Copy().WithAlias(""));
+            keys.Add(expression.Copy().WithAlias(SplitNames.Key(keys.Count)));
         }
 
         final["select_list"] = new JsonArray([start.Copy(), end.Copy(), .. selected, .. keys]);
+        foreach (var group in final.Objects("group_expressions").ToList())
+        {
+            if (group.WholeNumber() is { } position) group.Become(TreeBuilder.Integer(position + 2));
+        }
+
         final["modifiers"] = new JsonArray([.. modifiers.Where(m => m.Type() == "DISTINCT_MODIFIER").Select(m => m.DeepClone())]);
         var rank = string.Join(", ", orders.Concat(names));
         var cut = "";

@@ -170,7 +170,7 @@ internal sealed class StreamPlanner
             _checks.CheckRowWise(query, related is not null);
         }
 
-        var (_, result) = await PrintedPositions.BindAsync(_binder, query, _sql, cancellationToken);
+        var result = await BindAsync(query, window?.Call, cancellationToken);
         var normal = query.Copy();
         await RewriteAsync(normal, cancellationToken);
         QueryPlanner.NameColumns(normal, result);
@@ -182,16 +182,33 @@ internal sealed class StreamPlanner
             return new StreamPlan(result, "", references, null, []) { History = await history.PlanAsync(normal, cancellationToken) };
         }
 
-        var context = new SplitContext(_binder, [_stream, .. _references], _stream, CteInliner.Run(normal));
-        var split = await new QuerySplitter(context, [.. _stream.Columns.Select(c => c.Name)]).SplitAsync(normal, result, cancellationToken);
-        if (split is not { Blocks: [var block], Derived: [] })
-        {
-            throw new CannotSplitException("it would need more than one stage");
-        }
+        if (window is not null)
+            return await WindowedAsync(window.Value.Call, query, normal, markers, result, looksAcross, cancellationToken);
+        var (split, block) = Split(new ExpressionCompiler(_binder, cancellationToken), normal);
+        return split.PartialsAreResult ? new StreamPlan(result, block.PartialSql, block.Inputs, null, block.Description)
+            : throw StreamChecks.CannotRun("it combines several events but has no window");
+    }
 
-        return window is null
-            ? RowWisePlan(split, block, result)
-            : await WindowedAsync(context, window.Value.Call, query, normal, block, result, looksAcross, cancellationToken);
+    private async Task<IReadOnlyList<ColumnSchema>> BindAsync(JsonObject query, WindowCall? window, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await PrintedPositions.BindAsync(_binder, query, _sql, cancellationToken)).Item2;
+        }
+        catch (SqlException e) when (window?.Function == WindowCall.Always && _rules.Ttl is not null
+            && e.Message.Contains($"\"{_timeColumn}\" not found", StringComparison.Ordinal))
+        {
+            throw new CannotSplitException($"state.ttl needs the column {_timeColumn} in FROM. Select it in the subquery");
+        }
+    }
+
+    /// <summary>Plans a query as a batch job over the events, which must have one stage and a final task.</summary>
+    private (SplitQuery Split, ScanBlock Block) Split(ExpressionCompiler compiler, JsonObject query)
+    {
+        // HAVING must not filter events: a change of the query keeps the state, and windows are not known before grouping.
+        var split = new LogicalPlan(compiler, [_stream, .. _references], query, pushesHaving: false).Split(TableSizes.Unmeasured(_stream.Name), null);
+        return split is { Blocks: [var block], Derived: [] } && !split.FinalInputs.Contains(_stream.Name) ? (split, block)
+            : throw new CannotSplitException("it would need more than one stage");
     }
 
     /// <summary>Groups a query without a window by one that holds all events.</summary>
@@ -207,7 +224,8 @@ internal sealed class StreamPlanner
             throw _checks.Fault($"{name.Texts("column_names")[0]} needs a window. Add one to GROUP BY: {string.Join(", ", WindowCall.Functions.Keys.Select(f => WindowCall.Example(f, _timeColumn)))}", name);
         }
 
-        var node = new JsonObject { ["class"] = "FUNCTION", ["query_location"] = ulong.MaxValue, ["children"] = new JsonArray(TreeBuilder.Null()) };
+        var time = _rules.Ttl is null ? TreeBuilder.Null() : TreeBuilder.Column(_timeColumn);
+        var node = new JsonObject { ["class"] = "FUNCTION", ["query_location"] = ulong.MaxValue, ["children"] = new JsonArray(time) };
         var groups = query["group_expressions"]!.AsArray();
         groups.Add(node);
         var sets = query["group_sets"]!.AsArray();
@@ -258,30 +276,32 @@ internal sealed class StreamPlanner
         }
     }
 
-    private static StreamPlan RowWisePlan(SplitQuery split, ScanBlock block, IReadOnlyList<ColumnSchema> result) => split.PartialsAreResult
-        ? new StreamPlan(result, block.PartialSql, block.Inputs, null, block.Description)
-        : throw StreamChecks.CannotRun("it combines several events but has no window");
-
     private async Task<StreamPlan> WindowedAsync(
-        SplitContext context, WindowCall call, JsonObject query, JsonObject final, ScanBlock block, IReadOnlyList<ColumnSchema> result, bool looksAcross, CancellationToken cancellationToken)
+        WindowCall call, JsonObject query, JsonObject select, (JsonObject Start, JsonObject End) markers, IReadOnlyList<ColumnSchema> result,
+        bool looksAcross, CancellationToken cancellationToken)
     {
+        if (select.Objects("select_list").SelectMany(RowWise.WithoutSubqueries).Any(node => node.IsExpression("STAR")))
+            throw new CannotSplitException("its select list combines * with aggregates");
+        var looksAcrossGroups = looksAcross || select.Objects("modifiers").Any(m => m.Type() is "LIMIT_MODIFIER" or "DISTINCT_MODIFIER");
+        PerWindowRows.OrderByPositions(select);
+        var (before, after) = PerWindowRows.Around(select, markers.Start, markers.End, result.Count);
+        var compiler = new ExpressionCompiler(_binder, cancellationToken);
+        var (split, block) = Split(compiler, select);
         if (block.Kind != ScanBlockKind.Aggregate)
         {
             throw new CannotSplitException("only its outermost SELECT can have GROUP BY");
         }
 
-        var partial = await PanePartial.MakeAsync(context, call, block, _rules, cancellationToken);
-        var groups = GroupNames(query, await context.PrintExpressionsAsync([.. query.Objects("group_expressions").Select(g => GroupTarget(query, g))], cancellationToken));
-        var looksAcrossGroups = looksAcross || final.Objects("modifiers").Any(m => m.Type() is "LIMIT_MODIFIER" or "DISTINCT_MODIFIER");
-        var (start, end) = (TreeBuilder.Column(SplitNames.Groups, partial.StartColumn), TreeBuilder.Column(SplitNames.Groups, partial.EndColumn));
-        var finalSql = await PerWindowRows.WrapAsync(context, final, start, end, result.Count, cancellationToken);
+        var partial = await PanePartial.MakeAsync(compiler, _binder, call, block, _rules, cancellationToken);
+        var groups = GroupNames(query, [.. query.Objects("group_expressions").Select(g => compiler.Print(GroupTarget(query, g)))]);
+        var finalSql = before + split.FinalSql + after;
         var keys = partial.GroupColumns.Where(g => g != partial.StartColumn).ToList();
         var shuffleKeys = _rules.HasFormerLayout ? null : KeysOfAllSets(query, keys.Count);
         looksAcrossGroups |= shuffleKeys is [];
         return new StreamPlan(
             result,
             partial.Sql,
-            [.. context.InputsOf(final).Concat(block.Inputs).Where(i => _references.Any(r => r.Name == i)).Distinct()],
+            [.. split.FinalInputs.Concat(block.Inputs).Where(i => _references.Any(r => r.Name == i)).Distinct()],
             new WindowedPlan(
                 call, [.. groups], partial.StartColumn, keys, partial.FinerColumns, partial.StateColumns, partial.Merges,
                 block.MergeSql.Contains(SplitNames.Order, StringComparison.Ordinal) || finalSql.Contains(SplitNames.Order, StringComparison.Ordinal),

@@ -23,6 +23,19 @@ public sealed class TaskFolder : IDisposable
     /// <exception cref="StorageFullException">The disk is full.</exception>
     public static TaskFolder Create() => s_home.Create();
 
+    /// <summary>Makes an empty folder within this one.</summary>
+    internal TaskFolder CreateChild()
+    {
+        try
+        {
+            return new TaskFolder(Directory.CreateDirectory(File(Guid.NewGuid().ToString("N"))).FullName);
+        }
+        catch (IOException e) when (StorageFullException.IsDiskFull(e))
+        {
+            throw new StorageFullException("A task's temporary folder", $"the disk of '{Path}'", e);
+        }
+    }
+
     /// <summary>The path of a file in the folder, which this does not make.</summary>
     public string File(string name) => System.IO.Path.Combine(Path, name);
 

@@ -41,6 +41,41 @@ public class BatchOrchestratorTests
         Assert.Equal(new JobProgress("final", 2, 2, 8, 8, 70, 700), _shown[^1].Progress);
     }
 
+    [Theory]
+    [InlineData(null, "a0 a1 b0|b1|||c0|")]
+    [InlineData("a0", "a0 a1 b0|||")]
+    public async Task Run_IndependentStages_RunTogetherWithinTheLimitUntilOneFails(string? failing, string started)
+    {
+        BatchShapeStage Stage(string name, int tasks, params int[] inputs) => new(name, tasks, false) { DependsOn = inputs };
+        Plan(new BatchShape([Stage("a", 2), Stage("b", 2), Stage("c", 1, 0, 1)], 3, 1));
+        Tasks(_ => new TaskReport());
+        var (running, log) = (new Queue<(string Name, TaskCompletionSource<TaskReport> End)>(), new List<string>());
+        _context.Setup(c => c.CallActivityAsync<TaskReport>(It.IsAny<TaskName>(), It.IsAny<object>(), It.IsAny<TaskOptions>()))
+            .Returns((TaskName _, BatchTaskRef task, TaskOptions _) =>
+            {
+                running.Enqueue(($"{task.StageName}{task.Index}", new TaskCompletionSource<TaskReport>()));
+                log.Add(running.Last().Name);
+                return running.Last().End.Task;
+            });
+
+        // Without a synchronization context, the orchestration continues on the thread that ends a task.
+        var error = await Record.ExceptionAsync(() => Task.Run(() =>
+        {
+            var job = RunAsync();
+            while (running.TryDequeue(out var task))
+            {
+                log.Add("|");
+                task.End.SetResult(new TaskReport(Error: task.Name == failing ? new JobError("Failed", "It failed.") : null));
+            }
+
+            return job;
+        }));
+
+        Assert.Equal(started, string.Join(' ', log).Replace(" |", "|", StringComparison.Ordinal).Replace("| ", "|", StringComparison.Ordinal));
+        Assert.Equal(failing is not null, error is JobFailedException);
+        Assert.Equal(failing is null ? "final" : "a", _shown[^1].Progress.Stage);
+    }
+
     [Fact]
     public async Task Run_PlanGiven_ShowsHowFarItsStagesAreAndTheSlowestTasks()
     {

@@ -75,7 +75,7 @@ public sealed class WideJobTests : IDisposable
         var table = new OpenTable(datasets, await datasets.FindAsync("t", default), "t");
         var columns = new CountingList<string>(table.Schema.Columns.Select(c => c.Name));
 
-        var sizes = await new StagePlanner([table], BatchOptions.Default).MeasureAsync([new TableRead("t", columns, null)], default);
+        var sizes = await new TableMeter([table], BatchOptions.Default).MeasureAsync([new TableRead("t", columns, null)], default);
 
         Assert.Equal(sizes.Of("t").Bytes, sizes.Of("t").Columns.Values.Sum());
         Assert.InRange(columns.Passes, 1, 6);

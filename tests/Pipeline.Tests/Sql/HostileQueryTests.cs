@@ -182,13 +182,12 @@ public class HostileQueryTests
     }
 
     [Fact]
-    public async Task Plan_OfAQueryThatWouldGrowWithoutEnd_IsOneTask()
+    public async Task Plan_OfAQueryThatWouldGrowWithoutEnd_ComputesEachCteOnce()
     {
         // Each CTE reads the one before it twice: inlined, that is a million reads.
         var ctes = string.Join(", ", Enumerable.Range(1, 20).Select(i => $"c{i} as (select * from c{i - 1} where delay in (select delay from c{i - 1}))"));
         var plan = await PlanAsync($"with c0 as (select * from flights), {ctes} select count(*) from c20");
-        Assert.Null(plan.Split);
-        Assert.Equal("its CTEs reference each other too often to be inlined", plan.Reason);
+        Assert.InRange(plan.Split!.Blocks.Count + plan.Split.Derived.Count, 1, 25);
     }
 
     private static Task<QueryPlan> PlanAsync(string sql) => new QueryPlanner().PlanAsync(sql, Tables, "flights", CancellationToken.None);

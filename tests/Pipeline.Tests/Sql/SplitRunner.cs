@@ -93,9 +93,8 @@ internal sealed class SplitRunner(
     {
         foreach (var (i, table) in shuffled.Index())
         {
-            var joined = split.Blocks.FirstOrDefault(b => b.Name == table.Read.Table);
             AddInputs(session, split, [table.Read.Table]);
-            session.Execute($"CREATE OR REPLACE TEMP TABLE dealt{i} AS {table.Deal(Partitions, rows: joined is null ? null : $"SELECT * FROM {joined.Name}")}");
+            session.Execute($"CREATE OR REPLACE TEMP TABLE dealt{i} AS {table.Deal(Partitions, rows: $"SELECT * FROM {table.Read.Table}")}");
         }
     }
 
@@ -104,8 +103,9 @@ internal sealed class SplitRunner(
     {
         foreach (var (i, table) in shuffled.Index())
         {
-            foreach (var name in table.Names)
-                session.Execute($"CREATE OR REPLACE VIEW {SqlText.Name(name)} AS SELECT * EXCLUDE ({SplitNames.PartitionNumber}) FROM dealt{i} WHERE {SplitNames.PartitionNumber} = {number}{slice(name)}");
+            var (name, order) = (table.Names[0], table.HasOrder ? $", rowid::UBIGINT AS {SplitNames.Order}" : "");
+            session.Execute($"CREATE OR REPLACE VIEW {name} AS SELECT * EXCLUDE ({SplitNames.PartitionNumber}){order} FROM dealt{i}"
+                + $" WHERE {SplitNames.PartitionNumber} = {number}{slice(name)}");
         }
     }
 

@@ -13,20 +13,7 @@ public sealed class WideQueryTests
         var plan = await new QueryPlanner().PlanAsync("from t order by 1", [new TableSchema("t", columns)], "t", default);
 
         Assert.Null(plan.Reason);
-        Assert.True(plan.Split!.FinalSql.Length > SqlParser.MaxBytes);
-    }
-
-    [Fact]
-    public async Task Find_EveryColumnOfAScope_ReadsTheSchemaOnce()
-    {
-        var columns = Columns(200);
-        var table = new TableSchema("t", columns);
-        using var binder = new QueryBinder([]);
-        var select = await binder.Parser.ParseAsync("from t", default);
-        var scope = await ColumnScope.OfAsync(new SplitContext(binder, [table], table, []), select, null, default);
-
-        Assert.All(Columns(200), c => Assert.Equal(c.Name, scope.Find(TreeBuilder.Column(c.Name.ToUpperInvariant()))?.Column.Name));
-        Assert.Equal(1, columns.Passes);
+        Assert.True(plan.Split!.Blocks[0].PartialSql.Length > SqlParser.MaxBytes);
     }
 
     [Theory]
@@ -57,7 +44,4 @@ public sealed class WideQueryTests
         Assert.Equal(["a_2", "a", "a_1", "a_3"], stored.Take(4).Select(c => c.Name));
         Assert.Equal("a_2000", stored[^1].Name);
     }
-
-    private static CountingList<ColumnSchema> Columns(int count) =>
-        new(Enumerable.Range(0, count).Select(i => new ColumnSchema($"c{i}", "BIGINT")));
 }

@@ -24,9 +24,9 @@ public sealed class ShuffledJobTests : IDisposable
     [Theory]
     [InlineData("select s.k, count(*) as c, sum(price) as p from s join o on s.k = o.k group by s.k", "shuffle 1, shuffle 2, reduce 3, reduce 4")]
     [InlineData("select s.id, o.id as other from s full join o on s.id = o.id and price > 100", "shuffle 1, shuffle 2, reduce 3")]
-    [InlineData("select a.id, b.id as other from s a join s b on a.id = b.id and a.k < 50", "shuffle 1, reduce 2")]
+    [InlineData("select a.id, b.id as other from s a join s b on a.id = b.id and a.k < 50", "shuffle 1, shuffle 2, reduce 3")]
     [InlineData("select id, row_number() over (partition by k order by id) as place from s", "shuffle 1, reduce 2")]
-    [InlineData("select k, count(distinct id) as n, sum(distinct id) filter (id > 9) as t from s group by k", "shuffle 1, reduce 2, reduce 3")]
+    [InlineData("select k, count(distinct id) as n, sum(distinct id) filter (id > 9) as t from s group by k", "scan 1, reduce 2, reduce 3")]
     [InlineData("select id, k from s union all select id, k from o where id > 20", "scan 1, scan 2")]
     [InlineData("select id, text from s union all (select id, price from o union all select k, null from s)", "scan 1, scan 2, scan 3")]
     [InlineData("select id from s where exists (select 1 from o where o.k = s.k and o.id > s.id)", "shuffle 1, shuffle 2, reduce 3")]
@@ -73,7 +73,7 @@ public sealed class ShuffledJobTests : IDisposable
 
     [Theory]
     [InlineData("select s.k, count(*) as c, max(s.text) as t, max(o.text) as u from s join o on s.k = o.k group by s.k", true)]
-    [InlineData("select id, text from s where not exists (select 1 from o where o.k = s.k and o.id - s.id = 0 and o.text > '5')", true)]
+    [InlineData("select id, text from s where not exists (select 1 from o where o.k = s.k and o.id - s.id = 0 and o.text > s.text)", true)]
     [InlineData("select count(*) as c, count(s.text) as n, count(o.text) as m from s full join o on s.k = o.k and o.id - s.id = 0", false)]
     public async Task Run_OneKeyHasMostRows_ItsPartitionIsSplitWhereTheQueryAllowsIt(string query, bool isSplit)
     {
@@ -84,9 +84,9 @@ public sealed class ShuffledJobTests : IDisposable
         }
 
         var (run, shape) = await _bed.RunStagesAsync(Spec(query, taskSize: "20KB"));
-        var plan = await _bed.Get<PartitionLayouts>().ApplyAsync(await _bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default), run, int.MaxValue, default);
+        var plan = await _bed.Get<PartitionLayouts>().ApplyAsync(await _bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default), run, Enumerable.Range(0, shape.Stages.Count), default);
 
-        Assert.Equal(isSplit, plan.Stages[^1].Shares!.SelectMany(s => s).Any(s => s.Sliced is not null));
+        Assert.Equal(isSplit, plan.Stages.SelectMany(s => s.Shares ?? []).SelectMany(s => s).Any(s => s.Sliced is not null));
         AssertSame(query, await _bed.Activities.RunFinalTask(run, default));
     }
 
@@ -105,7 +105,7 @@ public sealed class ShuffledJobTests : IDisposable
     [Theory]
     [InlineData("select s.id, text, a.note, b.id as other from s join o a on s.id = a.id join o b on b.id = a.id where a.k + 0 = 7 and b.k % 500 = 7", true)]
     [InlineData("select text, count(note) as c from s left join (select * from o where k + 0 = 7) o using (id) group by text", true)]
-    [InlineData("select s.id, note from (select id, text from s where id % 1000 = 7) s right join o on s.id = o.id and text > '5'", true)]
+    [InlineData("select text, note from (select id, text from s where id % 1000 < 1) s right join o on s.id = o.id and text > '5'", true)]
     [InlineData("select s.id, text, note from s join o on s.id = o.id where k + 0 < 700", false)]
     public async Task Run_OneSideTurnsOutSmall_TheOtherStaysWhereItIs(string query, bool stays)
     {
@@ -127,7 +127,7 @@ public sealed class ShuffledJobTests : IDisposable
             await _bed.RunStageAsync(run, shape, stage);
         }
 
-        var plan = await _bed.Get<PartitionLayouts>().ApplyAsync(await _bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default), run, int.MaxValue, default);
+        var plan = await _bed.Get<PartitionLayouts>().ApplyAsync(await _bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default), run, Enumerable.Range(0, shape.Stages.Count), default);
 
         Assert.Equal(stays, plan.Stages.Any(s => s.Collectors > 0));
         AssertSame(query, await _bed.Activities.RunFinalTask(run, default));
@@ -136,7 +136,7 @@ public sealed class ShuffledJobTests : IDisposable
     [Fact]
     public async Task Run_Partitions_CountsTheRowsThatAreReadOfThem()
     {
-        var (_, outcome) = await _bed.RunAsync(Spec("select k, count(distinct id) as n from s group by k"));
+        var (_, outcome) = await _bed.RunAsync(Spec("select k, count(*) over (partition by k) as n from s"));
 
         Assert.Equal((800, 800), (Sum(0, r => r.RowsRead), Sum(0, r => r.Rows)));
         Assert.Equal((0, 800), (Sum(1, r => r.RowsRead), Sum(1, r => r.RowsTaken)));
@@ -205,8 +205,10 @@ public sealed class ShuffledJobTests : IDisposable
 
         Assert.Equal(["shuffle 1", "shuffle 2", "reduce 3", "final"], plan.Stages.Select(s => s.Name));
         Assert.Equal(["shuffle 1", "shuffle 2"], plan.Stages[2].DependsOn);
-        Assert.StartsWith("hash-partitions o on id into ", plan.Stages[0].Details[0], StringComparison.Ordinal);
-        Assert.Equal("switches to a broadcast join at run time if the other inputs are small", plan.Stages[1].Details[1]);
+        Assert.Equal("scans o", plan.Stages[0].Details[0]);
+        Assert.Equal("joins on s.id = o.id", plan.Stages[2].Details[0]);
+        Assert.StartsWith("hash-partitions its output on id into ", plan.Stages[0].Details[^1], StringComparison.Ordinal);
+        Assert.Equal("switches to a broadcast join at run time if the other inputs are small", plan.Stages[1].Details[^1]);
         Assert.EndsWith("Strategy: shuffle of o by id and s by id, result written by all tasks.", plan.Summary, StringComparison.Ordinal);
     }
 
@@ -217,8 +219,8 @@ public sealed class ShuffledJobTests : IDisposable
 
         var plan = PlanExplanation.Of(spec, await _bed.Get<BatchPlanner>().CheckAsync(spec, default));
 
-        Assert.Contains(plan.Stages[2].Details, d => d.StartsWith("hash-partitions its output on id into ", StringComparison.Ordinal));
-        Assert.EndsWith("Strategy: shuffle of o by k, s by k, joined rows by id and s by id, result written by all tasks.", plan.Summary, StringComparison.Ordinal);
+        Assert.Contains(plan.Stages[2].Details, d => d.StartsWith("hash-partitions its output on k into ", StringComparison.Ordinal));
+        Assert.Contains("intermediate rows by k", plan.Summary, StringComparison.Ordinal);
     }
 
     private void AssertSame(string query, BatchOutcome outcome)

@@ -8,13 +8,14 @@ public sealed class DealtColumnsTests
     [Theory]
     [InlineData("select k, v from (select *, row_number() over (partition by k order by v) as place from t) where place = 1", "t k v")]
     [InlineData("select k from t where exists (select * from u where u.k = t.k)", "t k; u k")]
-    [InlineData("select k, n from (select *, count(*) over (partition by k) as c from t) as x(k, v, m, n, c) where c > 1", "t k v a b")]
+    [InlineData("select k, n from (select *, count(*) over (partition by k) as c from t) as x(k, v, m, n, c) where c > 1", "t k b")]
     [InlineData("select * from t join u using (k)", "t k v a b; u k v a b")]
     public async Task Plan_QueryHasAStar_DealsOutWhatIsUsed(string sql, string dealt)
     {
         var plan = await PlanAsync(sql);
 
-        Assert.Equal(dealt, string.Join("; ", plan.Split!.Blocks.SelectMany(b => b.Shuffled).Select(s => $"{s.Read.Table} {string.Join(' ', s.Read.Columns)}")));
+        Assert.Equal(dealt, string.Join("; ", plan.Split!.Blocks.Where(b => b.Shuffled.Count == 0)
+            .Select(b => $"{b.Large.Table} {string.Join(' ', b.Large.Columns)}")));
     }
 
     [Theory]

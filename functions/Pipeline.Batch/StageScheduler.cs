@@ -1,0 +1,105 @@
+using Microsoft.DurableTask;
+using Pipeline.Jobs;
+
+namespace Pipeline.Batch;
+
+/// <summary>Runs the stages of a job in its orchestration, each as soon as those that it reads have ended. All share the job's task slots.</summary>
+internal sealed class StageScheduler(TaskOrchestrationContext context, JobRun run, BatchShape shape, BatchProgress progress)
+{
+    private readonly Queue<(int Slots, TaskCompletionSource Granted)> _waiting = [];
+    private int _free = shape.ParallelTasks;
+
+    /// <summary>The attempts that others were faster than, and that may still write.</summary>
+    public List<Task> Overtaken { get; } = [];
+
+    /// <summary>The first error, and the stage that had it. No task starts after it.</summary>
+    public (string Stage, JobError Error)? Failure { get; private set; }
+
+    /// <summary>Completes when no task runs any more, also after an error.</summary>
+    public Task RunAsync()
+    {
+        var stages = new List<Task>();
+        foreach (var (index, stage) in shape.Stages.Index())
+            stages.Add(RunStageAsync(index, [.. stage.DependsOn?.Select(i => stages[i]) ?? stages.TakeLast(1)]));
+        return Task.WhenAll(stages);
+    }
+
+    private async Task RunStageAsync(int index, List<Task> inputs)
+    {
+        foreach (var input in inputs) await input;
+        var stage = shape.Stages[index];
+        var first = new BatchTaskRef(run.JobId, run.Run, index, 0, 0, stage.Name);
+        if (Failure is null && stage.Reduces && await LayOutAsync(first) is { } laidOut) progress.LaidOut(stage, stage = stage.With(laidOut));
+        foreach (var (level, tasks) in stage.Levels().Index().TakeWhile(_ => Failure is null))
+        {
+            var name = level == 0 ? stage.Name : $"{stage.Name} merge {level}";
+            progress.Enter(name);
+            await RunLevelAsync(new BatchChunk(first with { Level = level, StageName = name }, tasks, shape.ParallelTasks, shape.Races), report =>
+            {
+                if (report.Error is { } error) Failure ??= (name, error);
+                progress.Done(name, report, stage.Deals);
+            });
+        }
+    }
+
+    private async Task<int?> LayOutAsync(BatchTaskRef stage)
+    {
+        StageLayout layout;
+        try
+        {
+            layout = await context.CallActivityAsync<StageLayout>(nameof(BatchActivities.LayOutPartitions), stage, JobOrchestration.Retries);
+        }
+        catch (TaskFailedException e)
+        {
+            layout = new StageLayout(0, JobOrchestration.ErrorOf(e, stage.StageName));
+        }
+
+        if (layout.Error is null) return layout.Tasks;
+        Failure ??= (stage.StageName, layout.Error);
+        return null;
+    }
+
+    private Task RunLevelAsync(BatchChunk all, Action<TaskReport> done)
+    {
+        const int Width = BatchOrchestrator.MaxFanOut;
+        var (first, tasks, parallel, _) = all;
+        if (tasks <= Width) return BatchOrchestrator.RunTasksAsync(context, all, Overtaken, start => InSlotsAsync(1, start, done));
+        var atOnce = (parallel + Width - 1) / Width;
+        return BatchOrchestrator.FanOutAsync((tasks + Width - 1) / Width, atOnce, i =>
+        {
+            var chunk = all with { First = first with { Index = i * Width }, Count = Math.Min(Width, tasks - (i * Width)), Parallel = Math.Max(1, parallel / atOnce) };
+            var options = new SubOrchestrationOptions(instanceId: OrchestrationId.Of(context.InstanceId, $"{first.Run}-{first.Stage}-{first.Level}-{i}"));
+            return InSlotsAsync(chunk.Parallel, () => context.CallSubOrchestratorAsync<TaskReport>(BatchOrchestrator.ChunkName, chunk, options), done);
+        });
+    }
+
+    // Slots are granted in the order of the requests, which a replay repeats.
+    private async Task<TaskReport> InSlotsAsync(int slots, Func<Task<TaskReport>> start, Action<TaskReport> done)
+    {
+        var granted = new TaskCompletionSource();
+        _waiting.Enqueue((slots, granted));
+        Grant();
+        await granted.Task;
+        try
+        {
+            if (Failure is { Error: var error }) return new TaskReport(Error: error);
+            var report = await start();
+            done(report);
+            return report;
+        }
+        finally
+        {
+            _free += slots;
+            Grant();
+        }
+    }
+
+    private void Grant()
+    {
+        while (_waiting.TryPeek(out var next) && next.Slots <= _free)
+        {
+            _free -= _waiting.Dequeue().Slots;
+            next.Granted.SetResult();
+        }
+    }
+}

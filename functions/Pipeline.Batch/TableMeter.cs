@@ -1,0 +1,84 @@
+using System.Globalization;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Gives the planner the sizes and statistics of what a query reads, from the footers of a sample of row groups.</summary>
+internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions options)
+{
+    private const int SampledGroups = 12;
+
+    // What a byte of Parquet takes in memory, about, and in the hash table of a join beside all else that a task holds.
+    private const int Unpacked = 2;
+    private const int Hashed = 16;
+
+    /// <summary>Up to how many bytes of Parquet one task processes what would otherwise be shuffled.</summary>
+    public static long OneTaskBytes(BatchOptions options) => options.TaskSize ?? options.MemoryPerTask / Unpacked;
+
+    public async Task<TableSizes> MeasureAsync(IReadOnlyList<TableRead> reads, CancellationToken cancellationToken)
+    {
+        var sizes = new Dictionary<string, TableSize>(StringComparer.OrdinalIgnoreCase);
+        foreach (var read in reads)
+        {
+            var table = tables.First(open => NameScope.Same(open.Schema.Name, read.Table));
+            var (needed, tasks) = await table.PackAsync(read, options, TaskPacking.SmallestShare, cancellationToken);
+            sizes[read.Table] = Measure(table, needed.Columns, tasks);
+        }
+
+        // On one machine, the threads of one task share its work for less than tasks would, as long as they have the memory.
+        if (options is { TaskSize: null, ShufflePartitions: null } && tables.Any(table => table.IsLocal)
+            && sizes.Values.Sum(size => size.Bytes) <= options.MemoryPerTask * options.ParallelTasks)
+            return new TableSizes(sizes.ToDictionary(size => size.Key, size => size.Value with { Tasks = 1 }), FitOneTask: true);
+
+        var taskBytes = options.TaskSize ?? TaskPacking.LargestShare;
+        return new TableSizes(sizes, FitOneTask: options.ShufflePartitions is null && sizes.Values.Sum(s => s.Bytes) <= OneTaskBytes(options))
+        {
+            AlwaysShuffled = options.ShufflePartitions is not null,
+            TaskBytes = taskBytes,
+            OneTaskBytes = OneTaskBytes(options),
+            BroadcastBytes = Math.Min(2 * taskBytes, options.MemoryPerTask / Hashed),
+        };
+    }
+
+    private static TableSize Measure(OpenTable table, IReadOnlyList<string> columns, IReadOnlyList<BatchTask> tasks)
+    {
+        var all = tasks.SelectMany(task => task.Files).SelectMany(file => file.RowGroups.Select(group => (File: file, Group: group))).ToList();
+        var sample = all.Count <= SampledGroups ? all
+            : [.. Enumerable.Range(0, SampledGroups).Select(i => all[(int)((long)i * (all.Count - 1) / (SampledGroups - 1))])];
+        var chunks = sample.SelectMany(g => table.Chunks(g.File, g.Group)).ToLookup(c => c.Column, c => c.Chunk, StringComparer.OrdinalIgnoreCase);
+        var bounds = table.Schema.Columns.IntersectBy(columns, column => column.Name)
+            .Select(column => (column.Name, column.Type, Groups: chunks[column.Name].Select(c => BoundsOf(column.Type, c.Statistics)).ToList()))
+            .Where(column => column.Groups.Count > 0 && !column.Groups.Contains(null))
+            .Select(column => (column.Name, column.Type, Groups: column.Groups.ConvertAll(group => group!.Value))).ToList();
+        var partitions = table.Schema.PartitionColumns.Select((name, i) =>
+            (Name: name, Values: all.Select(group => group.File.Partition[i]).Distinct().Count())).ToList();
+        var rows = table.SizeOf([]);
+        var bytes = columns.ToDictionary(name => name, name => chunks[name].Sum(c => c.CompressedBytes), StringComparer.OrdinalIgnoreCase);
+        return new TableSize(tasks.Sum(task => task.Bytes), tasks.Count, bytes, sample.Sum(g => rows(g.File, g.Group).Rows))
+        {
+            TotalRows = tasks.Sum(task => task.Rows),
+            // Without a dictionary, a column has too many distinct values for one, or its writer makes none.
+            Plain = columns.Where(name => chunks[name].Any(chunk => !chunk.HasDictionary)).ToHashSet(StringComparer.OrdinalIgnoreCase),
+            Ranges = bounds.Where(column => !column.Type.StartsWith("TIMESTAMP", StringComparison.Ordinal))
+                .Select(column => (column.Name, column.Groups.Max(g => g.Max) - column.Groups.Min(g => g.Min) + 1))
+                .Concat(partitions.Select(column => (column.Name, (double)column.Values))).ToDictionary(),
+            Clustered = bounds.Where(column => IsClustered(column.Groups)).Select(column => column.Name)
+                .Concat(partitions.Where(column => column.Values > 1).Select(column => column.Name)).ToHashSet(),
+        };
+    }
+
+    private static bool IsClustered(List<(double Min, double Max)> groups) =>
+        groups.Average(group => group.Max - group.Min) < 0.6 * (groups.Max(group => group.Max) - groups.Min(group => group.Min));
+
+    // Integers as they are, dates and timestamps in days.
+    private static (double Min, double Max)? BoundsOf(string type, ChunkStatistics statistics)
+    {
+        return (Number(statistics.Min), Number(statistics.Max)) is ({ } min, { } max) ? (min, max) : null;
+
+        double? Number(string? text) =>
+            JoinKey.HashedAs(type) == "BIGINT" ? long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null
+            : type is "DATE" or "TIMESTAMP" && DateTime.TryParse(text, CultureInfo.InvariantCulture, out var time)
+                ? (double)time.Ticks / TimeSpan.TicksPerDay : null;
+    }
+}

@@ -1,0 +1,71 @@
+using System.Text.Json.Nodes;
+
+namespace Pipeline.Sql;
+
+/// <summary>Binds DISTINCT, ORDER BY and LIMIT. Their keys are columns of the projection below them, selected or hidden.</summary>
+internal sealed class ModifierBinder
+{
+    private readonly ExpressionCompiler _compiler;
+    private readonly int _selected;
+    private readonly JsonObject? _distinct;
+    private readonly JsonObject? _limit;
+    private readonly List<Key> _on;
+    private readonly List<Key> _order;
+
+    /// <param name="compiler">That of the plan.</param>
+    /// <param name="query">A SELECT or set operation.</param>
+    /// <param name="selected">How many columns it selects.</param>
+    /// <param name="positionOf">Gives the position in the projection of a key that is not written as one.</param>
+    public ModifierBinder(ExpressionCompiler compiler, JsonObject query, int selected, Func<JsonObject, int> positionOf)
+    {
+        var modifiers = query.Objects("modifiers").ToList();
+        (_compiler, _selected) = (compiler, selected);
+        _distinct = modifiers.Find(modifier => modifier.Type() == "DISTINCT_MODIFIER");
+        _limit = modifiers.Find(modifier => modifier.Type() is "LIMIT_MODIFIER" or "LIMIT_PERCENT_MODIFIER");
+        _on = [.. (_distinct?.Objects("distinct_on_targets") ?? []).SelectMany(target => Keys(target, null))];
+        _order = [.. modifiers.SelectMany(m => m.Objects("orders")).SelectMany(order => Keys(order.Object("expression")!, order))];
+
+        IEnumerable<Key> Keys(JsonObject key, JsonObject? order)
+        {
+            var (value, collate) = Ordering.WithoutCollation(key);
+            IEnumerable<int> positions = value.IsExpression("STAR") && value.Flag("columns") && !value.Below().Any()
+                && value.Texts("exclude_list").Count == 0 ? Enumerable.Range(0, selected)
+                : value.WholeNumber() is { } number ? [(int)number - 1]
+                : value.IsExpression("POSITIONAL_REFERENCE") ? [value["index"]!.GetValue<int>() - 1]
+                : [positionOf(value)];
+            return positions.Select(position => new Key(position, collate, order));
+        }
+    }
+
+    /// <summary>Applies the modifiers to the projection, and drops its hidden columns.</summary>
+    public PlanNode Apply(PlanNode projection)
+    {
+        var columns = projection.Columns;
+        List<PlanColumn> selected = [.. columns.Take(_selected)];
+        var order = _order.ConvertAll(key =>
+            new SortKey(ValueOf(key), key.Order!.Type() == "DESCENDING", key.Order!.Text("null_order") == "NULLS FIRST"));
+        var plan = _distinct is null ? projection
+            : _on.Count > 0 ? new DistinctNode(projection, _on.ConvertAll(ValueOf), order)
+            : new DistinctNode(projection, columns.Count > _selected ? selected.ConvertAll(SqlExpr.Of) : [], []);
+        if (order.Count > 0 || _limit is not null) plan = new SortNode(plan, order, LimitClause(), Top());
+        return plan.Select(selected);
+
+        SqlExpr ValueOf(Key key) => _compiler.FromText(key.Collate(columns[key.Position].Name));
+    }
+
+    private string LimitClause()
+    {
+        if (_limit is null) return "";
+        if (!AggregateStates.IsConstant(_limit)) throw PlanBuilder.Unsupported("a subquery in LIMIT");
+        var unit = _limit.Type() == "LIMIT_PERCENT_MODIFIER" ? " %" : "";
+        return (_limit.Object("limit") is { } count ? $" LIMIT ({_compiler.Print(count)}){unit}" : "")
+            + (_limit.Object("offset") is { } offset ? $" OFFSET {_compiler.Print(offset)}" : "");
+    }
+
+    private long? Top() => _limit?.Type() != "LIMIT_MODIFIER" ? null
+        : Number(_limit.Object("limit")) + (_limit["offset"] is null ? 0 : Number(_limit.Object("offset")));
+
+    private static long? Number(JsonObject? tree) => tree.WholeNumber() is { } number and >= 0 and < int.MaxValue ? number : null;
+
+    private sealed record Key(int Position, Func<string, string> Collate, JsonObject? Order);
+}

@@ -1,0 +1,55 @@
+using System.Text.Json.Nodes;
+
+namespace Pipeline.Sql;
+
+/// <summary>A column as a query names it.</summary>
+/// <param name="Relation">The alias of its table; empty for the merged column of FULL JOIN … USING.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Column">The column.</param>
+internal sealed record NamedColumn(string Relation, string Name, PlanColumn Column);
+
+/// <summary>The names of one SELECT. As in DuckDB, a name is a column of FROM, else an alias, else a name of the enclosing query.</summary>
+/// <param name="qualified">The columns of each relation.</param>
+/// <param name="visible">The columns that <c>*</c> stands for: those of USING appear once.</param>
+/// <param name="outer">The scope of the enclosing query.</param>
+internal sealed class NameScope(IReadOnlyList<NamedColumn> qualified, IReadOnlyList<NamedColumn> visible, NameScope? outer)
+{
+    private readonly ILookup<string, NamedColumn> _qualified = qualified.ToLookup(c => c.Name, StringComparer.OrdinalIgnoreCase);
+    private readonly ILookup<string, NamedColumn> _visible = visible.ToLookup(c => c.Name, StringComparer.OrdinalIgnoreCase);
+
+    public IReadOnlyList<NamedColumn> Qualified => qualified;
+
+    public IReadOnlyList<NamedColumn> Visible => visible;
+
+    public NameScope? Outer => outer;
+
+    /// <summary>Gives the bound select item of an alias, or null.</summary>
+    public Func<string, JsonObject?> Alias { get; set; } = _ => null;
+
+    /// <summary>The scope of one relation. Names that repeat get a number, as in DuckDB.</summary>
+    public static NameScope Of(string relation, IEnumerable<string> names, IReadOnlyList<PlanColumn> columns, NameScope? outer)
+    {
+        List<NamedColumn> named = [.. Unique(names).Zip(columns, (name, column) => new NamedColumn(relation, name, column))];
+        return new NameScope(named, named, outer);
+    }
+
+    public static IReadOnlyList<string> Unique(IEnumerable<string> names) =>
+        [.. ParquetCarrier.WithStoredNames([.. names.Select(name => new ColumnSchema(name, "INTEGER"))]).Select(column => column.Name)];
+
+    public static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
+
+    /// <exception cref="CannotSplitException">Several columns have that name.</exception>
+    public NamedColumn? Find(string name) => Only(_visible[name], name);
+
+    /// <exception cref="CannotSplitException">Several columns have that name.</exception>
+    public NamedColumn? Find(string relation, string name) => Only(_qualified[name].Where(c => Same(c.Relation, relation)), name);
+
+    public IReadOnlyList<NamedColumn> ColumnsOf(string relation) => [.. qualified.Where(c => Same(c.Relation, relation))];
+
+    private static NamedColumn? Only(IEnumerable<NamedColumn> found, string name) => found.ToList() switch
+    {
+        [] => null,
+        [var only] => only,
+        _ => throw new CannotSplitException($"the name {name} is ambiguous"),
+    };
+}

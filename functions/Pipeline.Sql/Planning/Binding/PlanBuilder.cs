@@ -1,0 +1,156 @@
+using System.Text.Json.Nodes;
+
+namespace Pipeline.Sql;
+
+/// <summary>A plan, and the names of its columns. Those of expressions take a call to DuckDB, and are seldom needed.</summary>
+internal sealed record BoundQuery(PlanNode Plan, Lazy<IReadOnlyList<string>> Names)
+{
+    public BoundQuery(PlanNode plan, IReadOnlyList<string> names)
+        : this(plan, new Lazy<IReadOnlyList<string>>(names))
+    {
+    }
+}
+
+/// <summary>Builds the logical plan of a query that DuckDB has bound without error.</summary>
+internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<TableSchema> tables, IReadOnlyList<Cte> ctes)
+{
+    private readonly Dictionary<string, (SharedPlan Plan, IReadOnlyList<string> Names)> _shared = [];
+
+    public ExpressionCompiler Compiler => compiler;
+
+    /// <summary>The plan of a whole query, and the CTEs that it shares, each after those that it reads.</summary>
+    /// <exception cref="CannotSplitException">The query uses something that the planner does not model.</exception>
+    public static (PlanNode Plan, IReadOnlyList<SharedPlan> Shared) Build(
+        ExpressionCompiler compiler, IReadOnlyList<TableSchema> tables, JsonObject query)
+    {
+        if (query.Everything().Any(Ordering.IsNeededLater))
+            throw new CannotSplitException("a value would lose its collation between stages");
+        if (query.Everything().Any(node => node["sample"] is not null)) throw new CannotSplitException("it samples rows");
+        query = query.Copy();
+        var builder = new PlanBuilder(compiler, tables, CteInliner.Run(query, isCheap: IsCheap));
+        var plan = builder.Bind(query, null).Plan;
+        return plan.OuterColumns().Count > 0 ? throw Unsupported("this correlated subquery")
+            : (plan, [.. builder._shared.Values.Select(shared => shared.Plan)]);
+    }
+
+    public static CannotSplitException Unsupported(string what) => new($"the planner does not support {what}");
+
+    public BoundQuery Bind(JsonObject query, NameScope? outer) => query.Type() switch
+    {
+        "SELECT_NODE" => new SelectBinder(this, query, outer).Bind(),
+        "SET_OPERATION_NODE" => BindSetOperation(query, outer),
+        var other => throw Unsupported(other),
+    };
+
+    /// <summary>A scan of a table, or a reference to a CTE.</summary>
+    public BoundQuery BindTable(string name)
+    {
+        if (ctes.FirstOrDefault(cte => cte.Name == name) is not { } cte)
+        {
+            var table = tables.FirstOrDefault(t => NameScope.Same(t.Name, name)) ?? throw Unsupported($"the table {name}");
+            // A schema may spell a type otherwise than DuckDB prints it.
+            var spelled = table.Columns.Select(column => column.Type).Distinct().ToList();
+            var types = spelled.Zip(compiler.Types(spelled.ConvertAll(type => new SqlExpr($"CAST(NULL AS {type})", [])))).ToDictionary();
+            List<PlanColumn> columns = [.. table.Columns.Select(c => compiler.NewColumn(c.Name, types[c.Type], [(table.Name, c.Name)]))];
+            return new BoundQuery(new ScanNode(table, columns, []), columns.ConvertAll(column => column.Title));
+        }
+
+        if (!_shared.TryGetValue(name, out var shared))
+        {
+            var body = cte.IsRecursive ? BindRecursive(cte) : Bind(cte.Body, null);
+            var aliases = cte.Definition.Texts("aliases");
+            _shared[name] = shared = (new SharedPlan(body.Plan), [.. aliases, .. body.Names.Value.Skip(aliases.Count)]);
+        }
+
+        var read = shared.Plan.Root.Columns.Select((column, i) => (compiler.CopyOf(column), i));
+        return new BoundQuery(new SharedNode(shared.Plan, [.. read]), shared.Names);
+    }
+
+    /// <summary>Plans a SELECT as it is written.</summary>
+    /// <param name="query">The SELECT, which reads the inputs as <see cref="SplitNames.Input"/>.</param>
+    /// <param name="inputs">The inputs.</param>
+    public BoundQuery BindOpaque(JsonObject query, IReadOnlyList<BoundQuery> inputs)
+    {
+        var sql = compiler.FromText(compiler.EnsureSame(query, compiler.PrintQuery(query)));
+        var node = new OpaqueNode(sql, [], [.. inputs.Select(input => (input.Plan, NameScope.Unique(input.Names.Value)))]);
+        var probe = SqlWriter.WithSources(node, input => ExpressionCompiler.Stub(input.Columns));
+        var columns = compiler.TryDescribe($"SELECT q.* FROM {ExpressionCompiler.Stub(sql.Columns)}, ({probe}) AS q")
+            ?? throw Unsupported("this kind of table reference");
+        List<PlanColumn> output = [.. columns.Select(column => compiler.NewColumn(column.Name, column.Type))];
+        return new BoundQuery(node with { Output = output }, [.. columns.Select(column => column.Name)]);
+    }
+
+    // Reading a table again costs less than storing a copy, and lets each reference prune it.
+    private static bool IsCheap(JsonObject body) => body.Type() == "SET_OPERATION_NODE"
+        ? body.Text("setop_type") == "UNION" && body.Flag("setop_all") && !body.Objects("modifiers").Any()
+            && body.Objects("children").All(IsCheap)
+        : RowWise.Is(body) && body.Everything().Count(node => node.Type() == "BASE_TABLE") <= 1
+            && (body.Object("from_table")?.Object("subquery")?.Object("node") is not { } inner || IsCheap(inner));
+
+    private BoundQuery BindRecursive(Cte cte)
+    {
+        var query = compiler.ParseQuery($"SELECT * FROM {cte.Name}");
+        query["cte_map"] = new JsonObject
+        {
+            ["map"] = new JsonArray(new JsonObject { ["key"] = cte.Name, ["value"] = cte.Definition.Copy() }),
+        };
+        var inputs = new List<BoundQuery>();
+        foreach (var table in query.Everything().Where(n => n.Type() == "BASE_TABLE" && n.Text("table_name") != cte.Name).ToList())
+        {
+            inputs.Add(BindTable(table.Text("table_name")));
+            if (table.Text("alias").Length == 0) table["alias"] = table.Text("table_name");
+            table["table_name"] = SplitNames.Input(inputs.Count - 1);
+        }
+
+        return BindOpaque(query, inputs);
+    }
+
+    private BoundQuery BindSetOperation(JsonObject query, NameScope? outer)
+    {
+        var sides = query.Objects("children").Select(side => Bind(side, outer)).ToList();
+        var (kind, keepsDuplicates) = (query.Text("setop_type"), query.Flag("setop_all"));
+        var names = sides[0].Names;
+        var columns = sides.ConvertAll(side => (IReadOnlyList<PlanColumn?>)side.Plan.Columns);
+        if (kind == "UNION_BY_NAME")
+        {
+            names = new([.. sides.SelectMany(side => side.Names.Value).Distinct(StringComparer.OrdinalIgnoreCase)]);
+            columns = sides.ConvertAll(side => ByName(side, names.Value));
+        }
+
+        var output = CommonColumns(columns);
+        var inputs = sides.Zip(columns, (side, own) => Convert(side.Plan, own, output));
+        PlanNode plan = kind is "UNION" or "UNION_BY_NAME" ? new SetNode(SetNode.UnionAll, [.. inputs], output)
+            : new SetNode(keepsDuplicates ? $"{kind} ALL" : kind, [.. inputs], output);
+        if (plan is SetNode { IsUnion: true } && !keepsDuplicates) plan = new DistinctNode(plan, [], []);
+        var modifiers = new ModifierBinder(compiler, query, output.Count, key => key.Texts("column_names") is [var name]
+            && sides.Select(side => side.Names).Prepend(names).Select(all => IndexOf(all.Value, name)).FirstOrDefault(at => at >= 0, -1)
+                is var position and >= 0 ? position : throw Unsupported("this ORDER BY of a set operation"));
+        return new BoundQuery(modifiers.Apply(plan), names);
+    }
+
+    private static int IndexOf(IReadOnlyList<string> names, string name) => names.ToList().FindIndex(own => NameScope.Same(own, name));
+
+    private static IReadOnlyList<PlanColumn?> ByName(BoundQuery side, IReadOnlyList<string> names)
+    {
+        var scope = NameScope.Of("", side.Names.Value, side.Plan.Columns, null);
+        return [.. names.Select(name => scope.Find(name)?.Column)];
+    }
+
+    private List<PlanColumn> CommonColumns(List<IReadOnlyList<PlanColumn?>> sides)
+    {
+        var selects = sides.Select(side => "SELECT " + string.Join(", ", side.Select((column, i) =>
+            $"{(column is { IsUntypedNull: false } ? $"CAST(NULL AS {column.Type})" : "NULL")} AS c{i}"))).Distinct();
+        var types = compiler.TryDescribe($"SELECT * FROM ({string.Join(" UNION ALL ", selects)})")
+            ?? throw Unsupported("the column types of this set operation");
+        return [.. types.Select((common, i) =>
+        {
+            var typed = sides.Select(side => side[i]).OfType<PlanColumn>().Where(column => !column.IsUntypedNull).ToList();
+            var origins = typed.Exists(column => column.Origins is null) ? null : typed.Find(c => c.Origins!.Count > 0)?.Origins ?? [];
+            return compiler.NewColumn(typed.FirstOrDefault()?.Title ?? "NULL", common.Type, origins, typed.Count == 0);
+        })];
+    }
+
+    private ProjectNode Convert(PlanNode plan, IReadOnlyList<PlanColumn?> columns, List<PlanColumn> output) =>
+        new(plan, [.. columns.Zip(output, (column, common) => column?.Type == common.Type ? Assignment.Keep(column) : new Assignment(
+            compiler.CopyOf(common), compiler.FromText($"CAST({(column is { IsUntypedNull: false } ? column : "NULL")} AS {common.Type})")))]);
+}

@@ -1,0 +1,162 @@
+using System.Text.Json.Nodes;
+
+namespace Pipeline.Sql;
+
+/// <summary>Binds one SELECT, in the order of evaluation: FROM, WHERE, GROUP BY, HAVING, windows, QUALIFY, unnest, the select list.</summary>
+internal sealed class SelectBinder
+{
+    private readonly ExpressionCompiler _compiler;
+    private readonly JsonObject _select;
+    private readonly NameScope _scope;
+    private readonly ExpressionBinder _expressions;
+    private readonly StarExpander _stars;
+    private readonly List<Item> _items;
+    private readonly ILookup<string, Item> _named;
+    private PlanNode _plan;
+
+    public SelectBinder(PlanBuilder builder, JsonObject select, NameScope? outer)
+    {
+        (_compiler, _select) = (builder.Compiler, select);
+        (_plan, _scope) = new FromBinder(builder).Bind(select.Object("from_table")!, outer);
+        _expressions = new ExpressionBinder(builder, _scope);
+        _stars = new StarExpander(_compiler, _scope);
+        _items = [.. select.Objects("select_list").SelectMany(_stars.Expand).Select(item => new Item(item.Tree, item.Name))];
+        _named = _items.Where(item => item.Name is not null).ToLookup(item => item.Name!, StringComparer.OrdinalIgnoreCase);
+        _scope.Alias = name => ItemNamed(name) is { } item ? Resolve(item) : null;
+    }
+
+    public static bool IsUnnest(JsonObject node) => node.IsExpression("FUNCTION") && node.Text("function_name") is "unnest" or "unlist";
+
+    public BoundQuery Bind()
+    {
+        var values = _items.ConvertAll(Resolve);
+        var modifiers = new ModifierBinder(_compiler, _select, _items.Count, key => PositionOf(key, values));
+        if (_select.Object("where_clause") is { } where)
+        {
+            foreach (var (condition, _) in _stars.Expand(where)) _plan = _expressions.Filter(_plan, _expressions.Resolve(condition));
+        }
+
+        var qualify = _select.Object("qualify") is { } written ? _expressions.Resolve(written) : null;
+        if (RowWise.Aggregates(_select)) qualify = BindGroups(values, qualify);
+        qualify = BindWindows(values, qualify);
+        if (qualify is not null) _plan = _expressions.Filter(_plan, qualify);
+        var fields = BindUnnests(values);
+
+        var projection = Project(values);
+        var names = new Lazy<IReadOnlyList<string>>(() => fields ?? [.. _items.Select(item => item.Name ?? _compiler.Print(item.Tree))]);
+        if (fields is null) return new BoundQuery(modifiers.Apply(projection), names);
+        return _select.Objects("modifiers").Any() ? throw PlanBuilder.Unsupported("ORDER BY, LIMIT or DISTINCT beside unnest of a struct")
+            : new BoundQuery(projection, names);
+    }
+
+    // An item cannot name itself.
+    private Item? ItemNamed(string name) => _named[name].Where(item => !item.IsResolving).ToList() switch
+    {
+        [] => null,
+        var items when items.TrueForAll(item => TreeComparer.Same(Resolve(item), Resolve(items[0]))) => items[0],
+        _ => throw new CannotSplitException($"the name {name} matches more than one result column"),
+    };
+
+    private JsonObject Resolve(Item item)
+    {
+        item.IsResolving = true;
+        item.Resolved ??= _expressions.Resolve(item.Tree);
+        item.IsResolving = false;
+        return item.Resolved;
+    }
+
+    // In ORDER BY, a name by itself is a result column first. Any other key becomes a hidden one.
+    private int PositionOf(JsonObject key, List<JsonObject> values)
+    {
+        if (key.Texts("column_names") is [var name] && ItemNamed(name) is { } item) return _items.IndexOf(item);
+        var resolved = _expressions.Resolve(key);
+        if (values.FindIndex(value => TreeComparer.SameExpression(value, resolved)) is var known and >= 0) return known;
+        values.Add(resolved);
+        return values.Count - 1;
+    }
+
+    private JsonObject? BindGroups(List<JsonObject> values, JsonObject? qualify)
+    {
+        var having = _select.Object("having") is { } written ? _expressions.Resolve(written) : null;
+        var groups = new GroupBinder(_compiler, _expressions, _plan, AliasOf);
+        if (_select.Text("aggregate_handling") == "FORCE_AGGREGATES")
+        {
+            groups.GroupByAll(values.Take(_items.Count), having);
+        }
+        else
+        {
+            var keys = _select.Objects("group_expressions").Select(key =>
+                key.WholeNumber() is { } position ? values[(int)position - 1] : _expressions.Resolve(key));
+            var sets = (_select["group_sets"] as JsonArray ?? []).Select(set => set!.AsArray().GetValues<int>().ToList());
+            groups.GroupBy(keys, [.. sets]);
+        }
+
+        // Streams store states by position, so calls keep this order: select list, HAVING, QUALIFY, sort keys.
+        var selected = _items.Count(item => item.Name?.StartsWith(SplitNames.KeyPrefix, StringComparison.Ordinal) != true);
+        groups.AddCalls([.. values.Take(selected), having, qualify, .. values.Skip(selected)]);
+        _plan = groups.Build();
+        for (var i = 0; i < values.Count; i++) values[i] = groups.Rewrite(values[i]);
+        if (having is not null) _plan = _expressions.Filter(_plan, groups.Rewrite(having));
+        return qualify is null ? null : groups.Rewrite(qualify);
+    }
+
+    private JsonObject? AliasOf(PlanColumn column) =>
+        _scope.Visible.FirstOrDefault(named => named.Column == column) is { } own ? _scope.Alias(own.Name) : null;
+
+    private JsonObject? BindWindows(List<JsonObject> values, JsonObject? qualify)
+    {
+        var calls = ExpressionList.Outermost([.. values, qualify], node => node.IsExpression("WINDOW"));
+        if (calls.Count == 0) return qualify;
+        var compiled = calls.Select(call => _expressions.Lower(call, ref _plan)).ToList();
+        List<Assignment> windows = [.. _compiler.Define(compiled, areRowWise: false).Zip(calls, (window, call) => window with
+        {
+            PartitionBy = [.. call.Objects("partitions").Where(key => !key.Everything().Any(n => n.Text("class") is "SUBQUERY" or "COLLATE"))
+                .Select(_compiler.Compile).Where(key => key.Columns.Count > 0)],
+        })];
+        _plan = new WindowNode(_plan, windows);
+        for (var i = 0; i < values.Count; i++) values[i] = calls.Replace(values[i], at => windows[at].Column.Name);
+        return qualify is null ? null : calls.Replace(qualify, at => windows[at].Column.Name);
+    }
+
+    // Gives the names of all columns if an item unnests a struct, and so stands for several.
+    private List<string>? BindUnnests(List<JsonObject> values)
+    {
+        var calls = ExpressionList.Outermost(values, IsUnnest);
+        if (calls.Count == 0) return null;
+        var compiled = calls.Select(call => _expressions.Lower(call, ref _plan)).ToList();
+        var added = compiled.ConvertAll(call => _compiler.Describe(SqlExpr.Over($"SELECT {call} AS {SplitNames.None}", call))
+            .Select(column => _compiler.NewColumn(column.Name == SplitNames.None ? "" : column.Name, column.Type)).ToList());
+        _plan = new UnnestNode(_plan, compiled, [.. added.SelectMany(columns => columns)]);
+        var items = values.SelectMany((value, i) => calls.IndexOf(value) is var at and >= 0 && added[at][0].Title.Length > 0
+            ? added[at].Select(field => new Item(TreeBuilder.Column(field.Name), field.Title))
+            : [new Item(calls.Replace(value, call => added[call][0].Name), i < _items.Count ? NameOf(_items[i]) : "")]).ToList();
+        values.Clear();
+        values.AddRange(items.Select(item => item.Tree));
+        return added.Exists(columns => columns[0].Title.Length > 0) ? items.ConvertAll(item => item.Name!) : null;
+
+        string NameOf(Item item) => item.Name ?? _compiler.Print(item.Tree);
+    }
+
+    private ProjectNode Project(List<JsonObject> values)
+    {
+        var compiled = values.ConvertAll(value => _expressions.Lower(value, ref _plan));
+        // A column passes through once; a second use needs a column of its own.
+        var available = _plan.Columns.ToHashSet();
+        var kept = compiled.ConvertAll(value => value.AsColumn is { } column && available.Remove(column) ? Assignment.Keep(column) : null);
+        var computed = new Queue<Assignment>(_compiler.Define([.. compiled.Where((_, i) => kept[i] is null)], areRowWise: true));
+        return new ProjectNode(_plan, kept.ConvertAll(item => item ?? computed.Dequeue()));
+    }
+
+    private sealed class Item(JsonObject tree, string? name)
+    {
+        public JsonObject Tree => tree;
+
+        /// <summary>Null for an expression without an alias, which is named after its SQL.</summary>
+        public string? Name { get; } = name
+            ?? (tree.Text("alias") is { Length: > 0 } alias ? alias : tree.Texts("column_names") is [.., var last] ? last : null);
+
+        public JsonObject? Resolved { get; set; }
+
+        public bool IsResolving { get; set; }
+    }
+}

@@ -1,0 +1,158 @@
+using System.Text.Json.Nodes;
+
+namespace Pipeline.Sql;
+
+/// <summary>Places an aggregation: in one phase where each group is in one task already, otherwise in two.</summary>
+internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges exchanges)
+{
+    // A tree of merges leaves at most this many partial results.
+    private const int MergedPartials = 32;
+
+    // Fewer groups than this may be too few, or too uneven, to spread their distinct values over tasks.
+    private const int ManyGroups = 10_000;
+
+    public Placement Place(AggregateNode aggregate, Placement input)
+    {
+        var common = aggregate.CommonGroups.Select(group => group.Column).ToList();
+        var hasFewGroups = exchanges.Estimator.Distinct(common) < ManyGroups;
+        // Few groups cost little to merge, and leave the join below free to split skewed partitions.
+        if (input.Colocates([.. aggregate.CommonGroups.Select(group => group.Value)])
+            && (input.IsSingle || !hasFewGroups || !input.Plan.OwnNodes().Any(node => node is InnerJoinNode or JoinNode)))
+            return input.Then(aggregate);
+        var calls = aggregate.Calls.Where(call => !GroupBinder.IsGrouping(call.Value)).ToList();
+        List<AggregateCall> parsed = [.. compiler.Parse(calls.Select(call => call.Value.Text)).Select(tree => new AggregateCall(tree))];
+        var plan = new AggregatePlan(compiler, parsed, [.. calls.Select(call => call.Column.Type)], allowsFinerGroups: true);
+        var partials = Partial(input, aggregate.Groups, [[.. Enumerable.Range(0, aggregate.Groups.Count)]], [], plan);
+        var bytes = SizeOf(partials, plan, input, parsed.Exists(call => call.IsDistinct) && plan.Keys.Count == 0);
+        if (!exchanges.FitsOneTask(bytes))
+        {
+            if (hasFewGroups && aggregate.Sets.Count == 1 && parsed.Exists(IsSimpleDistinct) && calls.Count == aggregate.Calls.Count)
+                return PlaceDistinctValues(aggregate, parsed, input);
+            var differentSets = aggregate.Sets.Select(set => string.Join(',', set.Distinct().Order())).Distinct().Count();
+            if (hasFewGroups && differentSets > 1 && differentSets == aggregate.Sets.Count)
+                return PlaceGroupingSets(aggregate, new AggregatePlan(compiler, parsed, plan.Types, allowsFinerGroups: false), input);
+            if (common.Count > 0) return Merge(aggregate, partials, plan, aggregate.Sets, common, []);
+        }
+
+        exchanges.Warn(bytes, "an aggregate needs all values");
+        return Merge(aggregate, partials, plan, aggregate.Sets, [], []);
+    }
+
+    private static bool IsSimpleDistinct(AggregateCall call) =>
+        call is { IsDistinct: true, Arguments: [_], Orders: [] } && SimpleAggregates.IsInsensitiveToOrder(call);
+
+    private double SizeOf(Placement partials, AggregatePlan plan, Placement input, bool collectsDistinctValues) =>
+        !plan.MergeShrinks || collectsDistinctValues ? exchanges.Estimator.MaxBytes(input.Plan)
+            : exchanges.Estimator.MaxBytes(partials.Plan) * Math.Clamp(
+                exchanges.Estimator.Rows(input.Plan) / exchanges.Estimator.Rows(partials.Plan), 1, Math.Min(input.Tasks, MergedPartials));
+
+    // Each task emits a state for every group of every set, and says which set that is. All groups can then be hash-partitioned.
+    private Placement PlaceGroupingSets(AggregateNode aggregate, AggregatePlan plan, Placement input)
+    {
+        List<Assignment> groupings = [SetNumber(aggregate.Groups), .. aggregate.Calls.Where(call => GroupBinder.IsGrouping(call.Value))];
+        List<PlanColumn> keys = [.. aggregate.Groups.Concat(groupings).Select(key => key.Column)];
+        var partials = Partial(input, aggregate.Groups, aggregate.Sets, groupings, plan);
+        var merged = Merge(aggregate, partials, plan, [[.. Enumerable.Range(0, keys.Count)]], keys, groupings);
+        return new Placement(merged.Plan, merged.Tasks);
+    }
+
+    // GROUP BY g, count(DISTINCT a), count(DISTINCT b), sum(c) first groups by the sets (g, a), (g, b) and (g), which spreads the
+    // distinct values over tasks, and then counts the rows of the first two.
+    private Placement PlaceDistinctValues(AggregateNode aggregate, List<AggregateCall> calls, Placement input)
+    {
+        var arguments = calls.ConvertAll(call => IsSimpleDistinct(call) ? ArgumentOf(call) : null);
+        var values = compiler.Define([.. arguments.OfType<SqlExpr>().Distinct()], areRowWise: true);
+        List<Assignment> others = [.. aggregate.Calls.Where((_, i) => arguments[i] is null).Select(c => c with { Column = compiler.CopyOf(c.Column) })];
+        var groups = Enumerable.Range(0, aggregate.Groups.Count).ToList();
+        List<IReadOnlyList<int>> sets = [.. values.Select((_, i) => (IReadOnlyList<int>)[.. groups, groups.Count + i])];
+        if (others.Count > 0) sets.Add(groups);
+        // Columns of their own keep DuckDB from taking a value for a grouping key that is the same expression.
+        var rows = input.Then(new ProjectNode(input.Plan, [.. input.Plan.Columns.Select(Assignment.Keep), .. values]));
+        List<Assignment> keys = [.. values.Select(value => Assignment.Keep(value.Column))];
+        var set = SetNumber(keys);
+        var inner = new AggregateNode(rows.Plan, [.. aggregate.Groups, .. keys], sets, others.Count > 0 ? [.. others, set] : []);
+        var next = new Queue<Assignment>(others);
+        var outer = aggregate.Calls.Select((call, i) => call with
+        {
+            Value = compiler.FromText(arguments[i] is { } argument
+                ? $"{calls[i].Name}({values.First(value => value.Value == argument).Column})"
+                : $"any_value({next.Dequeue().Column}) FILTER ({set.Column} = {SqlText.Number((1L << values.Count) - 1)})"),
+        });
+        var distinct = Place(inner, rows);
+        return Place(new AggregateNode(distinct.Plan, [.. aggregate.Groups.Select(group => Assignment.Keep(group.Column))], [.. outer]), distinct);
+    }
+
+    private SqlExpr ArgumentOf(AggregateCall call) => call.Filter is null ? compiler.Compile(call.Arguments[0])
+        : compiler.FromText($"CASE WHEN {compiler.Print(call.Filter)} THEN {compiler.Print(call.Arguments[0])} END");
+
+    private Assignment SetNumber(IEnumerable<Assignment> keys) => new(
+        compiler.NewColumn("grouping set", "BIGINT", []),
+        compiler.FromText($"GROUPING({string.Join(", ", keys.Select(key => key.Value))})") with { Kind = "GROUPING_FUNCTION" });
+
+    private Placement Partial(
+        Placement input, IReadOnlyList<Assignment> groups, IReadOnlyList<IReadOnlyList<int>> sets, List<Assignment> groupings, AggregatePlan plan)
+    {
+        var finer = compiler.Define([.. plan.Keys.Select(compiler.Compile)], areRowWise: true);
+        var states = compiler.Define([.. plan.Partials.Select(compiler.Compile)], areRowWise: false);
+        if (groups.Count + finer.Count + states.Count == 0) throw new CannotSplitException("it has no grouping keys and no aggregates");
+        List<IReadOnlyList<int>> finerSets = [.. sets.Select(set => (IReadOnlyList<int>)[.. set, .. Enumerable.Range(groups.Count, finer.Count)])];
+        return input.Then(new AggregateNode(input.Plan, [.. groups, .. finer], finerSets, [.. groupings, .. states]) { IsPartial = true });
+    }
+
+    /// <param name="aggregate">The aggregation.</param>
+    /// <param name="partials">Its partial states.</param>
+    /// <param name="plan">How they merge.</param>
+    /// <param name="sets">What the merge groups by, as positions among the keys of the states.</param>
+    /// <param name="hashed">What they are hash-partitioned on; none to gather them.</param>
+    /// <param name="groupings">The calls of GROUPING() that the states have as further keys.</param>
+    private Placement Merge(
+        AggregateNode aggregate, Placement partials, AggregatePlan plan, IReadOnlyList<IReadOnlyList<int>> sets,
+        List<PlanColumn> hashed, List<Assignment> groupings)
+    {
+        List<string> groups = [.. aggregate.Groups.Concat(groupings).Select((_, i) => SplitNames.Group(i))];
+        List<string> names = [.. groups, .. plan.Keys.Select((_, i) => SplitNames.Distinct(i)), .. plan.Partials.Select((_, i) => SplitNames.State(i))];
+        var states = new PartialStates(names, groups.Count + plan.Keys.Count, plan, Describe(aggregate, plan));
+        var merged = groups.Concat(plan.Merges([.. partials.Plan.Columns.Skip(states.Keys).Select(column => column.Type)]))
+            .Concat(plan.WholeCalls.Select(whole => $"{compiler.Print(whole.Expression)} AS {SplitNames.Whole(whole.Call)}")).ToList();
+        var items = aggregate.Groups.Select((group, i) => $"{groups[i]} AS {group.Column}").ToList();
+        var finals = new Queue<(int Index, JsonObject? Tree)>(plan.Finals().Index());
+        foreach (var call in aggregate.Calls)
+        {
+            var value = !GroupBinder.IsGrouping(call.Value) ? finals.Dequeue() is var (index, final) && final is not null
+                    ? compiler.Print(final) : SplitNames.Whole(index)
+                : groupings.Count > 0 ? groups[aggregate.Groups.Count + groupings.IndexOf(call)]
+                : Grouping(call.Value);
+            items.Add($"{value} AS {call.Column}");
+        }
+
+        var grouped = SqlWriter.GroupBy(sets, i => groups[i]);
+        var keys = exchanges.KeysOf(hashed.Select(SqlExpr.Of));
+        var node = new MergeNode(
+            [.. partials.Fragments.Select(fragment => new ExchangeNode(fragment.Root, fragment.Tasks, keys) { States = states })], aggregate,
+            source => $"SELECT {SqlWriter.List(items)} FROM (SELECT {string.Join(", ", merged)} FROM {plan.Source(source, groups)}{grouped})"
+                + $" AS {SplitNames.Groups}");
+        return keys.Count == 0 ? new Placement(node) : exchanges.Partitioned(node, keys);
+
+        string Grouping(SqlExpr call)
+        {
+            var arguments = compiler.Parse([call.Text])[0].Objects("children").Select(compiler.Compile)
+                .Select(argument => aggregate.Groups.ToList().FindIndex(group => group.Value == argument)).ToList();
+            if (arguments.Contains(-1)) throw new CannotSplitException("an argument of GROUPING() is not a grouping key");
+            merged.Add($"GROUPING({string.Join(", ", arguments.Select(i => groups[i]))}) AS {SplitNames.Grouping(merged.Count)}");
+            return SplitNames.Grouping(merged.Count - 1);
+        }
+    }
+
+    private static List<string> Describe(AggregateNode aggregate, AggregatePlan plan)
+    {
+        var calls = aggregate.Calls.Where(call => !GroupBinder.IsGrouping(call.Value));
+        List<string> lines = [.. calls.Zip(plan.Kinds, (call, kind) => $"{call.Value.Title}: {kind}")];
+        if (aggregate.Groups.Count > 0)
+        {
+            var sets = aggregate.Sets.Count > 1 ? $" in {aggregate.Sets.Count} grouping sets" : "";
+            lines.Insert(0, $"groups by {string.Join(", ", aggregate.Groups.Select(group => group.Value.Title))}{sets}");
+        }
+
+        return lines;
+    }
+}
