@@ -56,7 +56,8 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     /// <summary>Makes the result.</summary>
     [Function(nameof(RunFinalTask))]
     public Task<BatchOutcome> RunFinalTask([ActivityTrigger] JobRun run, CancellationToken cancellationToken) =>
-        GuardAsync(run, plan => Enumerable.Range(0, plan.Stages.Count), (plan, token) => runner.RunFinalTaskAsync(plan, run, token), "final",
+        GuardAsync(run, plan => Enumerable.Range(0, plan.Stages.Count),
+            (plan, token) => runner.RunFinalTaskAsync(plan, run, token), "final",
             error => new BatchOutcome(new TaskReport(Error: error), [], []), cancellationToken);
 
     /// <summary>Removes what the tasks of a job that failed have left for each other.</summary>

@@ -50,7 +50,8 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
         if (plan.Stages[from].Scan is { } scan)
         {
             await AddShareAsync(input, plan, scan.Large, split, part, cancellationToken);
-            await AddAsync(input, plan, new JobRun(task.JobId, task.Run), [.. scan.Inputs.Except(plan.Stages[task.Stage].Inputs)], cancellationToken);
+            await AddAsync(input, plan, new JobRun(task.JobId, task.Run), [.. scan.Inputs.Except(plan.Stages[task.Stage].Inputs)],
+                cancellationToken);
             input.Session.AddQuery(table.Names[0], scan.PartialSql);
         }
         else
@@ -155,13 +156,15 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     }
 
     /// <summary>The footers of those of some files of a dataset that are still as they were planned on, by path.</summary>
-    internal async Task<IReadOnlyDictionary<string, ParquetFooter>> ReadFootersAsync(IEnumerable<BatchFile> files, CancellationToken cancellationToken)
+    internal async Task<IReadOnlyDictionary<string, ParquetFooter>> ReadFootersAsync(
+        IEnumerable<BatchFile> files, CancellationToken cancellationToken)
     {
         var distinct = files.DistinctBy(file => file.Path).ToList();
         var found = new ConcurrentDictionary<string, ParquetFooter>(StringComparer.Ordinal);
         await ParallelAsync(distinct.Count, async i =>
         {
-            if (await store.FindAsync(DatasetFolders.Container, distinct[i].Path, cancellationToken) is { } file && file.Is(distinct[i].ETag))
+            if (await store.FindAsync(DatasetFolders.Container, distinct[i].Path, cancellationToken) is { } file
+                && file.Is(distinct[i].ETag))
                 found[file.Path] = await footers.ReadAsync(file, cancellationToken);
         }, cancellationToken);
         return found;

@@ -60,7 +60,8 @@ public static class BatchOrchestrator
     public static Task<TaskReport> RunChunkAsync([OrchestrationTrigger] TaskOrchestrationContext context, BatchChunk chunk) =>
         RunTasksAsync(context, chunk, [], start => start());
 
-    private static async Task<JobOutput> RunFinalAsync(TaskOrchestrationContext context, JobRun run, BatchShape shape, BatchProgress progress)
+    private static async Task<JobOutput> RunFinalAsync(
+        TaskOrchestrationContext context, JobRun run, BatchShape shape, BatchProgress progress)
     {
         progress.Enter("final");
         try

@@ -59,9 +59,11 @@ public sealed record BatchPlan(
         var names = stage.Inputs.Concat(stage.Scan?.RuntimeFilters.Select(filter => filter.Stage) ?? []).ToHashSet();
         var shuffles = stage.MayStay ? OthersOf(index) : stage.Scan is null ? [] : ShufflesFor(index);
         // The parts of the result are numbered through, so a stage that writes some must know how many come before its own.
-        var earlier = Stages.Take(index).Index().Where(s => names.Contains(s.Item.Name) || (stage.Sorts && s.Index == index - 1)
-            || (MakesResult(s.Item) && (stage.IsOutput || (MakesResult(stage) && s.Item.Shape.Reduces))));
-        return [.. earlier.Select(s => s.Index).Union(shuffles.Select(s => s.Stage)).Order()];
+        var earlier = Stages.Take(index).Index().ToList();
+        var parts = earlier.Where(s => MakesResult(stage) && MakesResult(s.Item) && s.Item.Shape.Reduces).TakeLast(1);
+        var read = earlier.Where(s =>
+            names.Contains(s.Item.Name) || (stage.Sorts && s.Index == index - 1) || (stage.IsOutput && MakesResult(s.Item)));
+        return [.. read.Concat(parts).Select(s => s.Index).Union(shuffles.Select(s => s.Stage)).Order()];
     }
 
     /// <summary>The stages that have ended when one starts.</summary>
@@ -83,7 +85,8 @@ public sealed record BatchPlan(
     internal bool ReadsInPlace(int scan) => Stages[scan].Scan is { Shuffled.Count: > 0 } && Stages[scan - 1].Collectors > 0;
 
     /// <summary>Whether the states of a stage are the result, or some of it.</summary>
-    internal bool MakesResult(BatchStage stage) => StatesAreResult && (stage.Sorts || stage is { Scan.IsIntermediate: false, Shuffle: null, Pieces: 0 });
+    internal bool MakesResult(BatchStage stage) =>
+        StatesAreResult && (stage.Sorts || stage is { Scan.IsIntermediate: false, Shuffle: null, Pieces: 0 });
 
     /// <summary>The tasks whose states are the result, in the order of its rows; none where the final task makes it.</summary>
     internal IEnumerable<BatchTaskRef> ResultTasks(JobRun run) =>

@@ -49,7 +49,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     {
         var notes = new List<string>();
         var split = query.Split;
-        var stages = split is null ? [] : await new StagePlanner(tables, Shares(spec, tables), split, query.Reads).PlanAsync(cancellationToken);
+        var stages = split is null ? []
+            : await new StagePlanner(tables, Shares(spec, tables), split, query.Reads).PlanAsync(cancellationToken);
         if (split is null)
         {
             notes.Add($"The query runs as one task: {query.Reason}");

@@ -36,7 +36,8 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         if (stage is { Scan: null, Derived: null, Shuffle: { } shuffle })
             return DealAsync(plan, task, shuffle, cancellationToken);
         if (stage is { Derived: { } derived, Shuffle: null })
-            return RunStepAsync(plan, task.JobRun, derived.Sql, derived.Inputs, plan.OutputOf(task), (session, sql, path) => session.WriteExactAsync(sql, derived.Columns, path, cancellationToken), cancellationToken);
+            return RunStepAsync(plan, task.JobRun, derived.Sql, derived.Inputs, plan.OutputOf(task),
+                (session, sql, path) => session.WriteExactAsync(sql, derived.Columns, path, cancellationToken), cancellationToken);
         return WithLostAsync(plan, async () =>
         {
             try
@@ -68,7 +69,8 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         }
 
         Task<TaskReport> MergeAsync(string sql, Func<TaskInput, Task> addStates) =>
-            MakeAsync(plan, task.JobRun, plan.OutputOf(task), [], addStates, (session, path) => session.WriteExactAsync(sql, scan.Columns, path, cancellationToken), cancellationToken);
+            MakeAsync(plan, task.JobRun, plan.OutputOf(task), [], addStates,
+                (session, path) => session.WriteExactAsync(sql, scan.Columns, path, cancellationToken), cancellationToken);
     }
 
     /// <summary>Makes the result, and the dataset that the spec wants written.</summary>
@@ -117,13 +119,17 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
     {
         try
         {
-            return await MakeAsync(plan, run, target, plan.FilesOf(names), input => inputs.AddAsync(input, plan, run, names, cancellationToken), (session, path) => write(session, sql, path), cancellationToken);
+            return await MakeAsync(
+                plan, run, target, plan.FilesOf(names), input => inputs.AddAsync(input, plan, run, names, cancellationToken),
+                (session, path) => write(session, sql, path), cancellationToken);
         }
         catch (SqlMemoryException e) when (!e.MayHeal)
         {
             if (await GroupedStep.DivideAsync(sql, plan.BlocksOf(names), plan.SchemasOf(names), cancellationToken) is not { } step)
                 throw;
-            return await MakeAsync(plan, run, target, plan.FilesOf(names), input => divided.AddGroupsAsync(input, plan, run, step, cancellationToken), (session, path) => write(session, step.Sql, path), cancellationToken);
+            return await MakeAsync(
+                plan, run, target, plan.FilesOf(names), input => divided.AddGroupsAsync(input, plan, run, step, cancellationToken),
+                (session, path) => write(session, step.Sql, path), cancellationToken);
         }
     }
 

@@ -21,7 +21,8 @@ internal static class PlanExplanation
     private static IEnumerable<string> Strategy(BatchPlan plan)
     {
         var scans = plan.Stages.Where(s => s.Scan is not null).ToList();
-        var dealt = plan.Stages.Where(s => s.Shuffle is not null).Select(s => $"{Emitted(s)} by {s.Shuffle!.Table.Title}").Distinct().ToList();
+        var dealt = plan.Stages.Where(s => s.Shuffle is not null).Select(s => $"{Emitted(s)} by {s.Shuffle!.Table.Title}").Distinct()
+            .ToList();
         if (dealt.Count > 0)
             yield return $"shuffle of {List(dealt)}";
         if (plan.Tables.Where(t => !t.Partitioned && scans.Exists(s => s.Inputs.Contains(t.Name, StringComparer.OrdinalIgnoreCase))).Select(t => t.Name).ToList() is { Count: > 0 } whole)

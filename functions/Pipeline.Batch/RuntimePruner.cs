@@ -3,7 +3,9 @@ using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
-/// <summary>Applies the runtime filters of a scan: drops the row groups that have none of their keys, and packs the rest into tasks.</summary>
+/// <summary>
+/// Applies the runtime filters of a scan: drops the row groups that have none of their keys, and packs the rest into tasks.
+/// </summary>
 internal sealed class RuntimePruner(BatchInputs inputs, TaskSessions sessions)
 {
     // Up to this many keys are compared one by one, more as so many ranges.
@@ -27,13 +29,15 @@ internal sealed class RuntimePruner(BatchInputs inputs, TaskSessions sessions)
         // A file that was replaced fails the task that reads it, with a message that names it.
         if (!files.TrueForAll(file => footers.ContainsKey(file.Path))) return tasks;
 
-        var stored = table.Columns.IntersectBy(scan.Large.Columns, c => c.Name).Select(c => c.StoredName).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var stored = table.Columns.IntersectBy(scan.Large.Columns, c => c.Name).Select(c => c.StoredName)
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
         var groups = files.SelectMany(file => file.RowGroups.Select(group => (File: file, Group: group))).ToList();
         var matches = await ScanPruner.KeepRowGroupsAsync(
             filter, groups.ConvertAll(g => Statistics(table, filter, g.File, footers[g.File.Path], g.Group)), cancellationToken);
         return TaskPacking.AtLeastOne(TaskPacking.Pack(
             [.. groups.Where((_, i) => matches[i]).Select(g => g.File with { RowGroups = [g.Group] })],
-            (file, group) => OpenTable.Measure(footers[file.Path], group, stored), tasks.Max(task => task.Bytes), plan.Options.ParallelTasks));
+            (file, group) => OpenTable.Measure(footers[file.Path], group, stored),
+            tasks.Max(task => task.Bytes), plan.Options.ParallelTasks));
     }
 
     private static async Task<ScanFilter> FilterAsync(
@@ -42,7 +46,8 @@ internal sealed class RuntimePruner(BatchInputs inputs, TaskSessions sessions)
         var predicates = new List<string>();
         foreach (var (column, source, key) in filters)
         {
-            var count = await session.RunAsync($"SELECT count(*) FROM {source}", reader => reader.Read() ? reader.GetInt64(0) : 0, cancellationToken);
+            var count = await session.RunAsync(
+                $"SELECT count(*) FROM {source}", reader => reader.Read() ? reader.GetInt64(0) : 0, cancellationToken);
             var keys = count > MaxSortedKeys ? $"SELECT {key} AS k, 0 AS range FROM {source} WHERE {key} IS NOT NULL"
                 : $"SELECT k, ntile({SqlText.Number(MaxRanges)}) OVER (ORDER BY k) AS range"
                     + $" FROM (SELECT DISTINCT {key} AS k FROM {source} WHERE {key} IS NOT NULL)";
@@ -51,12 +56,14 @@ internal sealed class RuntimePruner(BatchInputs inputs, TaskSessions sessions)
             {
                 var ranges = new List<string> { "false" };
                 string Bound(int i) => $"CAST({SqlText.Literal(reader.GetString(i))} AS {reader.GetString(2)})";
-                while (reader.Read()) ranges.Add($"({SqlText.Name($"max_{column}")} >= {Bound(0)} AND {SqlText.Name($"min_{column}")} <= {Bound(1)})");
+                while (reader.Read())
+                    ranges.Add($"({SqlText.Name($"max_{column}")} >= {Bound(0)} AND {SqlText.Name($"min_{column}")} <= {Bound(1)})");
                 return $"coalesce({string.Join(" OR ", ranges)}, true)";
             }, cancellationToken));
         }
 
-        return new ScanFilter(null, string.Join(" AND ", predicates), [.. table.Columns.IntersectBy(filters.Select(f => f.Column), c => c.Name)], []);
+        return new ScanFilter(null, string.Join(" AND ", predicates),
+            [.. table.Columns.IntersectBy(filters.Select(f => f.Column), c => c.Name)], []);
     }
 
     private static RowGroupStatistics Statistics(BatchTable table, ScanFilter filter, BatchFile file, ParquetFooter footer, int group)

@@ -35,7 +35,8 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
         }
         else if (split.Blocks.FirstOrDefault(block => block.Name == name) is { } block)
         {
-            foreach (var input in block.Inputs.Concat(block.RuntimeFilters.Select(filter => filter.Stage))) await AddAsync(input, cancellationToken);
+            foreach (var input in block.Inputs.Concat(block.RuntimeFilters.Select(filter => filter.Stage)))
+                await AddAsync(input, cancellationToken);
             await (block.Shuffled.Count > 0 ? AddReduceAsync(block, cancellationToken) : AddScanAsync(block, cancellationToken));
         }
     }
@@ -82,7 +83,8 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
                 TaskPacking.Partitions(reader.Shuffled.Sum(BytesOf), options), TaskPacking.MostPartitions);
             var related = groups.FindAll(group => group.Stages.Overlaps(writers));
             groups.RemoveAll(related.Contains);
-            groups.Add(([.. writers, .. related.SelectMany(group => group.Stages)], related.Select(g => g.Partitions).Append(wanted).Max()));
+            groups.Add(([.. writers, .. related.SelectMany(group => group.Stages)],
+                related.Select(g => g.Partitions).Append(wanted).Max()));
         }
 
         int PartitionsOf(string writer) => groups.Find(group => group.Stages.Contains(writer)).Partitions;
@@ -99,7 +101,8 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
     // Estimates compound their errors; few stages emit more than they read.
     private long BytesOf(ShuffledTable table) => Math.Min(table.MaxBytes, _stages.Find(stage => stage.Name == table.Read.Table) switch
     {
-        { Scan.Shuffled: [_, ..] inputs } => _bytes.TryGetValue(table.Read.Table, out var known) ? known : _bytes[table.Read.Table] = inputs.Sum(BytesOf),
+        { Scan.Shuffled: [_, ..] inputs } => _bytes.TryGetValue(table.Read.Table, out var known) ? known
+            : _bytes[table.Read.Table] = inputs.Sum(BytesOf),
         { Scan: not null } scan => scan.Tasks.Sum(task => task.Bytes),
         _ => table.MaxBytes,
     });

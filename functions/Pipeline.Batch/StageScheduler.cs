@@ -3,7 +3,9 @@ using Pipeline.Jobs;
 
 namespace Pipeline.Batch;
 
-/// <summary>Runs the stages of a job in its orchestration, each as soon as those that it reads have ended. All share the job's task slots.</summary>
+/// <summary>
+/// Runs the stages of a job in its orchestration, each as soon as those that it reads have ended. All share the job's task slots.
+/// </summary>
 internal sealed class StageScheduler(TaskOrchestrationContext context, JobRun run, BatchShape shape, BatchProgress progress)
 {
     private readonly Queue<(int Slots, TaskCompletionSource Granted)> _waiting = [];
@@ -29,12 +31,14 @@ internal sealed class StageScheduler(TaskOrchestrationContext context, JobRun ru
         foreach (var input in inputs) await input;
         var stage = shape.Stages[index];
         var first = new BatchTaskRef(run.JobId, run.Run, index, 0, 0, stage.Name);
-        if (Failure is null && stage.Reduces && await LayOutAsync(first) is { } laidOut) progress.LaidOut(stage, stage = stage.With(laidOut));
+        if (Failure is null && stage.Reduces && await LayOutAsync(first) is { } laidOut)
+            progress.LaidOut(stage, stage = stage.With(laidOut));
         foreach (var (level, tasks) in stage.Levels().Index().TakeWhile(_ => Failure is null))
         {
             var name = level == 0 ? stage.Name : $"{stage.Name} merge {level}";
             progress.Enter(name);
-            await RunLevelAsync(new BatchChunk(first with { Level = level, StageName = name }, tasks, shape.ParallelTasks, shape.Races), report =>
+            var all = new BatchChunk(first with { Level = level, StageName = name }, tasks, shape.ParallelTasks, shape.Races);
+            await RunLevelAsync(all, report =>
             {
                 if (report.Error is { } error) Failure ??= (name, error);
                 progress.Done(name, report, stage.Deals);
@@ -47,7 +51,8 @@ internal sealed class StageScheduler(TaskOrchestrationContext context, JobRun ru
         StageLayout layout;
         try
         {
-            layout = await context.CallActivityAsync<StageLayout>(nameof(BatchActivities.LayOutPartitions), stage, JobOrchestration.Retries);
+            layout = await context.CallActivityAsync<StageLayout>(nameof(BatchActivities.LayOutPartitions), stage,
+                JobOrchestration.Retries);
         }
         catch (TaskFailedException e)
         {
@@ -59,7 +64,7 @@ internal sealed class StageScheduler(TaskOrchestrationContext context, JobRun ru
         return null;
     }
 
-    private Task RunLevelAsync(BatchChunk all, Action<TaskReport> done)
+    private Task<TaskReport> RunLevelAsync(BatchChunk all, Action<TaskReport> done)
     {
         const int Width = BatchOrchestrator.MaxFanOut;
         var (first, tasks, parallel, _) = all;
@@ -67,9 +72,16 @@ internal sealed class StageScheduler(TaskOrchestrationContext context, JobRun ru
         var atOnce = (parallel + Width - 1) / Width;
         return BatchOrchestrator.FanOutAsync((tasks + Width - 1) / Width, atOnce, i =>
         {
-            var chunk = all with { First = first with { Index = i * Width }, Count = Math.Min(Width, tasks - (i * Width)), Parallel = Math.Max(1, parallel / atOnce) };
-            var options = new SubOrchestrationOptions(instanceId: OrchestrationId.Of(context.InstanceId, $"{first.Run}-{first.Stage}-{first.Level}-{i}"));
-            return InSlotsAsync(chunk.Parallel, () => context.CallSubOrchestratorAsync<TaskReport>(BatchOrchestrator.ChunkName, chunk, options), done);
+            var chunk = all with
+            {
+                First = first with { Index = i * Width },
+                Count = Math.Min(Width, tasks - (i * Width)),
+                Parallel = Math.Max(1, parallel / atOnce),
+            };
+            var options = new SubOrchestrationOptions(
+                instanceId: OrchestrationId.Of(context.InstanceId, $"{first.Run}-{first.Stage}-{first.Level}-{i}"));
+            return InSlotsAsync(chunk.Parallel, () =>
+                context.CallSubOrchestratorAsync<TaskReport>(BatchOrchestrator.ChunkName, chunk, options), done);
         });
     }
 

@@ -26,13 +26,14 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
             sizes[read.Table] = Measure(table, needed.Columns, tasks);
         }
 
+        var total = sizes.Values.Sum(size => size.Bytes);
         // On one machine, the threads of one task share its work for less than tasks would, as long as they have the memory.
         if (options is { TaskSize: null, ShufflePartitions: null } && tables.Any(table => table.IsLocal)
-            && sizes.Values.Sum(size => size.Bytes) <= options.MemoryPerTask * options.ParallelTasks)
+            && total <= options.MemoryPerTask * options.ParallelTasks)
             return new TableSizes(sizes.ToDictionary(size => size.Key, size => size.Value with { Tasks = 1 }), FitOneTask: true);
 
         var taskBytes = options.TaskSize ?? TaskPacking.LargestShare;
-        return new TableSizes(sizes, FitOneTask: options.ShufflePartitions is null && sizes.Values.Sum(s => s.Bytes) <= OneTaskBytes(options))
+        return new TableSizes(sizes, FitOneTask: options.ShufflePartitions is null && total <= OneTaskBytes(options))
         {
             AlwaysShuffled = options.ShufflePartitions is not null,
             TaskBytes = taskBytes,
@@ -43,12 +44,15 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
 
     private static TableSize Measure(OpenTable table, IReadOnlyList<string> columns, IReadOnlyList<BatchTask> tasks)
     {
-        var all = tasks.SelectMany(task => task.Files).SelectMany(file => file.RowGroups.Select(group => (File: file, Group: group))).ToList();
+        var all = tasks.SelectMany(task => task.Files).SelectMany(file => file.RowGroups.Select(group => (File: file, Group: group)))
+            .ToList();
         var sample = all.Count <= SampledGroups ? all
             : [.. Enumerable.Range(0, SampledGroups).Select(i => all[(int)((long)i * (all.Count - 1) / (SampledGroups - 1))])];
-        var chunks = sample.SelectMany(g => table.Chunks(g.File, g.Group)).ToLookup(c => c.Column, c => c.Chunk, StringComparer.OrdinalIgnoreCase);
+        var chunks = sample.SelectMany(g => table.Chunks(g.File, g.Group))
+            .ToLookup(c => c.Column, c => c.Chunk, StringComparer.OrdinalIgnoreCase);
         var bounds = table.Schema.Columns.IntersectBy(columns, column => column.Name)
-            .Select(column => (column.Name, column.Type, Groups: chunks[column.Name].Select(c => BoundsOf(column.Type, c.Statistics)).ToList()))
+            .Select(column =>
+                (column.Name, column.Type, Groups: chunks[column.Name].Select(c => BoundsOf(column.Type, c.Statistics)).ToList()))
             .Where(column => column.Groups.Count > 0 && !column.Groups.Contains(null))
             .Select(column => (column.Name, column.Type, Groups: column.Groups.ConvertAll(group => group!.Value))).ToList();
         var partitions = table.Schema.PartitionColumns.Select((name, i) =>

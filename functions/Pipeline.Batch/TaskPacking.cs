@@ -78,7 +78,8 @@ internal static class TaskPacking
     }
 
     /// <summary>A scan of no rows still has a task: an aggregate over them may emit one.</summary>
-    public static IReadOnlyList<BatchTask> AtLeastOne(IReadOnlyList<BatchTask> tasks) => tasks.Count > 0 ? tasks : [new BatchTask([], 0, 0)];
+    public static IReadOnlyList<BatchTask> AtLeastOne(IReadOnlyList<BatchTask> tasks) =>
+        tasks.Count > 0 ? tasks : [new BatchTask([], 0, 0)];
 
     // So that the last tasks do not run alone, there are as many as run at the same time, or a multiple of that.
     private static long EvenShares(long bytes, int parallelTasks, long smallest)

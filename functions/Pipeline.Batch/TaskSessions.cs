@@ -53,7 +53,8 @@ internal sealed class TaskSessions(IObjectStore store, TimeProvider time)
         try
         {
             session = BatchTaskRunner.Open(plan.Options, folder, time, plan.Threads);
-            if (plan.Stages.Count == 0 || plan.Tables.Sum(table => table.Files.Count) > MaxFiles) return new Database(run.Folder, session, folder);
+            if (plan.Stages.Count == 0 || plan.Tables.Sum(table => table.Files.Count) > MaxFiles)
+                return new Database(run.Folder, session, folder);
             // With a local store, tasks read tables and the output of earlier stages in place.
             var files = plan.Tables.SelectMany(table => table.Files).Select(file => store.LocalPath(DatasetFolders.Container, file.Path));
             var work = Path.GetDirectoryName(store.LocalPath(JobFiles.Container, $"{run.Folder}plan.json"));

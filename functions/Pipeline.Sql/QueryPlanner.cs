@@ -89,7 +89,8 @@ public sealed class QueryPlanner
             ?? (large is null ? TooSmall
                 : measure is null && !Reads(query, large) ? $"the query does not read {large.Name}" : null);
         var plan = new QueryPlan(sql, result, reads, null, reason);
-        if (reason is not null && !query.Everything().Any(node => node["where_clause"] is not null || node["condition"] is not null)) return plan;
+        var hasConditions = query.Everything().Any(node => node["where_clause"] is not null || node["condition"] is not null);
+        if (reason is not null && !hasConditions) return plan;
         try
         {
             var logical = new LogicalPlan(new ExpressionCompiler(binder, cancellationToken), read, query);
@@ -102,6 +103,12 @@ public sealed class QueryPlanner
         catch (CannotSplitException e)
         {
             return plan with { Reason = reason ?? e.Message };
+        }
+        catch (Exception e) when (e is SqlException or SqlExecutionException or InvalidOperationException or ArgumentException
+            or KeyNotFoundException or NullReferenceException)
+        {
+            // DuckDB has bound the query and can run it as it is, whatever in its dialect the planner did not expect.
+            return plan with { Reason = reason ?? $"the planner failed on it ({e.GetType().Name})" };
         }
     }
 

@@ -24,7 +24,9 @@ internal static class Catalog
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =
-        DurableMeasurements.All.Concat(BatchMeasurements.All).Concat(TableMeasurements.All).Concat(UploadMeasurements.All).Concat(PseudonymMeasurements.All).Concat(ShuffleMeasurements.All).Concat(AmqpMeasurements.All).Concat(NexmarkMeasurements.All).Concat(WindowLatency.All).Concat(StreamMemory.All).Concat(StreamPartitions.All)
+        DurableMeasurements.All.Concat(BatchMeasurements.All).Concat(TableMeasurements.All).Concat(UploadMeasurements.All)
+            .Concat(PseudonymMeasurements.All).Concat(ShuffleMeasurements.All).Concat(AmqpMeasurements.All)
+            .Concat(NexmarkMeasurements.All).Concat(WindowLatency.All).Concat(StreamMemory.All).Concat(StreamPartitions.All)
             .Concat(StreamKeys.All).Concat(SinkCost.All).Concat(TrainingMeasurements.All).Concat(SimulationMeasurements.All).Concat(GridMeasurements.All).Concat(AlignmentMeasurements.All).Concat(DashboardMeasurements.All).Concat(SubjectMeasurements.All).ToDictionary();
 
     public static string Usage(string[] asked)

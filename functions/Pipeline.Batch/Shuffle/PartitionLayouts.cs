@@ -65,7 +65,8 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
     }
 
     /// <summary>Stores the tasks that runtime filters leave of a scan, and returns the plan with them.</summary>
-    internal async Task<BatchPlan> KeepAsync(BatchPlan plan, BatchTaskRef stage, IReadOnlyList<BatchTask> tasks, CancellationToken cancellationToken)
+    internal async Task<BatchPlan> KeepAsync(
+        BatchPlan plan, BatchTaskRef stage, IReadOnlyList<BatchTask> tasks, CancellationToken cancellationToken)
     {
         tasks = await plans.WriteAsync(new JobRun(stage.JobId, stage.Run), tasks, cancellationToken, PrunedName(stage.Stage));
         return plan with { Stages = [.. plan.Stages.Select((own, index) => index == stage.Stage ? Pruned(own, tasks) : own)] };
@@ -82,7 +83,8 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
         foreach (var index in stages.Where(index => plan.Stages[index].Shape.Reduces))
         {
             var stage = plan.Stages[index];
-            if (stage.Scan is { RuntimeFilters.Count: > 0 }) stage = Pruned(stage, await LoadAsync<IReadOnlyList<BatchTask>>(PrunedName(index)));
+            if (stage.Scan is { RuntimeFilters.Count: > 0 })
+                stage = Pruned(stage, await LoadAsync<IReadOnlyList<BatchTask>>(PrunedName(index)));
             laidOut ??= [.. plan.Stages];
             laidOut[index] = stage.MayStay ? stage with { Collectors = (await LoadAsync<StageLayout>(Name(index))).Tasks }
                 : stage.Sorts ? stage with { Ranges = await LoadAsync<IReadOnlyList<SortRange>>(Name(index)) }
@@ -95,7 +97,8 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
         Task<T> LoadAsync<T>(string name) where T : class => plans.ReadAsync<T>(run, cancellationToken, name);
     }
 
-    private static BatchStage Pruned(BatchStage stage, IReadOnlyList<BatchTask> tasks) => stage with { Unpruned = stage.Tasks.Count, Tasks = tasks };
+    private static BatchStage Pruned(BatchStage stage, IReadOnlyList<BatchTask> tasks) =>
+        stage with { Unpruned = stage.Tasks.Count, Tasks = tasks };
 
     private static string PrunedName(int stage) => $"tasks-{SqlText.Number(stage)}";
 

@@ -133,8 +133,9 @@ internal sealed class SqlParser(DuckDbSession session)
     {
         try
         {
-            return JsonNode.Parse(Ask($"SELECT json_serialize_sql({SqlText.Literal(sql)})"), null, ReadOptions)!["statements"] is JsonArray and [var only]
-                ? Detach(only!["node"]!.AsObject()) : throw new CannotSplitException("DuckDB cannot parse the SQL that it generates for it");
+            var result = JsonNode.Parse(Ask($"SELECT json_serialize_sql({SqlText.Literal(sql)})"), null, ReadOptions)!;
+            return result["statements"] is JsonArray and [var only] ? Detach(only!["node"]!.AsObject())
+                : throw new CannotSplitException("DuckDB cannot parse the SQL that it generates for this query");
         }
         catch (JsonException)
         {
@@ -156,8 +157,12 @@ internal sealed class SqlParser(DuckDbSession session)
     /// <summary>The answer to a statement that reads no table, if it was given lately.</summary>
     public static IReadOnlyList<string>? Known(string sql) => s_known.Get<IReadOnlyList<string>>(sql);
 
-    public static IReadOnlyList<string> Remember(string sql, IReadOnlyList<string> texts) => s_known.Set(
-        sql, texts, new MemoryCacheEntryOptions { Size = sql.Length + texts.Sum(t => t.Length), SlidingExpiration = TimeSpan.FromMinutes(10) });
+    public static IReadOnlyList<string> Remember(string sql, IReadOnlyList<string> texts) =>
+        s_known.Set(sql, texts, new MemoryCacheEntryOptions
+        {
+            Size = sql.Length + texts.Sum(t => t.Length),
+            SlidingExpiration = TimeSpan.FromMinutes(10),
+        });
 
     /// <summary>The texts of expressions, without their aliases.</summary>
     public async Task<IReadOnlyList<string>> PrintExpressionsAsync(IReadOnlyCollection<JsonObject> expressions, CancellationToken cancellationToken)

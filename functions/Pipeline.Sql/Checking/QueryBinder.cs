@@ -80,7 +80,9 @@ internal sealed class QueryBinder : IDisposable
         }
     }
 
-    /// <summary>The same for a part of a query that has bound, with stubs for its tables; on this thread, as there are many of them.</summary>
+    /// <summary>
+    /// The same for a part of a query that has bound, with stubs for its tables; on this thread, as there are many of them.
+    /// </summary>
     public IReadOnlyList<ColumnSchema>? TryDescribeConstant(string sql)
     {
         try

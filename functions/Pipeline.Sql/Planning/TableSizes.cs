@@ -39,7 +39,9 @@ public sealed record TableSize(long Bytes, int Tasks, IReadOnlyDictionary<string
     /// <summary>The bytes that a row has in a column.</summary>
     internal double WidthOf(string column) => Rows == 0 ? UnknownWidth : (double)Columns.GetValueOrDefault(column) / Rows;
 
-    /// <summary>About how many distinct values a column has. Keys are dense as a rule; a dictionary's indexes take as many bits as it needs.</summary>
+    /// <summary>
+    /// About how many distinct values a column has. Keys are dense as a rule; a dictionary's indexes take as many bits as it needs.
+    /// </summary>
     internal double DistinctOf(string column) => Math.Clamp(
         Ranges.TryGetValue(column, out var range) && range <= TotalRows ? range
         : HasManyGroups(column) ? TotalRows : Math.Pow(2, 8 * WidthOf(column)), Math.Min(2, TotalRows), TotalRows);
@@ -78,7 +80,8 @@ public sealed record TableSizes(IReadOnlyDictionary<string, TableSize> Tables, b
 
     /// <summary>Sizes for a caller that has none: one table is split, and all others are small.</summary>
     internal static TableSizes Unmeasured(string large) => new(
-        new Dictionary<string, TableSize>(StringComparer.OrdinalIgnoreCase) { [large] = s_none with { Bytes = 1L << 30, Tasks = 100 } }, true)
+        new Dictionary<string, TableSize>(StringComparer.OrdinalIgnoreCase) { [large] = s_none with { Bytes = 1L << 30, Tasks = 100 } },
+        true)
     {
         MayShuffle = false,
     };

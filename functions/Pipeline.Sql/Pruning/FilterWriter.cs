@@ -33,7 +33,8 @@ internal sealed class FilterWriter(ExpressionCompiler compiler, TableSchema tabl
         // The parameter of a lambda may have the name of a column.
         var conditions = compiler.Parse(scan.Conditions.Select(condition => condition.Print(column => SqlText.Name(column.Title))))
             .Where(condition => !condition.Everything().Any(node => node.IsExpression("LAMBDA"))).ToList();
-        return new ScanFilter(Weaken(conditions, OverPartitions), Weaken(conditions, OverStatistics), _statistics, conditions.ConvertAll(compiler.Print));
+        return new ScanFilter(Weaken(conditions, OverPartitions), Weaken(conditions, OverStatistics), _statistics,
+            conditions.ConvertAll(compiler.Print));
     }
 
     /// <summary>Conditions in which all that a leaf cannot express is taken to be true; null if nothing remains.</summary>
@@ -139,7 +140,8 @@ internal sealed class FilterWriter(ExpressionCompiler compiler, TableSchema tabl
         }
 
         var text = compiler.Print(value);
-        if (!value.IsExpression("CONSTANT") && (compiler.TryDescribe($"SELECT {text}") is not [var type] || isText != (type.Type == "VARCHAR")))
+        if (!value.IsExpression("CONSTANT")
+            && (compiler.TryDescribe($"SELECT {text}") is not [var type] || isText != (type.Type == "VARCHAR")))
         {
             return null;
         }

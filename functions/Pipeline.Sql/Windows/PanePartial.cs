@@ -23,7 +23,8 @@ internal sealed record PanePartial(
     public string? EmptySql { get; init; }
 
     public static async Task<PanePartial> MakeAsync(
-        ExpressionCompiler compiler, QueryBinder binder, WindowCall call, ScanBlock block, StreamRules rules, CancellationToken cancellationToken)
+        ExpressionCompiler compiler, QueryBinder binder, WindowCall call, ScanBlock block, StreamRules rules,
+        CancellationToken cancellationToken)
     {
         var tree = compiler.ParseQuery(block.PartialSql);
         var items = tree.Objects("select_list").Select(i => i.Copy()).ToList();

@@ -206,7 +206,8 @@ internal sealed class StreamPlanner
     private (SplitQuery Split, ScanBlock Block) Split(ExpressionCompiler compiler, JsonObject query)
     {
         // HAVING must not filter events: a change of the query keeps the state, and windows are not known before grouping.
-        var split = new LogicalPlan(compiler, [_stream, .. _references], query, pushesHaving: false).Split(TableSizes.Unmeasured(_stream.Name), null);
+        var split = new LogicalPlan(compiler, [_stream, .. _references], query, pushesHaving: false)
+            .Split(TableSizes.Unmeasured(_stream.Name), null);
         return split is { Blocks: [var block], Derived: [] } && !split.FinalInputs.Contains(_stream.Name) ? (split, block)
             : throw new CannotSplitException("it would need more than one stage");
     }
@@ -277,8 +278,8 @@ internal sealed class StreamPlanner
     }
 
     private async Task<StreamPlan> WindowedAsync(
-        WindowCall call, JsonObject query, JsonObject select, (JsonObject Start, JsonObject End) markers, IReadOnlyList<ColumnSchema> result,
-        bool looksAcross, CancellationToken cancellationToken)
+        WindowCall call, JsonObject query, JsonObject select, (JsonObject Start, JsonObject End) markers,
+        IReadOnlyList<ColumnSchema> result, bool looksAcross, CancellationToken cancellationToken)
     {
         if (select.Objects("select_list").SelectMany(RowWise.WithoutSubqueries).Any(node => node.IsExpression("STAR")))
             throw new CannotSplitException("its select list combines * with aggregates");

@@ -42,36 +42,24 @@ public class BatchOrchestratorTests
     }
 
     [Theory]
-    [InlineData(null, "a0 a1 b0|b1|||c0|")]
-    [InlineData("a0", "a0 a1 b0|||")]
+    [InlineData(null, "a0 a1 b0 b1 c0")]
+    [InlineData("a0", "a0 a1 b0")]
     public async Task Run_IndependentStages_RunTogetherWithinTheLimitUntilOneFails(string? failing, string started)
     {
-        BatchShapeStage Stage(string name, int tasks, params int[] inputs) => new(name, tasks, false) { DependsOn = inputs };
+        static BatchShapeStage Stage(string name, int tasks, params int[] inputs) => new(name, tasks, false) { DependsOn = inputs };
+        static string NameOf(BatchTaskRef task) => $"{task.StageName}{task.Index}";
         Plan(new BatchShape([Stage("a", 2), Stage("b", 2), Stage("c", 1, 0, 1)], 3, 1));
-        Tasks(_ => new TaskReport());
-        var (running, log) = (new Queue<(string Name, TaskCompletionSource<TaskReport> End)>(), new List<string>());
-        _context.Setup(c => c.CallActivityAsync<TaskReport>(It.IsAny<TaskName>(), It.IsAny<object>(), It.IsAny<TaskOptions>()))
-            .Returns((TaskName _, BatchTaskRef task, TaskOptions _) =>
-            {
-                running.Enqueue(($"{task.StageName}{task.Index}", new TaskCompletionSource<TaskReport>()));
-                log.Add(running.Last().Name);
-                return running.Last().End.Task;
-            });
-
-        // Without a synchronization context, the orchestration continues on the thread that ends a task.
-        var error = await Record.ExceptionAsync(() => Task.Run(() =>
+        var runningBesideLast = 0;
+        Tasks(task =>
         {
-            var job = RunAsync();
-            while (running.TryDequeue(out var task))
-            {
-                log.Add("|");
-                task.End.SetResult(new TaskReport(Error: task.Name == failing ? new JobError("Failed", "It failed.") : null));
-            }
+            if (task.StageName == "c") runningBesideLast = _running;
+            return new TaskReport(Error: NameOf(task) == failing ? new JobError("It failed.") : null);
+        }, slowly: true);
 
-            return job;
-        }));
+        var error = await Record.ExceptionAsync(RunAsync);
 
-        Assert.Equal(started, string.Join(' ', log).Replace(" |", "|", StringComparison.Ordinal).Replace("| ", "|", StringComparison.Ordinal));
+        Assert.Equal(started, string.Join(' ', Called<BatchTaskRef>("RunStageTask").Select(NameOf)));
+        Assert.Equal((3, 0), (_mostRunning, runningBesideLast));
         Assert.Equal(failing is not null, error is JobFailedException);
         Assert.Equal(failing is null ? "final" : "a", _shown[^1].Progress.Stage);
     }

@@ -190,5 +190,17 @@ public class HostileQueryTests
         Assert.InRange(plan.Split!.Blocks.Count + plan.Split.Derived.Count, 1, 25);
     }
 
+    [Theory]
+    [InlineData("with c0 as (from flights)", ", c# as (select delay + # as delay from c@)", " from c150")]
+    [InlineData("select delay", ", (select max(delay) + # from flights)", " from flights")]
+    [InlineData("select max(delay) from flights", " union all select max(delay + #) from flights", "")]
+    public async Task Plan_OfMorePartsThanThePlannerTakes_IsOneTask(string start, string part, string end)
+    {
+        var parts = Enumerable.Range(1, end.Contains("150", StringComparison.Ordinal) ? 150 : 260)
+            .Select(i => part.Replace("#", $"{i}", StringComparison.Ordinal).Replace("@", $"{i - 1}", StringComparison.Ordinal));
+
+        Assert.Equal("it is too complex", (await PlanAsync(start + string.Concat(parts) + end)).Reason);
+    }
+
     private static Task<QueryPlan> PlanAsync(string sql) => new QueryPlanner().PlanAsync(sql, Tables, "flights", CancellationToken.None);
 }

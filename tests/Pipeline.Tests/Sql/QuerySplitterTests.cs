@@ -170,7 +170,8 @@ public sealed class QuerySplitterTests(QuerySplitterTests.Data data, ITestOutput
     [Theory]
     [InlineData("select k, sum(random()) from big group by k", "random() is non-deterministic")]
     [InlineData("select row_number() over (order by i) from big", "a window function needs all rows")]
-    [InlineData("select count(*) over (partition by k), count(*) over (partition by s, i) from big", "a window function needs all rows of a partition")]
+    [InlineData("select count(*) over (partition by k), count(*) over (partition by s, i) from big",
+        "a window function needs all rows of a partition")]
     [InlineData("select count(*) over (partition by k), count(*) over () from big", "a window function needs all rows")]
     [InlineData("select a.k from big a join big b on a.i = b.i", "the sides of a join fit in one task")]
     [InlineData("select * from small left join big on k = id", "the sides of a join fit in one task")]

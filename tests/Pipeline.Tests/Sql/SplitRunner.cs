@@ -94,7 +94,8 @@ internal sealed class SplitRunner(
         foreach (var (i, table) in shuffled.Index())
         {
             AddInputs(session, split, [table.Read.Table]);
-            session.Execute($"CREATE OR REPLACE TEMP TABLE dealt{i} AS {table.Deal(Partitions, rows: $"SELECT * FROM {table.Read.Table}")}");
+            session.Execute(
+                $"CREATE OR REPLACE TEMP TABLE dealt{i} AS {table.Deal(Partitions, rows: $"SELECT * FROM {table.Read.Table}")}");
         }
     }
 

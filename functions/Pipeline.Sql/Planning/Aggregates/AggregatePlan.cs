@@ -14,14 +14,16 @@ internal sealed class AggregatePlan
     /// <param name="calls">The bound calls.</param>
     /// <param name="types">Their types.</param>
     /// <param name="allowsFinerGroups">Whether partials may be grouped by more than the groups.</param>
-    public AggregatePlan(ExpressionCompiler compiler, IReadOnlyList<AggregateCall> calls, IReadOnlyList<string> types, bool allowsFinerGroups)
+    public AggregatePlan(
+        ExpressionCompiler compiler, IReadOnlyList<AggregateCall> calls, IReadOnlyList<string> types, bool allowsFinerGroups)
     {
         var allTypes = new Queue<string>(compiler.Types([.. calls.SelectMany(call => call.Arguments).Select(compiler.Compile)]));
         var argumentTypes = calls.Select(call => call.Arguments.Select(_ => allTypes.Dequeue()).ToList()).ToList();
         (_compiler, Types) = (compiler, types);
         _finer = FinerGrouping.Of(allowsFinerGroups ? calls : [], argumentTypes);
         _calls = _finer.NeedsCounts ? [.. calls, new AggregateCall(compiler.Parse(["count(*)"])[0])] : calls;
-        _states = [.. _calls.Select((call, i) => _finer.Covers(call) ? null : AggregateStates.For(call, argumentTypes.ElementAtOrDefault(i) ?? []))];
+        _states = [.. _calls.Select((call, i) =>
+            _finer.Covers(call) ? null : AggregateStates.For(call, argumentTypes.ElementAtOrDefault(i) ?? []))];
         var templates = _states.SelectMany((state, i) => (state?.Partials ?? []).Select(sql => (Sql: sql, Call: _calls[i]))).ToList();
         Partials = [.. compiler.Parse(templates.Select(t => t.Sql)).Zip(templates, (tree, t) => FillIn(tree, t.Call, withFilter: true))];
         WholeCalls = [.. _calls.Index().Where(call => _finer.Covers(call.Item)).Select(call => (call.Index, _finer.OverKeys(call.Item)))];

@@ -60,9 +60,12 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
 
     /// <summary>Checks that the SQL that DuckDB printed for a user's query or expression means the same.</summary>
     /// <exception cref="CannotSplitException">It does not.</exception>
-    public string EnsureSame(JsonObject tree, string sql) =>
-        (tree.IsQuery() ? TreeComparer.Difference(tree, ParseQuery(sql)) : TreeComparer.Difference(tree.Without("alias"), Parse([sql])[0]))
-            is { } difference ? throw new CannotSplitException($"the SQL that DuckDB generates differs from this query: {difference}") : sql;
+    public string EnsureSame(JsonObject tree, string sql)
+    {
+        var (written, printed) = tree.IsQuery() ? (tree, ParseQuery(sql)) : (tree.Without("alias"), Parse([sql])[0]);
+        return TreeComparer.Difference(written, printed) is not { } difference ? sql
+            : throw new CannotSplitException($"the SQL that DuckDB generates differs from this query: {difference}");
+    }
 
     public JsonObject ParseQuery(string sql)
     {
@@ -76,15 +79,8 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
     /// <summary>Gives each expression a new column.</summary>
     /// <param name="values">The expressions.</param>
     /// <param name="areRowWise">Whether each value follows from one row alone.</param>
-    public IReadOnlyList<Assignment> Define(IReadOnlyList<SqlExpr> values, bool areRowWise) => [.. values.Zip(Types(values), (value, type) =>
-    {
-        var origins = areRowWise && value.Columns.All(column => column.Origins is not null)
-            ? value.Columns.SelectMany(column => column.Origins!).Distinct().ToList() : null;
-        var title = value.Title is { Length: > MaxTitle } whole ? $"{whole[..MaxTitle]}…" : value.Title;
-        var column = value.MaxDistinct is { } max ? Add(new PlanColumn(_columns.Count, title, type) { Origins = origins, MaxDistinct = max })
-            : NewColumn(title, type, origins, value.Text == "NULL");
-        return new Assignment(column, value);
-    })];
+    public IReadOnlyList<Assignment> Define(IReadOnlyList<SqlExpr> values, bool areRowWise) =>
+        [.. values.Zip(Types(values), (value, type) => new Assignment(ColumnFor(value, type, areRowWise), value))];
 
     /// <summary>The types of expressions that can stand in one select list.</summary>
     public IReadOnlyList<string> Types(IReadOnlyList<SqlExpr> values)
@@ -113,6 +109,15 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
     /// <summary>A subquery with these columns and no rows.</summary>
     public static string Stub(IReadOnlyList<PlanColumn> columns) => columns.Count == 0 ? $"(SELECT 1 AS {SplitNames.None})"
         : $"({SqlText.EmptySelect(columns.Select(column => new ColumnSchema(column.Name, column.Type)))})";
+
+    private PlanColumn ColumnFor(SqlExpr value, string type, bool isRowWise)
+    {
+        var origins = isRowWise && value.Columns.All(column => column.Origins is not null)
+            ? value.Columns.SelectMany(column => column.Origins!).Distinct().ToList() : null;
+        var title = value.Title is { Length: > MaxTitle } whole ? $"{whole[..MaxTitle]}…" : value.Title;
+        return value.MaxDistinct is { } max ? Add(new PlanColumn(_columns.Count, title, type) { Origins = origins, MaxDistinct = max })
+            : NewColumn(title, type, origins, value.Text == "NULL");
+    }
 
     private PlanColumn Add(PlanColumn column) => _columns[column.Name] = column;
 

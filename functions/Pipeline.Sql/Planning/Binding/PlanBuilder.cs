@@ -14,7 +14,12 @@ internal sealed record BoundQuery(PlanNode Plan, Lazy<IReadOnlyList<string>> Nam
 /// <summary>Builds the logical plan of a query that DuckDB has bound without error.</summary>
 internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<TableSchema> tables, IReadOnlyList<Cte> ctes)
 {
+    // The rules recurse over the plan, and each subquery in an expression makes it one level deeper.
+    private const int MaxDepth = 100;
+    private const int MaxSubqueries = 200;
+
     private readonly Dictionary<string, (SharedPlan Plan, IReadOnlyList<string> Names)> _shared = [];
+    private int _depth;
 
     public ExpressionCompiler Compiler => compiler;
 
@@ -27,7 +32,10 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
             throw new CannotSplitException("a value would lose its collation between stages");
         if (query.Everything().Any(node => node["sample"] is not null)) throw new CannotSplitException("it samples rows");
         query = query.Copy();
-        var builder = new PlanBuilder(compiler, tables, CteInliner.Run(query, isCheap: IsCheap));
+        var ctes = CteInliner.Run(query, IsCheap);
+        if (ctes.Select(cte => cte.Body).Append(query).SelectMany(Tree.Everything).Count(n => n.IsExpression("SUBQUERY")) > MaxSubqueries)
+            throw CannotSplitException.TooComplex();
+        var builder = new PlanBuilder(compiler, tables, ctes);
         var plan = builder.Bind(query, null).Plan;
         return plan.OuterColumns().Count > 0 ? throw Unsupported("this correlated subquery")
             : (plan, [.. builder._shared.Values.Select(shared => shared.Plan)]);
@@ -35,12 +43,18 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
 
     public static CannotSplitException Unsupported(string what) => new($"the planner does not support {what}");
 
-    public BoundQuery Bind(JsonObject query, NameScope? outer) => query.Type() switch
+    public BoundQuery Bind(JsonObject query, NameScope? outer)
     {
-        "SELECT_NODE" => new SelectBinder(this, query, outer).Bind(),
-        "SET_OPERATION_NODE" => BindSetOperation(query, outer),
-        var other => throw Unsupported(other),
-    };
+        if (++_depth + _shared.Count > MaxDepth) throw CannotSplitException.TooComplex();
+        var bound = query.Type() switch
+        {
+            "SELECT_NODE" => new SelectBinder(this, query, outer).Bind(),
+            "SET_OPERATION_NODE" => BindSetOperation(query, outer),
+            var other => throw Unsupported(other),
+        };
+        _depth--;
+        return bound;
+    }
 
     /// <summary>A scan of a table, or a reference to a CTE.</summary>
     public BoundQuery BindTable(string name)
@@ -151,6 +165,8 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     }
 
     private ProjectNode Convert(PlanNode plan, IReadOnlyList<PlanColumn?> columns, List<PlanColumn> output) =>
-        new(plan, [.. columns.Zip(output, (column, common) => column?.Type == common.Type ? Assignment.Keep(column) : new Assignment(
-            compiler.CopyOf(common), compiler.FromText($"CAST({(column is { IsUntypedNull: false } ? column : "NULL")} AS {common.Type})")))]);
+        new(plan, [.. columns.Zip(output, Convert)]);
+
+    private Assignment Convert(PlanColumn? column, PlanColumn common) => column?.Type == common.Type ? Assignment.Keep(column)
+        : new(compiler.CopyOf(common), compiler.FromText($"CAST({(column?.IsUntypedNull == false ? column : "NULL")} AS {common.Type})"));
 }

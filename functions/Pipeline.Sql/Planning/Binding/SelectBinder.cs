@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace Pipeline.Sql;
 
-/// <summary>Binds one SELECT, in the order of evaluation: FROM, WHERE, GROUP BY, HAVING, windows, QUALIFY, unnest, the select list.</summary>
+/// <summary>
+/// Binds one SELECT, in the order of evaluation: FROM, WHERE, GROUP BY, HAVING, windows, QUALIFY, unnest, the select list.
+/// </summary>
 internal sealed class SelectBinder
 {
     private readonly ExpressionCompiler _compiler;
@@ -110,7 +112,8 @@ internal sealed class SelectBinder
         var compiled = calls.Select(call => _expressions.Lower(call, ref _plan)).ToList();
         List<Assignment> windows = [.. _compiler.Define(compiled, areRowWise: false).Zip(calls, (window, call) => window with
         {
-            PartitionBy = [.. call.Objects("partitions").Where(key => !key.Everything().Any(n => n.Text("class") is "SUBQUERY" or "COLLATE"))
+            PartitionBy = [.. call.Objects("partitions")
+                .Where(key => !key.Everything().Any(n => n.Text("class") is "SUBQUERY" or "COLLATE"))
                 .Select(_compiler.Compile).Where(key => key.Columns.Count > 0)],
         })];
         _plan = new WindowNode(_plan, windows);

@@ -62,7 +62,8 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
     {
         var arguments = calls.ConvertAll(call => IsSimpleDistinct(call) ? ArgumentOf(call) : null);
         var values = compiler.Define([.. arguments.OfType<SqlExpr>().Distinct()], areRowWise: true);
-        List<Assignment> others = [.. aggregate.Calls.Where((_, i) => arguments[i] is null).Select(c => c with { Column = compiler.CopyOf(c.Column) })];
+        List<Assignment> others =
+            [.. aggregate.Calls.Where((_, i) => arguments[i] is null).Select(c => c with { Column = compiler.CopyOf(c.Column) })];
         var groups = Enumerable.Range(0, aggregate.Groups.Count).ToList();
         List<IReadOnlyList<int>> sets = [.. values.Select((_, i) => (IReadOnlyList<int>)[.. groups, groups.Count + i])];
         if (others.Count > 0) sets.Add(groups);
@@ -79,7 +80,8 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
                 : $"any_value({next.Dequeue().Column}) FILTER ({set.Column} = {SqlText.Number((1L << values.Count) - 1)})"),
         });
         var distinct = Place(inner, rows);
-        return Place(new AggregateNode(distinct.Plan, [.. aggregate.Groups.Select(group => Assignment.Keep(group.Column))], [.. outer]), distinct);
+        return Place(new AggregateNode(distinct.Plan, [.. aggregate.Groups.Select(group => Assignment.Keep(group.Column))], [.. outer]),
+            distinct);
     }
 
     private SqlExpr ArgumentOf(AggregateCall call) => call.Filter is null ? compiler.Compile(call.Arguments[0])
@@ -90,12 +92,14 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
         compiler.FromText($"GROUPING({string.Join(", ", keys.Select(key => key.Value))})") with { Kind = "GROUPING_FUNCTION" });
 
     private Placement Partial(
-        Placement input, IReadOnlyList<Assignment> groups, IReadOnlyList<IReadOnlyList<int>> sets, List<Assignment> groupings, AggregatePlan plan)
+        Placement input, IReadOnlyList<Assignment> groups, IReadOnlyList<IReadOnlyList<int>> sets,
+        List<Assignment> groupings, AggregatePlan plan)
     {
         var finer = compiler.Define([.. plan.Keys.Select(compiler.Compile)], areRowWise: true);
         var states = compiler.Define([.. plan.Partials.Select(compiler.Compile)], areRowWise: false);
         if (groups.Count + finer.Count + states.Count == 0) throw new CannotSplitException("it has no grouping keys and no aggregates");
-        List<IReadOnlyList<int>> finerSets = [.. sets.Select(set => (IReadOnlyList<int>)[.. set, .. Enumerable.Range(groups.Count, finer.Count)])];
+        List<IReadOnlyList<int>> finerSets =
+            [.. sets.Select(set => (IReadOnlyList<int>)[.. set, .. Enumerable.Range(groups.Count, finer.Count)])];
         return input.Then(new AggregateNode(input.Plan, [.. groups, .. finer], finerSets, [.. groupings, .. states]) { IsPartial = true });
     }
 
@@ -110,7 +114,8 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
         List<PlanColumn> hashed, List<Assignment> groupings)
     {
         List<string> groups = [.. aggregate.Groups.Concat(groupings).Select((_, i) => SplitNames.Group(i))];
-        List<string> names = [.. groups, .. plan.Keys.Select((_, i) => SplitNames.Distinct(i)), .. plan.Partials.Select((_, i) => SplitNames.State(i))];
+        List<string> names =
+            [.. groups, .. plan.Keys.Select((_, i) => SplitNames.Distinct(i)), .. plan.Partials.Select((_, i) => SplitNames.State(i))];
         var states = new PartialStates(names, groups.Count + plan.Keys.Count, plan, Describe(aggregate, plan));
         var merged = groups.Concat(plan.Merges([.. partials.Plan.Columns.Skip(states.Keys).Select(column => column.Type)]))
             .Concat(plan.WholeCalls.Select(whole => $"{compiler.Print(whole.Expression)} AS {SplitNames.Whole(whole.Call)}")).ToList();
@@ -128,9 +133,10 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
         var grouped = SqlWriter.GroupBy(sets, i => groups[i]);
         var keys = exchanges.KeysOf(hashed.Select(SqlExpr.Of));
         var node = new MergeNode(
-            [.. partials.Fragments.Select(fragment => new ExchangeNode(fragment.Root, fragment.Tasks, keys) { States = states })], aggregate,
-            source => $"SELECT {SqlWriter.List(items)} FROM (SELECT {string.Join(", ", merged)} FROM {plan.Source(source, groups)}{grouped})"
-                + $" AS {SplitNames.Groups}");
+            [.. partials.Fragments.Select(fragment => new ExchangeNode(fragment.Root, fragment.Tasks, keys) { States = states })],
+            aggregate,
+            source => $"SELECT {SqlWriter.List(items)} FROM (SELECT {string.Join(", ", merged)}"
+                + $" FROM {plan.Source(source, groups)}{grouped}) AS {SplitNames.Groups}");
         return keys.Count == 0 ? new Placement(node) : exchanges.Partitioned(node, keys);
 
         string Grouping(SqlExpr call)

@@ -60,7 +60,8 @@ internal sealed class Exchanges(ExpressionCompiler compiler, TableSizes sizes)
         : keys.Count == 0 || FitsOneTask(input) ? Gather(input, reason) : Hash(input, KeysOf(keys));
 
     public Placement Hash(Placement input, IReadOnlyList<HashKey> keys, bool isShared = false) => Partitioned(
-        SetNode.Concat([.. input.Fragments.Select(fragment => new ExchangeNode(fragment.Root, fragment.Tasks, keys) { IsShared = isShared })]),
+        SetNode.Concat(
+            [.. input.Fragments.Select(fragment => new ExchangeNode(fragment.Root, fragment.Tasks, keys) { IsShared = isShared })]),
         keys);
 
     /// <summary>The placement of a plan over exchanges with these keys.</summary>
@@ -88,7 +89,8 @@ internal sealed class Exchanges(ExpressionCompiler compiler, TableSizes sizes)
     {
         ProjectNode project when project.Items.All(item => item.Value.AsColumn is not null) =>
             Unsplit(project.Input) is { } input ? project with { Input = input } : null,
-        ScanNode { Conditions: [] } scan when sizes.Of(scan.Table.Name).Bytes <= Math.Max(sizes.BroadcastBytes, 2 * Estimator.BytesRead(scan))
+        ScanNode { Conditions: [] } scan
+            when sizes.Of(scan.Table.Name).Bytes <= Math.Max(sizes.BroadcastBytes, 2 * Estimator.BytesRead(scan))
             => scan with { IsSplit = false },
         _ => null,
     };

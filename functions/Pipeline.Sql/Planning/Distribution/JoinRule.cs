@@ -9,7 +9,8 @@ internal sealed class JoinRule(Distributor distributor)
     public Placement Place(InnerJoinNode join)
     {
         var inputs = join.Relations.Select(distributor.Place).ToList();
-        if (inputs.TrueForAll(input => input.IsSingle)) return new Placement(join with { Relations = inputs.ConvertAll(input => input.Plan) });
+        if (inputs.TrueForAll(input => input.IsSingle))
+            return new Placement(join with { Relations = inputs.ConvertAll(input => input.Plan) });
         var waiting = join.Conditions.ToList();
         while (inputs.Count > 1)
         {
@@ -67,18 +68,21 @@ internal sealed class JoinRule(Distributor distributor)
     }
 
     private Placement Place(
-        Placement left, Placement right, JoinKind kind, JoinMethod method, IReadOnlyList<SqlExpr> conditions, Func<PlanNode, PlanNode, PlanNode> join)
+        Placement left, Placement right, JoinKind kind, JoinMethod method, IReadOnlyList<SqlExpr> conditions,
+        Func<PlanNode, PlanNode, PlanNode> join)
     {
         if (left.IsSingle && right.IsSingle) return new Placement(join(left.Plan, right.Plan));
         var keys = JoinKey.Find(distributor.Compiler, conditions, left.Plan.Columns, right.Plan.Columns);
         var isSymmetric = kind == JoinKind.Inner && method == JoinMethod.Regular;
-        if (isSymmetric && (left.IsSingle || (!right.IsSingle && Exchanges.Estimator.Bytes(left.Plan) < Exchanges.Estimator.Bytes(right.Plan))))
+        if (isSymmetric
+            && (left.IsSingle || (!right.IsSingle && Exchanges.Estimator.Bytes(left.Plan) < Exchanges.Estimator.Bytes(right.Plan))))
             (left, right, keys) = (right, left, keys.ConvertAll(key => key.Swap()));
         var mayBroadcast = !left.IsSingle && kind is not (JoinKind.Right or JoinKind.Full) && method != JoinMethod.Positional;
         var isAligned = left.Partitioning is { } l && right.Partitioning is { } r && l.IsAlignedWith(r, keys);
         var reason = method == JoinMethod.Positional ? "a positional join matches rows by position in the whole table"
             : keys.Count == 0 ? "a join has no equality between its sides" : "the sides of a join fit in one task";
-        if (!isAligned && mayBroadcast && (Exchanges.IsBroadcastCheaper(right, left) || (keys.Count == 0 && !Exchanges.FitsOneTask(left, right))))
+        if (!isAligned && mayBroadcast
+            && (Exchanges.IsBroadcastCheaper(right, left) || (keys.Count == 0 && !Exchanges.FitsOneTask(left, right))))
         {
             var all = Exchanges.Broadcast(right, reason);
             AddFilters(left.Plan, all, kind, method, keys);
@@ -92,7 +96,8 @@ internal sealed class JoinRule(Distributor distributor)
             return new Placement(join(first, second));
         }
 
-        if (!isAligned) (left, right) = Shuffle(isSymmetric || kind is JoinKind.Right or JoinKind.Full ? left : AsFilterSource(left, right), right, keys);
+        if (!isAligned && !isSymmetric && kind is not (JoinKind.Right or JoinKind.Full)) left = AsFilterSource(left, right);
+        if (!isAligned) (left, right) = Shuffle(left, right, keys);
         AddFilters(left.Plan, right.Plan, kind, method, keys);
         var partitioning = (kind is JoinKind.Right or JoinKind.Full ? left.Partitioning!.Nullable() : left.Partitioning!)
             .Merge(kind is JoinKind.Inner or JoinKind.Right ? right.Partitioning! : right.Partitioning!.Nullable());

@@ -14,7 +14,7 @@ internal sealed record PartitionKey(string Type, IReadOnlyDictionary<SqlExpr, bo
     }
 
     public PartitionKey With(IEnumerable<KeyValuePair<SqlExpr, bool>> values) =>
-        this with { Values = Values.Concat(values).GroupBy(value => value.Key).ToDictionary(same => same.Key, same => same.Any(v => v.Value)) };
+        new(Type, Values.Concat(values).GroupBy(value => value.Key).ToDictionary(same => same.Key, same => same.Any(v => v.Value)));
 }
 
 /// <summary>The hash partitioning of rows over tasks.</summary>
@@ -50,7 +50,7 @@ internal sealed record Partitioning(IReadOnlyList<PartitionKey> Keys)
 
     /// <summary>The partitioning of a side that an outer join pads with nulls. An expression may turn those into any value.</summary>
     public Partitioning Nullable() =>
-        Map(key => key with { Values = key.Values.Keys.Where(value => value.AsColumn is not null).ToDictionary(value => value, _ => false) });
+        Map(key => key with { Values = key.Values.Keys.Where(v => v.AsColumn is not null).ToDictionary(v => v, _ => false) });
 
     /// <summary>The partitioning of rows that are partitioned in both of two aligned ways.</summary>
     public Partitioning Merge(Partitioning other) => new([.. Keys.Zip(other.Keys, (own, theirs) => own.With(theirs.Values))]);

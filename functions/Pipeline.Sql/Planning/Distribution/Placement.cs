@@ -30,7 +30,8 @@ internal sealed record Placement(IReadOnlyList<Fragment> Fragments)
     /// <summary>Adds an operator to each fragment.</summary>
     public Placement Then(Func<PlanNode, PlanNode> add, Func<Partitioning, Partitioning?>? partitioning = null) =>
         new([.. Fragments.Select(fragment => new Fragment(
-            add(fragment.Root), fragment.Tasks, fragment.Partitioning is { } own && partitioning is not null ? partitioning(own) : fragment.Partitioning))]);
+            add(fragment.Root), fragment.Tasks,
+            fragment.Partitioning is { } own && partitioning is not null ? partitioning(own) : fragment.Partitioning))]);
 
     /// <summary>Adds an operator with one input to each fragment.</summary>
     public Placement Then(UnaryNode node) => Then(input => node with { Input = input }, partitioning => node switch

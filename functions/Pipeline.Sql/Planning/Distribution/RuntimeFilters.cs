@@ -28,7 +28,8 @@ internal sealed class RuntimeFilters(Estimator estimator)
             if (sources.FirstOrDefault(step => IsSelective(step.Node)) is not { Node: ExchangeNode small } from) continue;
             foreach (var (node, column, isShuffled) in Trace(target, right, asTarget: true, false))
             {
-                if (node is not ScanNode { IsSplit: true } scan || Of(scan).Any(own => own.Column == column && ReferenceEquals(own.Source, small))
+                if (node is not ScanNode { IsSplit: true } scan
+                    || Of(scan).Any(own => own.Column == column && ReferenceEquals(own.Source, small))
                     || DependsOn(small, scan))
                     continue;
                 _filters[scan] = [.. Of(scan), new ScanKeys(column, small, from.Column, FiltersRows: isShuffled)];
@@ -37,7 +38,8 @@ internal sealed class RuntimeFilters(Estimator estimator)
     }
 
     private bool DependsOn(PlanNode plan, ScanNode scan) =>
-        plan.Descendants(node => node is ScanNode own ? Of(own).Select(filter => filter.Source) : node.Inputs).Any(n => ReferenceEquals(n, scan));
+        plan.Descendants(node => node is ScanNode own ? Of(own).Select(filter => filter.Source) : node.Inputs)
+            .Any(n => ReferenceEquals(n, scan));
 
     // The nodes below that have the column's values. Each has all of them; to drop a value from one only drops the rows that have it.
     private static IEnumerable<Step> Trace(PlanNode node, PlanColumn column, bool asTarget, bool isShuffled)
@@ -69,7 +71,8 @@ internal sealed class RuntimeFilters(Estimator estimator)
 
     private static HashSet<PlanColumn> Equivalents(IReadOnlyList<SqlExpr> conditions, PlanColumn column)
     {
-        var pairs = conditions.Where(c => c.Kind == SqlExpr.Equal && c.Operands.All(operand => operand.AsColumn is { } own && IsSameType(own, column)))
+        var pairs = conditions.Where(c =>
+            c.Kind == SqlExpr.Equal && c.Operands.All(operand => operand.AsColumn is { } own && IsSameType(own, column)))
             .Select(c => c.Columns).ToList();
         HashSet<PlanColumn> same = [column];
         while (pairs.Find(same.Overlaps) is { } pair)

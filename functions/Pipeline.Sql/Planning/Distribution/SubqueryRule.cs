@@ -45,14 +45,16 @@ internal sealed class SubqueryRule(Distributor distributor)
         var equalities = apply.Operands.Zip(columns, (operand, column) => SqlExpr.Compare(SqlExpr.Equal, operand, SqlExpr.Of(column)));
         var keys = isKeyed ? JoinKey.Find(distributor.Compiler, equalities, outer.Plan.Columns, columns) : [];
         var distinct = Distributor.Deduplicate(rows);
-        if (keys.Count == 0 || IsSmall(distinct, outer, rows.Partitioning is { } own && outer.Partitioning?.IsAlignedWith(own, keys) == true))
+        if (keys.Count == 0
+            || IsSmall(distinct, outer, rows.Partitioning is { } own && outer.Partitioning?.IsAlignedWith(own, keys) == true))
         {
             var all = Exchanges.Broadcast(distinct, keys.Count == 0 ? NoKey : Fits);
             if (apply.IsSemiJoin) AddFilters(outer.Plan, all, keys, bothWays: true);
             return (outer, all);
         }
 
-        var (partitioned, used) = _joins.PartitionLeft(outer.IsSingle && apply.IsSemiJoin ? _joins.AsFilterSource(outer, rows) : outer, keys);
+        var (partitioned, used) =
+            _joins.PartitionLeft(outer.IsSingle && apply.IsSemiJoin ? _joins.AsFilterSource(outer, rows) : outer, keys);
         if (apply.IsSemiJoin)
         {
             var matching = _joins.PartitionRight(partitioned, distinct, used).Plan;
@@ -62,7 +64,8 @@ internal sealed class SubqueryRule(Distributor distributor)
 
         // Whether the subquery has a null, or any row at all, matters to every partition: each gets one row of either kind.
         var stored = Exchanges.Hash(distinct, [.. used.Select(key => Exchanges.KeyOf(key.Right, key.Type))], isShared: true);
-        var witnesses = stored.Then(new DistinctNode(stored.Plan, [distributor.Compiler.FromText($"({columns[0]} IS NULL)")], []) { IsPartial = true });
+        var witnesses = stored.Then(
+            new DistinctNode(stored.Plan, [distributor.Compiler.FromText($"({columns[0]} IS NULL)")], []) { IsPartial = true });
         return (partitioned, SetNode.Concat([stored.Plan, Exchanges.Broadcast(witnesses, NoKey)]));
     }
 
@@ -79,7 +82,8 @@ internal sealed class SubqueryRule(Distributor distributor)
             if (node.OuterColumns().Count > 0)
             {
                 return node.MapInputs(input => Visit(
-                    input, node is FilterNode filter ? [.. conditions, .. filter.Conditions] : [], isSet && node is FilterNode or ProjectNode));
+                    input, node is FilterNode filter ? [.. conditions, .. filter.Conditions] : [],
+                    isSet && node is FilterNode or ProjectNode));
             }
 
             var rows = distributor.Place(node);

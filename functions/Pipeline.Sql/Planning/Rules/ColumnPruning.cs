@@ -8,7 +8,8 @@ internal sealed class ColumnPruning
     /// <param name="plan">The plan.</param>
     /// <param name="shared">Its CTEs, each after those that it reads.</param>
     /// <returns>The plan, and for each CTE the former positions of the columns that it keeps.</returns>
-    public static (PlanNode Plan, IReadOnlyDictionary<SharedPlan, IReadOnlyList<int>> Kept) Run(PlanNode plan, IReadOnlyList<SharedPlan> shared)
+    public static (PlanNode Plan, IReadOnlyDictionary<SharedPlan, IReadOnlyList<int>> Kept) Run(
+        PlanNode plan, IReadOnlyList<SharedPlan> shared)
     {
         var rule = new ColumnPruning();
         var kept = new Dictionary<SharedPlan, IReadOnlyList<int>>();
@@ -63,7 +64,8 @@ internal sealed class ColumnPruning
 
     private PlanNode PruneSet(SetNode set, HashSet<PlanColumn> needed)
     {
-        List<PlanColumn> Kept(IEnumerable<PlanColumn> columns) => [.. columns.Where((_, i) => !set.IsUnion || needed.Contains(set.Output[i]))];
+        List<PlanColumn> Kept(IEnumerable<PlanColumn> columns) =>
+            [.. columns.Where((_, i) => !set.IsUnion || needed.Contains(set.Output[i]))];
 
         return (set with { Output = Kept(set.Output) }).MapInputs(side => Keep(side, Kept(side.Columns)));
     }

@@ -1,6 +1,8 @@
 namespace Pipeline.Sql;
 
-/// <summary>Estimates the size of what operators emit, from Parquet footers and the usual assumptions of uniformity and independence.</summary>
+/// <summary>
+/// Estimates the size of what operators emit, from Parquet footers and the usual assumptions of uniformity and independence.
+/// </summary>
 internal sealed class Estimator(TableSizes sizes)
 {
     // Footers say little about filters, so decisions that must not fail allow for this factor.

@@ -39,7 +39,8 @@ internal sealed class PredicatePushdown(bool pushesHaving)
     private static IEnumerable<SqlExpr> Implied(SqlExpr condition, HashSet<PlanColumn> columns)
     {
         if (condition.Kind != SqlExpr.Or) return [];
-        var parts = condition.Operands.Select(operand => operand.Conjuncts().Where(c => c.IsOver(columns) && !c.IsVolatile).ToList()).ToList();
+        var parts = condition.Operands.Select(operand => operand.Conjuncts().Where(c => c.IsOver(columns) && !c.IsVolatile).ToList())
+            .ToList();
         return parts.Exists(part => part.Count == 0) ? [] : [SqlExpr.Any(parts.Select(SqlExpr.All))];
     }
 
@@ -48,7 +49,8 @@ internal sealed class PredicatePushdown(bool pushesHaving)
     // a = b AND a > 5 implies b > 5, for types whose equal values are identical.
     private static List<SqlExpr> Transitive(IEnumerable<SqlExpr> conditions, IEnumerable<SqlExpr> equalities)
     {
-        var pairs = equalities.Where(c => c.Kind == SqlExpr.Equal && c.Columns.Count == 2 && c.Operands.All(side => side.AsColumn is not null))
+        var pairs = equalities.Where(c =>
+            c.Kind == SqlExpr.Equal && c.Columns.Count == 2 && c.Operands.All(side => side.AsColumn is not null))
             .Select(c => c.Columns).Where(pair => pair[0].Type == pair[1].Type)
             .Where(pair => JoinKey.HashedAs(pair[0].Type) is "BIGINT" or "DATE" or "TIMESTAMP")
             .SelectMany(pair => new[] { (From: pair[0], To: pair[1]), (From: pair[1], To: pair[0]) }).ToLookup(pair => pair.From);
@@ -135,7 +137,8 @@ internal sealed class PredicatePushdown(bool pushesHaving)
         if (isRegular && join.Kind == JoinKind.Left && conditions.Exists(c => c.Subject is { } column && right.Contains(column)))
             return PushInner(InnerJoinNode.Of([join.Left, join.Right], join.Conditions), conditions);
         var (ofLeft, above) = Split(conditions, join.IsRowWiseOnLeft ? join.Left.Columns : []);
-        var (ofRight, on) = isRegular && join.IsRowWiseOnLeft ? Split(join.Conditions.SelectMany(Simplify).Concat(Transitive(ofLeft, join.Conditions).Where(c => c.IsOver(right))), right)
+        var (ofRight, on) = isRegular && join.IsRowWiseOnLeft
+            ? Split(join.Conditions.SelectMany(Simplify).Concat(Transitive(ofLeft, join.Conditions).Where(c => c.IsOver(right))), right)
             : ([], [.. join.Conditions]);
         return (join with { Left = Push(join.Left, ofLeft), Right = Push(join.Right, ofRight), Conditions = on }).Where(above);
     }

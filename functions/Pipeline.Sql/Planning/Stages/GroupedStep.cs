@@ -16,7 +16,8 @@ internal sealed record GroupedStep(IReadOnlyList<(ScanBlock Groups, DerivedTable
     public static async Task<GroupedStep?> DivideAsync(
         string sql, IReadOnlyList<ScanBlock> blocks, IReadOnlyList<TableSchema> others, CancellationToken cancellationToken)
     {
-        List<TableSchema> tables = [.. blocks.Select(b => new TableSchema(b.Name, [.. b.Columns, new(SplitNames.Order, "UBIGINT")])), .. others];
+        List<TableSchema> tables =
+            [.. blocks.Select(b => new TableSchema(b.Name, [.. b.Columns, new(SplitNames.Order, "UBIGINT")])), .. others];
         using var binder = new QueryBinder(tables);
         var step = await binder.Parser.ParseGeneratedAsync(sql, cancellationToken);
         var parts = new List<(ScanBlock, DerivedTable)>();
@@ -31,7 +32,8 @@ internal sealed record GroupedStep(IReadOnlyList<(ScanBlock Groups, DerivedTable
                 continue;
             var stored = columns.Select((column, i) => column with { Name = SplitNames.Column(i) });
             var table = new DerivedTable($"{SplitNames.Groups}{SqlText.Number(parts.Count)}", partSql, [.. stored], InputsOf(part));
-            part.Become(await binder.Parser.ParseGeneratedAsync($"SELECT {SplitNames.Select(columns)} FROM {table.Name}", cancellationToken));
+            part.Become(
+                await binder.Parser.ParseGeneratedAsync($"SELECT {SplitNames.Select(columns)} FROM {table.Name}", cancellationToken));
             parts.Add((groups, table));
         }
 

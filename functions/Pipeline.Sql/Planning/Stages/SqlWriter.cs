@@ -5,9 +5,11 @@ namespace Pipeline.Sql;
 internal sealed class SqlWriter(Func<PlanNode, string> leaf)
 {
     /// <summary>A select list, which cannot be empty.</summary>
-    public static string List<T>(IEnumerable<T> items) => string.Join(", ", items) is { Length: > 0 } list ? list : $"1 AS {SplitNames.None}";
+    public static string List<T>(IEnumerable<T> items) =>
+        string.Join(", ", items) is { Length: > 0 } list ? list : $"1 AS {SplitNames.None}";
 
-    public static string Where(IEnumerable<string> conditions) => string.Join(" AND ", conditions) is { Length: > 0 } all ? $" WHERE {all}" : "";
+    public static string Where(IEnumerable<string> conditions) =>
+        string.Join(" AND ", conditions) is { Length: > 0 } all ? $" WHERE {all}" : "";
 
     public static string GroupBy(IReadOnlyList<IReadOnlyList<int>> sets, Func<int, string> key) => sets switch
     {
@@ -20,7 +22,8 @@ internal sealed class SqlWriter(Func<PlanNode, string> leaf)
     public static string WithSources(OpaqueNode node, Func<PlanNode, string> from)
     {
         var sources = node.Sources.Select((source, i) => $"{SplitNames.Input(i)} AS (SELECT "
-            + $"{List(source.Plan.Columns.Zip(source.Names, (column, name) => $"{column} AS {SqlText.Name(name)}"))} FROM {from(source.Plan)})");
+            + List(source.Plan.Columns.Zip(source.Names, (column, name) => $"{column} AS {SqlText.Name(name)}"))
+            + $" FROM {from(source.Plan)})");
         return node.Sources.Count == 0 ? node.Query.Text : $"WITH {string.Join(", ", sources)} SELECT * FROM ({node.Query})";
     }
 
@@ -36,7 +39,8 @@ internal sealed class SqlWriter(Func<PlanNode, string> leaf)
     {
         FilterNode filter => $"SELECT * FROM {From(filter.Input)}{Where(filter.Conditions.Select(Term))}",
         ProjectNode project => $"SELECT {List(project.Items.Select(Item))} FROM {From(project.Input)}",
-        UnnestNode unnest => Named($"SELECT {List(unnest.Input.Columns.Select(SqlExpr.Of).Concat(unnest.Calls))} FROM {From(unnest.Input)}", node),
+        UnnestNode unnest =>
+            Named($"SELECT {List(unnest.Input.Columns.Select(SqlExpr.Of).Concat(unnest.Calls))} FROM {From(unnest.Input)}", node),
         AggregateNode aggregate => Write(aggregate, [.. node.Columns.Select(column => column.Name)]),
         WindowNode window => $"SELECT *, {List(window.Calls.Select(Item))} FROM {From(window.Input)}",
         DistinctNode distinct => $"SELECT DISTINCT {(distinct.On.Count > 0 ? $"ON ({List(distinct.On)}) " : "")}{List(node.Columns)}"
@@ -46,7 +50,8 @@ internal sealed class SqlWriter(Func<PlanNode, string> leaf)
         JoinNode join => Write(join),
         ApplyNode { Result: { } result } apply => $"SELECT *, {Test(apply)} AS {result} FROM {From(apply.Input)}",
         ApplyNode apply => $"SELECT * FROM {From(apply.Input)} WHERE {(apply.IsNegated ? "NOT " : "")}{Test(apply)}",
-        SetNode set => string.Join($" {set.Operator} ", set.Sides.Select(side => $"({Write(side, [.. node.Columns.Select(c => c.Name)])})")),
+        SetNode set =>
+            string.Join($" {set.Operator} ", set.Sides.Select(side => $"({Write(side, [.. node.Columns.Select(c => c.Name)])})")),
         OpaqueNode { Output: [] } => $"SELECT 1 AS {SplitNames.None}",
         OpaqueNode opaque => Named(WithSources(opaque, From), node),
         _ => leaf(node),
@@ -56,7 +61,8 @@ internal sealed class SqlWriter(Func<PlanNode, string> leaf)
 
     private static string Item(Assignment item) => item.Value.AsColumn == item.Column ? item.Column.Name : $"{item.Value} AS {item.Column}";
 
-    private static string Named(string select, PlanNode node) => $"SELECT * FROM ({select}) AS {SplitNames.Prefix}rows({List(node.Columns)})";
+    private static string Named(string select, PlanNode node) =>
+        $"SELECT * FROM ({select}) AS {SplitNames.Prefix}rows({List(node.Columns)})";
 
     private static string OrderBy(IReadOnlyList<SortKey> keys) =>
         keys.Count == 0 ? "" : $" ORDER BY {List(keys.Select(key => $"{key.Value} {key.Direction}"))}";

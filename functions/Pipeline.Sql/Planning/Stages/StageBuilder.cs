@@ -10,6 +10,9 @@ internal sealed record StageOutput(string Name, IReadOnlyList<ColumnSchema> Colu
 /// <summary>Cuts a plan at its exchanges into a graph of stages. Stages with the same SQL become one.</summary>
 internal sealed class StageBuilder(Distributor distributor)
 {
+    // The list of stages must fit into a message of the job's orchestration.
+    private const int MaxStages = 250;
+
     private readonly List<ScanBlock> _blocks = [];
     private readonly List<DerivedTable> _derived = [];
     private readonly Dictionary<ExchangeNode, StageOutput> _byNode = new(ReferenceEqualityComparer.Instance);
@@ -82,10 +85,12 @@ internal sealed class StageBuilder(Distributor distributor)
             throw new CannotSplitException($"an intermediate result has type {unfit.Type}, which Parquet cannot store");
         var sql = stage.Write(names);
         var stored = exchange.Columns.Zip(names).ToDictionary();
-        var hash = exchange.Keys.Count == 0 ? null : $"hash({string.Join(", ", exchange.Keys.Select(key => key.Sql.Print(c => stored[c])))})";
+        var hash = exchange.Keys.Count == 0 ? null
+            : $"hash({string.Join(", ", exchange.Keys.Select(key => key.Sql.Print(c => stored[c])))})";
         var identity = $"{hash} {string.Join(' ', stage.RuntimeFilters)} {sql}";
         if (!isResult && _bySql.TryGetValue(identity, out var same)) return same;
 
+        if (_blocks.Count + _derived.Count == MaxStages) throw CannotSplitException.TooComplex();
         var name = exchange.Tasks == 0 ? SplitNames.Derived(_derived.Count) : SplitNames.Block(_blocks.Count);
         if (exchange.Tasks == 0) _derived.Add(new DerivedTable(name, sql, columns, stage.Inputs) { Description = stage.Describe() });
         else _blocks.Add(Block(name, sql, columns, exchange, stage) with { IsIntermediate = !isResult });
@@ -113,12 +118,15 @@ internal sealed class StageBuilder(Distributor distributor)
         var (kind, merge, description) = (exchange.States, exchange.Input) switch
         {
             ({ } states, _) => (ScanBlockKind.Aggregate, MergeStates(states), states.Description),
-            (_, SortNode { IsPartial: true } top) => (ScanBlockKind.Top, Repeat(top), [$"takes the top {SqlText.Number(top.Top!.Value)} rows per task"]),
-            (_, DistinctNode { IsPartial: true } distinct) => (ScanBlockKind.Distinct, Repeat(distinct), ["removes duplicate rows per task"]),
+            (_, SortNode { IsPartial: true } top) =>
+                (ScanBlockKind.Top, Repeat(top), [$"takes the top {SqlText.Number(top.Top!.Value)} rows per task"]),
+            (_, DistinctNode { IsPartial: true } distinct) =>
+                (ScanBlockKind.Distinct, Repeat(distinct), ["removes duplicate rows per task"]),
             _ => (ScanBlockKind.Rows, all, (IReadOnlyList<string>)["filters and projects rows"]),
         };
         var shuffled = stage.Shuffled();
-        return new ScanBlock(name, kind, sql, merge, columns, stage.Source() ?? shuffled[0].Read, stage.Inputs, [.. stage.Describe(), .. description])
+        var source = stage.Source() ?? shuffled[0].Read;
+        return new ScanBlock(name, kind, sql, merge, columns, source, stage.Inputs, [.. stage.Describe(), .. description])
         {
             MergeShrinks = kind != ScanBlockKind.Rows && exchange.Keys.Count == 0 && exchange.States?.Plan.MergeShrinks != false,
             CountsValues = exchange.States?.Plan.CountsValues == true,

@@ -33,7 +33,8 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
         var stubs = _relations.Select(relation => $"{SqlText.Name(relation.Key)} AS "
             + $"({SqlText.EmptySelect(relation.Value.DefaultIfEmpty(new ColumnSchema(SplitNames.None, "INTEGER")))})");
         var probe = $"{(_relations.Count == 0 ? "" : $"WITH {string.Join(", ", stubs)} ")}SELECT * FROM ({sql})";
-        return stages.Distributor.Compiler.TryDescribe(probe) is { } bound && bound.Zip(root.Columns).All(c => c.First.Type == c.Second.Type)
+        return stages.Distributor.Compiler.TryDescribe(probe) is { } bound
+            && bound.Zip(root.Columns).All(c => c.First.Type == c.Second.Type)
             ? sql : throw new CannotSplitException("one of its stages does not bind");
     }
 
@@ -43,7 +44,8 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
 
     /// <summary>The hash-partitioned outputs that it reads.</summary>
     public IReadOnlyList<ShuffledTable> Shuffled() => [.. _shuffled.GroupBy(read => read.Table.Names[0]).Select(reads =>
-        reads.ToList() is [var only] && IsRowWise(root, only.Node) ? only.Table with { Sliceable = only.Table.Names } : reads.First().Table)];
+        reads.ToList() is [var only] && IsRowWise(root, only.Node) ? only.Table with { Sliceable = only.Table.Names }
+            : reads.First().Table)];
 
     /// <summary>For people: tables, runtime filters and join keys.</summary>
     public IReadOnlyList<string> Describe()
@@ -52,7 +54,8 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
         var whole = _inputs.Where(Exchanges.Sizes.Tables.ContainsKey).ToList();
         var keys = root.OwnNodes().Where(node => node is InnerJoinNode or JoinNode or FilterNode).SelectMany(node => node.Expressions)
             .Where(condition => condition.Kind == SqlExpr.Equal && condition.Operands.All(operand => operand.Columns.Count > 0))
-            .Select(key => string.Join(" = ", key.Operands.Select(side => side.Print(column => column.QualifiedTitle)))).Distinct().ToList();
+            .Select(key => string.Join(" = ", key.Operands.Select(side => side.Print(column => column.QualifiedTitle)))).Distinct()
+                .ToList();
         var filters = _source is null ? [] : stages.Distributor.Filters.Of(_source).Where(filter => filter.FiltersRows || Prunes(filter));
         IEnumerable<string?> lines =
         [
@@ -71,7 +74,8 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
     private static bool IsRowWise(PlanNode node, ExchangeNode input) => ReferenceEquals(node, input) || node switch
     {
         FilterNode or ProjectNode or UnnestNode or ApplyNode or JoinNode { IsRowWiseOnLeft: true } => IsRowWise(node.Inputs[0], input),
-        AggregateNode { IsPartial: true } or DistinctNode { IsPartial: true } or SortNode { IsPartial: true } => IsRowWise(node.Inputs[0], input),
+        AggregateNode { IsPartial: true } or DistinctNode { IsPartial: true } or SortNode { IsPartial: true } =>
+            IsRowWise(node.Inputs[0], input),
         InnerJoinNode => node.Inputs.Any(relation => IsRowWise(relation, input)),
         _ => false,
     };
@@ -146,7 +150,8 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
         var nodes = exchange.Input.Descendants(node => node is ExchangeNode { Tasks: > 0 } ? [] : node.Inputs).ToList();
         var stored = nodes.OfType<ExchangeNode>().Where(input => input.Tasks > 0).ToList();
         if (tasks == 0 || (!Exchanges.Sizes.MayShuffle && stored.Count == 0)) return true;
-        if (nodes.Exists(node => node is AggregateNode or WindowNode or SortNode or DistinctNode { On: [_, ..] } or JoinNode { Method: JoinMethod.Asof }))
+        if (nodes.Exists(node =>
+            node is AggregateNode or WindowNode or SortNode or DistinctNode { On: [_, ..] } or JoinNode { Method: JoinMethod.Asof }))
             return false;
         var bytes = nodes.OfType<ScanNode>().Sum(Exchanges.Estimator.BytesRead) + stored.Sum(Exchanges.Estimator.MaxBytes);
         return (bytes - Exchanges.Estimator.Bytes(exchange)) * (tasks - 1) <= TableSizes.TaskOverheadBytes;

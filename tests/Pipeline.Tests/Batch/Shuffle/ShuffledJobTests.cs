@@ -84,7 +84,8 @@ public sealed class ShuffledJobTests : IDisposable
         }
 
         var (run, shape) = await _bed.RunStagesAsync(Spec(query, taskSize: "20KB"));
-        var plan = await _bed.Get<PartitionLayouts>().ApplyAsync(await _bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default), run, Enumerable.Range(0, shape.Stages.Count), default);
+        var plan = await _bed.Get<PartitionLayouts>().ApplyAsync(await _bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default), run,
+            Enumerable.Range(0, shape.Stages.Count), default);
 
         Assert.Equal(isSplit, plan.Stages.SelectMany(s => s.Shares ?? []).SelectMany(s => s).Any(s => s.Sliced is not null));
         AssertSame(query, await _bed.Activities.RunFinalTask(run, default));
@@ -127,7 +128,8 @@ public sealed class ShuffledJobTests : IDisposable
             await _bed.RunStageAsync(run, shape, stage);
         }
 
-        var plan = await _bed.Get<PartitionLayouts>().ApplyAsync(await _bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default), run, Enumerable.Range(0, shape.Stages.Count), default);
+        var plan = await _bed.Get<PartitionLayouts>().ApplyAsync(await _bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default), run,
+            Enumerable.Range(0, shape.Stages.Count), default);
 
         Assert.Equal(stays, plan.Stages.Any(s => s.Collectors > 0));
         AssertSame(query, await _bed.Activities.RunFinalTask(run, default));

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Pipeline.Batch;
 using Pipeline.Jobs;
 
@@ -13,6 +14,7 @@ public sealed class StageGraphTests : IDisposable
     private const int Files = 8;
 
     private static readonly string[] s_facts = ["shop", "web", "mail"];
+    private static readonly JsonSerializerOptions s_json = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
     private readonly BatchBed _bed = new();
     private readonly Dictionary<string, string> _tables = [];
@@ -43,16 +45,19 @@ public sealed class StageGraphTests : IDisposable
         select town, count(*) as n from s join w using (buyer) join m using (buyer) join buyers using (buyer) where a > b + c group by 1
         """)]
     [InlineData("""
-        with sold as (select 's' as way, buyer, max(cents) as m from shop group by 2 union all select 'w', buyer, max(cents) from web group by 2)
+        with sold as (select 's' as way, buyer, max(cents) as m from shop group by 2
+          union all select 'w', buyer, max(cents) from web group by 2)
         select a.buyer from sold a, sold b where a.buyer = b.buyer and a.way = 's' and b.way = 'w' and a.m > 20 * b.m
         """)]
     [InlineData("""
         select town, count(*) as n from buyers b where exists (from shop s where s.buyer = b.buyer and cents % 2 = 0)
-          and (exists (from web w where w.buyer = b.buyer and cents % 3 = 0) or exists (from mail m where m.buyer = b.buyer and cents % 5 = 0))
+          and (exists (from web w where w.buyer = b.buyer and cents % 3 = 0)
+            or exists (from mail m where m.buyer = b.buyer and cents % 5 = 0))
         group by 1
         """)]
     [InlineData("select buyer from buyers b where town < 50 and not exists (from web w where w.buyer = b.buyer and cents > buyer)")]
-    [InlineData("select buyer, day, max(cents) as m, grouping(buyer) as g from (from shop union all from mail) group by rollup (buyer, day)")]
+    [InlineData(
+        "select buyer, day, max(cents) as m, grouping(buyer) as g from (from shop union all from mail) group by rollup (buyer, day)")]
     [InlineData("select count(distinct buyer) as a, count(distinct cents) as b, max(day) as c from web")]
     [InlineData("select s.cents, w.day from shop s asof join web w on s.buyer = w.buyer and s.cents >= w.cents")]
     [InlineData("select cents from web where day < 50 union all select max(cents) from mail")]
@@ -123,7 +128,8 @@ public sealed class StageGraphTests : IDisposable
 
         var plan = await _bed.Get<BatchPlanner>().CheckAsync(JobSpec.Parse(Encoding.UTF8.GetBytes(text), null), default);
 
-        Assert.Contains(plan.Notes, note => note.StartsWith("Warning", StringComparison.Ordinal) && note.Contains(reason, StringComparison.Ordinal));
+        Assert.Contains(plan.Notes, note =>
+            note.StartsWith("Warning", StringComparison.Ordinal) && note.Contains(reason, StringComparison.Ordinal));
     }
 
     private void Add(string table, string file, string sql)
@@ -134,8 +140,7 @@ public sealed class StageGraphTests : IDisposable
     }
 
     private string Spec(string query, object? output = null) => JsonSerializer.Serialize(
-        new { kind = "batch", name = "n", tables = _tables, query, output, options = new { taskSize = TaskBytes } },
-        new JsonSerializerOptions { DefaultIgnoreCondition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingNull });
+        new { kind = "batch", name = "n", tables = _tables, query, output, options = new { taskSize = TaskBytes } }, s_json);
 
     private async Task AssertSameAsync(string query)
     {
@@ -143,6 +148,7 @@ public sealed class StageGraphTests : IDisposable
         var files = string.Join(", ", outcome.Files.Select(file => $"'{_bed.Folder[outcome.Container!, file]}'"));
         var expected = _bed.Duck.Rows($"SELECT r::VARCHAR FROM ({query}) r ORDER BY ALL").Select(row => row[0]).ToList();
         Assert.NotEmpty(expected);
-        Assert.Equal(expected, _bed.Duck.Rows($"SELECT r::VARCHAR FROM (FROM read_parquet([{files}])) r ORDER BY ALL").Select(row => row[0]));
+        Assert.Equal(expected,
+            _bed.Duck.Rows($"SELECT r::VARCHAR FROM (FROM read_parquet([{files}])) r ORDER BY ALL").Select(row => row[0]));
     }
 }

@@ -31,7 +31,8 @@ public sealed class LargeTablePropertyTests(ITestOutputHelper output)
         var files = tables.Write(session, folder.Path);
         foreach (var (query, tasks, values) in cases)
         {
-            var sizes = new TableSizes(tables.Schemas.Zip(tasks).ToDictionary(t => t.First.Name, t => Size(t.First, t.Second, values)), false)
+            var sizes = new TableSizes(tables.Schemas.Zip(tasks).ToDictionary(t => t.First.Name, t => Size(t.First, t.Second, values)),
+                false)
             {
                 OneTaskBytes = TaskBytes,
             };
@@ -55,7 +56,8 @@ public sealed class LargeTablePropertyTests(ITestOutputHelper output)
             return;
         }
 
-        var stages = split.Blocks.Select(block => block.Inputs).Concat(split.Derived.Select(table => table.Inputs)).Append(split.FinalInputs);
+        var stages = split.Blocks.Select(block => block.Inputs).Concat(split.Derived.Select(table => table.Inputs))
+            .Append(split.FinalInputs);
         Assert.All(stages, inputs => Assert.True(inputs.Sum(input => sizes.Of(input).Bytes) <= 3 * TaskBytes));
         RowSets.AssertSame(await runner.AloneAsync(plan), await runner.SplitAsync(plan, "", [], () => 2), query.InOrder);
         _seen.UnionWith(query.Features);

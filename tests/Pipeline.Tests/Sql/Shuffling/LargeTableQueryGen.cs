@@ -2,7 +2,9 @@ using CsCheck;
 
 namespace Pipeline.Tests.Sql.Shuffling;
 
-/// <summary>Random queries that nest operators over the three tables of <see cref="ShuffleTables"/>. Every one can be partitioned.</summary>
+/// <summary>
+/// Random queries that nest operators over the three tables of <see cref="ShuffleTables"/>. Every one can be partitioned.
+/// </summary>
 internal static class LargeTableQueryGen
 {
     private const int Depth = 2;
@@ -12,7 +14,8 @@ internal static class LargeTableQueryGen
     private static Gen<string> Key { get; } = Gen.OneOf("k", "k", "i", "s", "n");
 
     private static Gen<string> Condition { get; } = Gen.OneOf(
-        "@.k = 1", "@.s = 'a'", "@.n % 3 <> 0", "@.i > 2", "@.k IS NULL", "@.n BETWEEN 3 AND 20", "(@.k = 2 OR @.s IS NULL)", "@.i IN (1, 2)");
+        "@.k = 1", "@.s = 'a'", "@.n % 3 <> 0", "@.i > 2", "@.k IS NULL", "@.n BETWEEN 3 AND 20",
+        "(@.k = 2 OR @.s IS NULL)", "@.i IN (1, 2)");
 
     /// <summary>Whole queries.</summary>
     public static Gen<GeneratedQuery> Query { get; } =
@@ -68,7 +71,8 @@ internal static class LargeTableQueryGen
                 + $" OR EXISTS (FROM c r WHERE l.{other} = r.{other} AND r.n < 3)"),
             ("in", $"SELECT * FROM {left} l WHERE l.{key} IN (SELECT r.{key} FROM {right} r WHERE {ofRight})"),
             ("in of rows", $"SELECT * FROM {left} l WHERE (l.k, l.s) IN (SELECT r.k, r.s FROM {right} r)"),
-            ("in as a value", $"SELECT n, (l.{key} NOT IN (SELECT r.{key} FROM {right} r WHERE {ofRight}))::INTEGER AS k, i, s FROM {left} l"),
+            ("in as a value",
+                $"SELECT n, (l.{key} NOT IN (SELECT r.{key} FROM {right} r WHERE {ofRight}))::INTEGER AS k, i, s FROM {left} l"),
             ("correlated aggregate", $"SELECT n, k, (SELECT count(*) FROM {right} r WHERE {on} AND r.n <> l.n) AS i, s FROM {left} l"),
             ("scalar subquery", $"SELECT * FROM {left} l WHERE l.n > (SELECT min(r.n) FROM {right} r WHERE {ofRight})"),
             ("aggregated ctes", $"WITH l AS (SELECT k, sum(n)::BIGINT AS n FROM {left} x GROUP BY k),"
@@ -79,9 +83,11 @@ internal static class LargeTableQueryGen
             ("union", $"FROM {left} x UNION SELECT 1, k, NULL, s FROM {right} x"),
             ("except", $"FROM {left} x EXCEPT ALL FROM {right} x"),
             ("rollup", $"SELECT count(*) AS n, k, grouping(k, s) + median(i)::BIGINT AS i, s FROM {left} x GROUP BY ROLLUP (k, s)"),
-            ("distinct aggregates", $"SELECT count(DISTINCT n) AS n, k, count(DISTINCT i) FILTER ({ofLeft}) AS i, max(s) AS s FROM {left} l GROUP BY k"),
+            ("distinct aggregates",
+                $"SELECT count(DISTINCT n) AS n, k, count(DISTINCT i) FILTER ({ofLeft}) AS i, max(s) AS s FROM {left} l GROUP BY k"),
             ("distinct totals", $"SELECT count(DISTINCT s) AS n, min(k) AS k, sum(DISTINCT i)::BIGINT AS i, 'a' AS s FROM {left} l"),
-            ("windows on two keys", $"SELECT count(*) OVER (PARTITION BY {key}) AS n, k, max(i) OVER (PARTITION BY {other}) AS i, s FROM {left} x"),
+            ("windows on two keys",
+                $"SELECT count(*) OVER (PARTITION BY {key}) AS n, k, max(i) OVER (PARTITION BY {other}) AS i, s FROM {left} x"),
             ("top rows", $"FROM {left} x ORDER BY ALL LIMIT 5"),
         ];
     }

@@ -45,7 +45,8 @@ public sealed class ShufflePropertyTests(ITestOutputHelper output)
             reads => Task.FromResult(new TableSizes(reads.ToDictionary(r => r.Table, _ => new TableSize(1_000, 100, new Dictionary<string, long>())), FitOneTask: false)));
         var expected = await runner.AloneAsync(plan);
         var isShuffled = plan.Split?.Blocks.Any(b => b.Shuffled.Count > 0) == true;
-        var isDealtAgain = plan.Split?.Blocks.Any(b => b.Shuffled.Any(s => plan.Split.Blocks.Any(o => o.Name == s.Read.Table && o.Shuffled.Count > 0))) == true;
+        var isDealtAgain = plan.Split?.Blocks.Any(b =>
+            b.Shuffled.Any(s => plan.Split.Blocks.Any(o => o.Name == s.Read.Table && o.Shuffled.Count > 0))) == true;
         foreach (var feature in query.Features.Concat(isDealtAgain ? ["joined rows dealt out again"] : Array.Empty<string>()))
             (isShuffled ? _shuffled : _others)[feature] = (isShuffled ? _shuffled : _others).GetValueOrDefault(feature) + 1;
         if (!isShuffled)
