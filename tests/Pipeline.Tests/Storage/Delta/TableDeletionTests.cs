@@ -41,14 +41,32 @@ public sealed class TableDeletionTests : IDisposable
         for (var pausedAt = 1; ; pausedAt++)
         {
             await ChangeAsync(_bed, 4);
-            var step = 0;
+            var (step, isPaused) = (0, false);
             using var other = new DatasetBed(_time, _bed.Folder);
+            // Deletes run in parallel. One that was sent before the pause ends before it or times out: none takes minutes.
+            using var inFlight = new SemaphoreSlim(1);
+            _bed.Store.Before = async call =>
+            {
+                if (call.Operation != StoreOperation.Delete) return;
+                var (sent, wasPaused) = (_time.GetUtcNow(), Volatile.Read(ref isPaused));
+                await inFlight.WaitAsync();
+                if ((sent, wasPaused) == (_time.GetUtcNow(), false)) return;
+                inFlight.Release();
+                throw new StorageException("The request timed out.") { MayHeal = true };
+            };
             _bed.Store.After = async call =>
             {
-                if (call.Operation != StoreOperation.Delete || Interlocked.Increment(ref step) != pausedAt) return;
-                _time.Advance(TimeSpan.FromMinutes(2));
-                // So many that the next dataset has all numbers of the deleted one.
-                await ChangeAsync(other, 8);
+                if (call.Operation != StoreOperation.Delete) return;
+                if (++step == pausedAt)
+                {
+                    Volatile.Write(ref isPaused, true);
+                    _time.Advance(TimeSpan.FromMinutes(2));
+                    // So many that the next dataset has all numbers of the deleted one.
+                    await ChangeAsync(other, 8);
+                    Volatile.Write(ref isPaused, false);
+                }
+
+                inFlight.Release();
             };
 
             try
@@ -60,7 +78,7 @@ public sealed class TableDeletionTests : IDisposable
                 // It says that it was too slow.
             }
 
-            _bed.Store.After = _ => Task.CompletedTask;
+            _bed.Store.Before = _bed.Store.After = _ => Task.CompletedTask;
             if (step < pausedAt) break;
             Assert.Equal(7, (await other.Listing.Log.FindAsync("d", default))?.Version);
             Assert.Equal([0, 1, 2, 3, 4, 5, 6, 7], (await other.Listing.Log.ListAsync("d", default)).Select(f => f.File.Version));
