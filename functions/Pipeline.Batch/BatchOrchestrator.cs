@@ -37,7 +37,7 @@ public static class BatchOrchestrator
             throw progress.Fail(refused);
 
         progress.Planned(shape);
-        var stages = new StageScheduler(context, new JobRun(job.Id, run), shape, progress);
+        var stages = new StageGraphOrchestrator(context, new JobRun(job.Id, run), shape, progress);
         try
         {
             await stages.RunAsync();

@@ -6,7 +6,7 @@ namespace Pipeline.Batch;
 /// <summary>
 /// Runs the stages of a job in its orchestration, each as soon as those that it reads have ended. All share the job's task slots.
 /// </summary>
-internal sealed class StageScheduler(TaskOrchestrationContext context, JobRun run, BatchShape shape, BatchProgress progress)
+internal sealed class StageGraphOrchestrator(TaskOrchestrationContext context, JobRun run, BatchShape shape, BatchProgress progress)
 {
     private readonly Queue<(int Slots, TaskCompletionSource Granted)> _waiting = [];
     private int _free = shape.ParallelTasks;

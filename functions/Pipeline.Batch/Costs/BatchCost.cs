@@ -29,7 +29,7 @@ internal static class BatchCost
         var layouts = plan.Stages.Count(s => s.Shape.Reduces);
         // Plan, layouts, tasks and final task, each with a turn of its orchestration.
         var activities = levels.Sum(l => (long)l) + layouts + 2;
-        var bytes = plan.Stages.Index().Sum(s => BytesRead(plan, s.Item, s.Index)) + plan.FilesOf(plan.FinalInputs).Sum(f => f.Bytes);
+        var bytes = BytesRead(plan) + plan.FilesOf(plan.FinalInputs).Sum(f => f.Bytes);
         var seconds = Math.Max(activities * ShortestSeconds, bytes / BytesPerSecond);
         var gigabyteSeconds = seconds * InstanceGigabytes;
         var hub = activities * HubOperationsPerActivity;
@@ -95,9 +95,19 @@ internal static class BatchCost
         return (reads, writes);
     }
 
-    private static long BytesRead(BatchPlan plan, BatchStage stage, int index) =>
-        stage.Tasks.Sum(t => t.Bytes) + (stage.TaskCount * plan.FilesOf(stage.Inputs).Sum(f => f.Bytes))
-        + (stage.Sorts ? BytesRead(plan, plan.Stages[index - 1], index - 1) : stage.Scan is { Shuffled.Count: > 0 } ? plan.ShufflesFor(index).Sum(s => BytesRead(plan, plan.Stages[s.Stage], s.Stage)) : 0);
+    // A stage that reads the partitions of another is taken to read as much as that one did, but no more than all scans together.
+    private static long BytesRead(BatchPlan plan)
+    {
+        var own = plan.Stages.Select(s => s.Tasks.Sum(t => t.Bytes) + (s.TaskCount * plan.FilesOf(s.Inputs).Sum(f => f.Bytes))).ToList();
+        var read = new List<long>();
+        foreach (var (index, stage) in plan.Stages.Index())
+        {
+            var shuffled = stage.Sorts ? read[^1] : stage.Scan is null ? 0 : plan.ShufflesFor(index).Sum(s => read[s.Stage]);
+            read.Add(own[index] + Math.Min(shuffled, own.Sum()));
+        }
+
+        return read.Sum();
+    }
 
     // Each file is looked up, and then read in ranges.
     private static long Fetches(IEnumerable<BatchFile> files) => files.Sum(f => 2 + (f.Bytes / BytesPerRead));

@@ -122,7 +122,7 @@ internal sealed class SqlParser(DuckDbSession session)
         ["type"] = "SELECT_NODE",
         ["modifiers"] = new JsonArray(),
         ["cte_map"] = new JsonObject { ["map"] = new JsonArray() },
-        ["select_list"] = new JsonArray(expression.Copy().WithAlias("")),
+        ["select_list"] = new JsonArray(expression.WithoutLocations().WithAlias("")),
         ["from_table"] = new JsonObject { ["type"] = "EMPTY" },
         ["aggregate_handling"] = "STANDARD_HANDLING",
     })["SELECT ".Length..];
@@ -146,7 +146,8 @@ internal sealed class SqlParser(DuckDbSession session)
     private static string PrintCall(JsonObject node) => "json_deserialize_sql("
         + SqlText.Literal($$"""{"error":false,"statements":[{"node":{{node.ToJsonString(WriteOptions)}},"named_param_map":[]}]}""") + ")";
 
-    private string Ask(string sql) => (Known(sql) ?? Remember(sql, session.Read(sql, Texts)))[0];
+    private string Ask(string sql) =>
+        PlanColumn.WithLocalNames(sql, local => (Known(local) ?? Remember(local, session.Read(local, Texts)))[0]);
 
     private async Task<IReadOnlyList<string>> AskAsync(string sql, CancellationToken cancellationToken) =>
         Known(sql) ?? Remember(sql, await session.RunAsync(sql, Texts, cancellationToken));

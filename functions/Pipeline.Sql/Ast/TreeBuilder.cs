@@ -47,6 +47,14 @@ internal static class TreeBuilder
     public static JsonObject Without(this JsonObject node, params string[] properties) =>
         new(node.Where(p => !properties.Contains(p.Key)).Select(p => KeyValuePair.Create(p.Key, p.Value?.DeepClone())));
 
+    /// <summary>A copy that does not say where its parts stand in the text.</summary>
+    public static JsonObject WithoutLocations(this JsonObject node)
+    {
+        var copy = node.Copy();
+        foreach (var part in copy.Everything().ToList()) part.Remove("query_location");
+        return copy;
+    }
+
     /// <summary>The same expression under another name.</summary>
     public static JsonObject WithAlias(this JsonObject expression, string alias)
     {

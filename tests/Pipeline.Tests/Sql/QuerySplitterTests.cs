@@ -144,6 +144,9 @@ public sealed class QuerySplitterTests(QuerySplitterTests.Data data, ITestOutput
     [InlineData("select k, n from (select k from big where i = 3) positional join (select id as n from small)")]
     [InlineData("select distinct s from big order by s collate nocase desc, 1")]
     [InlineData("select k + 1, count(*) from big group by k + 1 having k + 1 > 2 order by k + 1")]
+    [InlineData("select k from big, (select max(name) from small where id = k), (select sum(i) from big)")]
+    [InlineData("select count(*) from small where exists (from big where i > 3) and not exists (from big where i > 99)")]
+    [InlineData("select count(*) from (from big limit 5), (from big where k = 1)")]
     // Functions that guards of ours stand before, and DuckDB's macros that raise an error.
     [InlineData("select lpad(k::varchar, 3, '0') as padded, list_resize([k], 2) as pair, count(*) from big group by all")]
     [InlineData("select k, json_group_object(s, i) from big where s <> '' group by k")]

@@ -12,7 +12,7 @@ internal sealed class FromBinder(PlanBuilder builder)
     public (PlanNode Plan, NameScope Scope) Bind(JsonObject from, NameScope? outer)
     {
         if (from.Type() == "JOIN") return BindJoin(from, outer);
-        if (from.Type() == "EMPTY") return (new OpaqueNode(new SqlExpr("SELECT 1", []), [], []), new NameScope([], [], outer));
+        if (from.Type() == "EMPTY") return (OpaqueNode.OneRow, new NameScope([], [], outer));
         var (query, name) = from.Type() switch
         {
             "BASE_TABLE" => (builder.BindTable(from.Text("table_name")), from.Text("table_name")),
@@ -42,6 +42,7 @@ internal sealed class FromBinder(PlanBuilder builder)
     {
         var (plan, scope) = Bind(from.Object("source")!, outer);
         var pivot = from.Without("source");
+        if (pivot.Everything().Any(node => node.IsQuery())) throw PlanBuilder.Unsupported("a subquery in PIVOT");
         pivot["source"] = Compiler.ParseQuery($"FROM {SplitNames.Input(0)}")["from_table"]!.DeepClone();
         var source = plan.Select([.. scope.Visible.Select(column => column.Column)]);
         return builder.BindOpaque(SelectAll(pivot), [new BoundQuery(source, [.. scope.Visible.Select(column => column.Name)])]);

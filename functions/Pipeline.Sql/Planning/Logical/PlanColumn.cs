@@ -41,5 +41,15 @@ internal sealed class PlanColumn(int id, string title, string type)
             : names[match.Value] = $"{SplitNames.Prefix}v{SqlText.Number(names.Count)}");
     }
 
+    /// <summary>Transforms a text with its columns numbered from 0, so that a cache serves all texts that differ only in those.</summary>
+    public static string WithLocalNames(string text, Func<string, string> transform)
+    {
+        var local = new Dictionary<string, string>(StringComparer.Ordinal);
+        var result = transform(Pattern.Replace(text, match => local.TryGetValue(match.Value, out var name) ? name
+            : local[match.Value] = s_prefix + SqlText.Number(local.Count)));
+        var own = local.ToDictionary(name => name.Value, name => name.Key, StringComparer.Ordinal);
+        return Pattern.Replace(result, match => own[match.Value]);
+    }
+
     public override string ToString() => Name;
 }

@@ -33,6 +33,9 @@ internal sealed record SharedNode(SharedPlan Plan, IReadOnlyList<(PlanColumn Col
 internal sealed record OpaqueNode(
     SqlExpr Query, IReadOnlyList<PlanColumn> Output, IReadOnlyList<(PlanNode Plan, IReadOnlyList<string> Names)> Sources) : PlanNode
 {
+    /// <summary>One row without columns.</summary>
+    public static OpaqueNode OneRow => new(new SqlExpr("SELECT 1", []), [], []);
+
     public override IReadOnlyList<PlanColumn> Columns => Output;
 
     public override IReadOnlyList<PlanNode> Inputs => [.. Sources.Select(source => source.Plan)];

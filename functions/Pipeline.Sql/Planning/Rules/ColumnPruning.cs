@@ -33,6 +33,8 @@ internal sealed class ColumnPruning
             ScanNode scan => scan with { Read = [.. scan.Read.Intersect(needed.Concat(scan.Conditions.SelectMany(c => c.Columns)))] },
             SharedNode shared => Record(shared with { Read = [.. shared.Read.Where(read => needed.Contains(read.Column))] }),
             ProjectNode project => PruneInputs(project with { Items = Needed(project.Items) }, []),
+            // If nothing is asked of its one row, that does not depend on the input.
+            AggregateNode { Sets: [[]] } total when Needed(total.Calls) is [] => OpaqueNode.OneRow,
             AggregateNode aggregate => PruneInputs(aggregate with { Calls = Needed(aggregate.Calls) }, []),
             WindowNode window => Needed(window.Calls) is { Count: > 0 } calls ? PruneInputs(window with { Calls = calls }, needed)
                 : Prune(window.Input, needed),

@@ -71,9 +71,8 @@ internal sealed class SqlWriter(Func<PlanNode, string> leaf)
 
     private string Write(AggregateNode node, IReadOnlyList<string> names)
     {
-        var items = node.Expressions.Zip(names, (value, name) => $"{value} AS {name}").DefaultIfEmpty($"count(*) AS {SplitNames.None}");
-        var grouped = node.Sets is [[]] && node.Calls.Count == 0 ? " GROUP BY ()" : GroupBy(node.Sets, i => SqlText.Number(i + 1));
-        return $"SELECT {List(items)} FROM {From(node.Input)}{grouped}";
+        var items = node.Expressions.Zip(names, (value, name) => $"{value} AS {name}");
+        return $"SELECT {List(items)} FROM {From(node.Input)}{GroupBy(node.Sets, i => SqlText.Number(i + 1))}";
     }
 
     private string Write(JoinNode join)

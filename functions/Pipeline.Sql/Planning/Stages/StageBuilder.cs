@@ -87,7 +87,7 @@ internal sealed class StageBuilder(Distributor distributor)
         var stored = exchange.Columns.Zip(names).ToDictionary();
         var hash = exchange.Keys.Count == 0 ? null
             : $"hash({string.Join(", ", exchange.Keys.Select(key => key.Sql.Print(c => stored[c])))})";
-        var identity = $"{hash} {string.Join(' ', stage.RuntimeFilters)} {sql}";
+        var identity = $"{exchange.Tasks > 0} {hash} {string.Join(' ', stage.RuntimeFilters)} {sql}";
         if (!isResult && _bySql.TryGetValue(identity, out var same)) return same;
 
         if (_blocks.Count + _derived.Count == MaxStages) throw CannotSplitException.TooComplex();

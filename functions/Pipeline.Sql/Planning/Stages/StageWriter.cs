@@ -149,10 +149,11 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
         if (exchange is not { Tasks: 0, Keys: [], IsShared: false } || stages.IsBuilt(exchange)) return false;
         var nodes = exchange.Input.Descendants(node => node is ExchangeNode { Tasks: > 0 } ? [] : node.Inputs).ToList();
         var stored = nodes.OfType<ExchangeNode>().Where(input => input.Tasks > 0).ToList();
-        if (tasks == 0 || (!Exchanges.Sizes.MayShuffle && stored.Count == 0)) return true;
-        if (nodes.Exists(node =>
-            node is AggregateNode or WindowNode or SortNode or DistinctNode { On: [_, ..] } or JoinNode { Method: JoinMethod.Asof }))
+        if (!Exchanges.Sizes.MayShuffle && (tasks == 0 || stored.Count == 0)) return true;
+        // These may pick other rows each time, and another stage may read the same exchange.
+        if (nodes.Exists(node => node is WindowNode or SortNode or DistinctNode { On: [_, ..] } or JoinNode { Method: JoinMethod.Asof }))
             return false;
+        if (tasks == 0 || nodes.Exists(node => node is AggregateNode)) return tasks == 0;
         var bytes = nodes.OfType<ScanNode>().Sum(Exchanges.Estimator.BytesRead) + stored.Sum(Exchanges.Estimator.MaxBytes);
         return (bytes - Exchanges.Estimator.Bytes(exchange)) * (tasks - 1) <= TableSizes.TaskOverheadBytes;
     }
