@@ -55,7 +55,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         {
             notes.Add($"The query runs as one task: {query.Reason}");
         }
-        else if (spec.Options.ShufflePartitions is null && stages.All(s => s.TaskCount <= 1) && stages.Sum(s => s.Tasks.Sum(t => t.Bytes)) < TaskPacking.SmallestShare)
+        else if (spec.Options.ShufflePartitions is null && stages.All(s => s.TaskCount <= 1)
+            && await BytesAsync(tables, query.Reads, cancellationToken) < TaskPacking.SmallestShare)
         {
             notes.Add($"The query can be split, but reads less than {ByteSize.Format(TaskPacking.SmallestShare)}: one task is faster.");
             (split, stages) = (null, []);
@@ -96,6 +97,14 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             Threads = stages.Count == 0 && tables.Any(t => t.IsLocal) ? Shares(spec, tables).ParallelTasks : 1,
             OutputRead = OutputRead.Of(spec, tables, query.Reads),
         };
+    }
+
+    private static async Task<long> BytesAsync(IReadOnlyList<OpenTable> tables, IReadOnlyList<TableRead> reads, CancellationToken ct)
+    {
+        var bytes = 0L;
+        foreach (var read in reads)
+            bytes += (await tables.First(table => Same(table.Schema.Name, read.Table)).PruneAsync(read, ct)).Sum(file => file.Bytes);
+        return bytes;
     }
 
     // On one machine, tasks beyond its processors take time without saving any.

@@ -63,7 +63,8 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
         {
             TotalRows = tasks.Sum(task => task.Rows),
             // Without a dictionary, a column has too many distinct values for one, or its writer makes none.
-            Plain = columns.Where(name => chunks[name].Any(chunk => !chunk.HasDictionary)).ToHashSet(StringComparer.OrdinalIgnoreCase),
+            Plain = bytes.Where(column => 2 * chunks[column.Key].Where(c => !c.HasDictionary).Sum(c => c.CompressedBytes) > column.Value)
+                .Select(column => column.Key).ToHashSet(StringComparer.OrdinalIgnoreCase),
             Ranges = bounds.Where(column => !column.Type.StartsWith("TIMESTAMP", StringComparison.Ordinal))
                 .Select(column => (column.Name, column.Groups.Max(g => g.Max) - column.Groups.Min(g => g.Min) + 1))
                 .Concat(partitions.Select(column => (column.Name, (double)column.Values))).ToDictionary(),

@@ -28,12 +28,12 @@ public sealed class CancelCrashTests : IDisposable
                 await first.HearBeginAsync(nameof(BatchActivities.RunStageTask), limit.Token);
             }
 
+            await Fixtures.RunningApp.UntilAsync(FilesAsync, files => files.Count > 0);
             using var answer = await http.DeleteAsync(BatchClient.Address("api/jobs/doomed"), limit.Token);
             Assert.Equal(HttpStatusCode.Accepted, answer.StatusCode);
             await first.Process.KillAsync();
         }
 
-        Assert.NotEmpty(await FilesAsync());
         await using var second = ServedHost.Start(root, store);
         using var again = await second.ConnectAsync(root, limit.Token);
         Assert.Equal(JobStatus.Canceled, (await again.FindAsync("doomed", limit.Token))!.Status);

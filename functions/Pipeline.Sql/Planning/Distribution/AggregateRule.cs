@@ -23,8 +23,12 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
         List<AggregateCall> parsed = [.. compiler.Parse(calls.Select(call => call.Value.Text)).Select(tree => new AggregateCall(tree))];
         var plan = new AggregatePlan(compiler, parsed, [.. calls.Select(call => call.Column.Type)], allowsFinerGroups: true);
         var partials = Partial(input, aggregate.Groups, [[.. Enumerable.Range(0, aggregate.Groups.Count)]], [], plan);
-        var bytes = SizeOf(partials, plan, input, parsed.Exists(call => call.IsDistinct) && plan.Keys.Count == 0);
-        if (!exchanges.FitsOneTask(bytes))
+        var partialKeys = partials.Plan.Columns.Take(aggregate.Groups.Count + plan.Keys.Count);
+        var shrinks = plan.MergeShrinks && (plan.Keys.Count > 0 || !parsed.Exists(call => call.IsDistinct));
+        var bytes = shrinks ? MergedBytes(partials, input) : exchanges.Estimator.MaxBytes(input.Plan);
+        // A handful of groups cannot be spread over tasks.
+        var isTiny = !exchanges.Sizes.AlwaysShuffled && shrinks && exchanges.Estimator.Distinct(partialKeys) <= MergedPartials;
+        if (!isTiny && !exchanges.FitsOneTask(bytes))
         {
             if (hasFewGroups && aggregate.Sets.Count == 1 && parsed.Exists(IsSimpleDistinct) && calls.Count == aggregate.Calls.Count)
                 return PlaceDistinctValues(aggregate, parsed, input);
@@ -41,10 +45,8 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
     private static bool IsSimpleDistinct(AggregateCall call) =>
         call is { IsDistinct: true, Arguments: [_], Orders: [] } && SimpleAggregates.IsInsensitiveToOrder(call);
 
-    private double SizeOf(Placement partials, AggregatePlan plan, Placement input, bool collectsDistinctValues) =>
-        !plan.MergeShrinks || collectsDistinctValues ? exchanges.Estimator.MaxBytes(input.Plan)
-            : exchanges.Estimator.MaxBytes(partials.Plan) * Math.Clamp(
-                exchanges.Estimator.Rows(input.Plan) / exchanges.Estimator.Rows(partials.Plan), 1, Math.Min(input.Tasks, MergedPartials));
+    private double MergedBytes(Placement partials, Placement input) => exchanges.Estimator.MaxBytes(partials.Plan) * Math.Clamp(
+        exchanges.Estimator.Rows(input.Plan) / exchanges.Estimator.Rows(partials.Plan), 1, Math.Min(input.Tasks, MergedPartials));
 
     // Each task emits a state for every group of every set, and says which set that is. All groups can then be hash-partitioned.
     private Placement PlaceGroupingSets(AggregateNode aggregate, AggregatePlan plan, Placement input)
