@@ -19,8 +19,7 @@ internal sealed class JoinRule(Distributor distributor)
                 .MinBy(candidate => Exchanges.Estimator.Bytes(candidate.Node));
             waiting.RemoveAll(node.Conditions.Contains);
             inputs.RemoveAll(input => ReferenceEquals(input, left) || ReferenceEquals(input, right));
-            inputs.Add(Place(left, right, JoinKind.Inner, JoinMethod.Regular, node.Conditions,
-                (l, r) => InnerJoinNode.Of([l, r], node.Conditions) with { Output = node.Output }));
+            inputs.Add(Place(left, right, JoinKind.Inner, JoinMethod.Regular, node.Conditions, (l, r) => Flatten(l, r, node)));
         }
 
         return inputs[0];
@@ -57,6 +56,15 @@ internal sealed class JoinRule(Distributor distributor)
         return chosen.Distinct().Select(pair => (inputs[pair.Item1], inputs[pair.Item2]));
 
         List<int> InputsOf(SqlExpr condition) => [.. condition.Columns.Select(column => owners[column]).Distinct().Order()];
+    }
+
+    // DuckDB orders the joins of one FROM clause again in each task. In a cycle it may take a shortcut over a key with few values, as it
+    // knows nothing of the files of earlier stages: a join that closes one keeps its two sides.
+    private static InnerJoinNode Flatten(PlanNode left, PlanNode right, InnerJoinNode join)
+    {
+        var flat = InnerJoinNode.Of([left, right], join.Conditions) with { Output = join.Output };
+        var keys = join.Conditions.Where(condition => condition.Kind == SqlExpr.Equal).SelectMany(key => key.Columns).ToHashSet();
+        return flat.Relations.Count(relation => keys.Overlaps(relation.Columns)) > 2 ? join with { Relations = [left, right] } : flat;
     }
 
     private static InnerJoinNode Joined(Placement left, Placement right, List<SqlExpr> waiting, IReadOnlyList<PlanColumn> output)

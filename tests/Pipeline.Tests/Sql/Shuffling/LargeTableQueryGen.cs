@@ -57,6 +57,7 @@ internal static class LargeTableQueryGen
         return
         [
             ("inner join", $"{Mixed} FROM {left} l, {right} r WHERE {on} AND {ofRight}"),
+            ("cyclic join", $"{Mixed} FROM {left} l, {right} r, c WHERE {on} AND l.n = c.n AND r.{other} = c.{other}"),
             ("left join", $"{Mixed} FROM {left} l LEFT JOIN {right} r ON {on} AND {ofRight}"),
             ("filtered left join", $"{Mixed} FROM {left} l LEFT JOIN {right} r ON {on} WHERE {ofRight}"),
             ("full join", $"{Mixed} FROM {left} l FULL JOIN {right} r ON {on} AND l.{other} = r.{other}"),
