@@ -76,7 +76,7 @@ public sealed class ReleaseTotals
         }
         var query = await _approvals.ReadAsync(spec, release.Dataset, cancellationToken);
         var id = string.Create(CultureInfo.InvariantCulture, $"release-{release.Name}-{release.Revision}-{turn.Number}");
-        if (await ExactAsync(jobs, release, query, spec, id, cancellationToken) is not { } exact)
+        if (await ExactAsync(jobs, release, turn, query, spec, id, cancellationToken) is not { } exact)
             return await _releases.FindAnswerAsync(release, turn, cancellationToken);
         var noise = new ReleaseNoise(query, spec, _noise);
         var answer = await _releases.KeepAnswerAsync(
@@ -87,18 +87,22 @@ public sealed class ReleaseTotals
         return answer;
     }
 
-    // The exact totals; null while they are being found.
-    private async Task<IReadOnlyList<ExactTotals>?> ExactAsync(HubJobs jobs, Release release, MemberQuery query, ReleaseSpec spec, string id, CancellationToken cancellationToken)
+    // The exact totals; null while they are being found, or if a concurrent request has stored the answer and deleted the job.
+    private async Task<IReadOnlyList<ExactTotals>?> ExactAsync(
+        HubJobs jobs, Release release, ReleaseTurn turn, MemberQuery query, ReleaseSpec spec, string id,
+        CancellationToken cancellationToken)
     {
         if (await jobs.FindAsync(id, cancellationToken) is not { } job)
         {
-            await jobs.StartAsync(id, ReleaseApprovals.BatchSpec(release.Name, id, query, spec), cancellationToken);
+            if (!await IsAnsweredAsync())
+                await jobs.StartAsync(id, ReleaseApprovals.BatchSpec(release.Name, id, query, spec), cancellationToken);
             return null;
         }
         switch (job.Status)
         {
             case JobStatus.Completed:
-                var result = await _results.ReadAsync(job.Output!, MostGroups + 1, cancellationToken);
+                if (await ResultAsync(job.Output!) is not { } result)
+                    return null;
                 return result.RowCount <= MostGroups ? [.. result.Rows.Select(row => Read(row, query.Groups.Count()))]
                     : throw new ConflictException($"Release '{release.Name}' has more than {MostGroups:N0} groups. Its operator can approve a query with coarser grouping.");
             case JobStatus.Failed or JobStatus.Canceled:
@@ -111,6 +115,22 @@ public sealed class ReleaseTotals
                 throw new ConflictException($"Cannot compute the totals of '{release.Name}'. Operators in region {_region.Name} can see why in job {id}. It is retried after a minute.");
             default:
                 return null;
+        }
+
+        async Task<bool> IsAnsweredAsync() => await _releases.FindAnswerAsync(release, turn, cancellationToken) is not null;
+
+        async Task<JobResult?> ResultAsync(JobOutput output)
+        {
+            try
+            {
+                return await _results.ReadAsync(output, MostGroups + 1, cancellationToken);
+            }
+            catch (Exception e) when (e is StorageException or SqlExecutionException or IOException)
+            {
+                if (await IsAnsweredAsync())
+                    return null;
+                throw;
+            }
         }
     }
 
