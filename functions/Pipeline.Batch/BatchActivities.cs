@@ -66,7 +66,8 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
         await runner.RemoveRemainsAsync(await plans.ReadAsync<BatchPlan>(run, cancellationToken), run, cancellationToken);
 
     private Task<TaskReport> GuardAsync(BatchTaskRef task, Func<BatchPlan, BatchTaskRef, CancellationToken, Task<TaskReport>> work, CancellationToken cancellationToken) =>
-        GuardAsync(new JobRun(task.JobId, task.Run), plan => plan.AncestorsOf(task.Stage).Append(task.Stage), (plan, token) =>
+        GuardAsync(new JobRun(task.JobId, task.Run), plan =>
+            task.Stage == plan.Stages.Count ? [] : plan.AncestorsOf(task.Stage).Append(task.Stage), (plan, token) =>
         {
             var (container, path) = plan.OutputOf(task);
             return OvertakenTask.RunAsync(t => work(plan, task, t), async t => await store.FindAsync(container, path, t) is not null, time, token);

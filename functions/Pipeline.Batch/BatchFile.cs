@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Storage;
 
 namespace Pipeline.Batch;
@@ -19,4 +20,14 @@ public sealed record BatchFile(
 {
     /// <summary>The rows of the file that are deleted; null for none.</summary>
     public DeletionVector? Deletes { get; init; }
+
+    /// <summary>Its number in the snapshot, if metadata columns are read; otherwise null.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Number { get; init; }
+
+    /// <summary>Whether the source files of its rows are read, and listed beside it.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool HasParts { get; init; }
 }

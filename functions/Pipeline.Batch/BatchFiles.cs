@@ -24,5 +24,15 @@ internal static class BatchFiles
     public static string Part(JobRun run, int index) => $"{Parts(run)}part-{index:D5}.parquet";
 
     /// <summary>A file that a job writes to a dataset (see <see cref="Storage.DatasetFolders.IsTableFile"/>).</summary>
-    public static string Published(BatchOutputSpec output, JobRun run, int index, string folder = "") => $"{output.Dataset}/{folder}{run.JobId}~{run.Run}-{index:D5}.parquet";
+    public static string Published(BatchOutputSpec output, JobRun run, int index, string folder = "") =>
+        $"{output.Dataset}/{folder}{Name(run, index)}";
+
+    /// <summary>The name of such a file, without its folders.</summary>
+    public static string Name(JobRun run, long index) => $"{run.JobId}~{run.Run}-{index:D5}.parquet";
+
+    /// <summary>Names the files that a task has rewritten, in the container of jobs.</summary>
+    public static string Rewritten(JobRun run, int task) => $"{JobFiles.Work(run.JobId, run.Run)}rewrite/{task:D5}.json";
+
+    /// <summary>The result of a statement, in the container of results.</summary>
+    public static string Summary(JobRun run) => $"{Parts(run)}summary.parquet";
 }

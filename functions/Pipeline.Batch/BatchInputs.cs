@@ -193,9 +193,19 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
             input.Slices.Enqueue((slice, fetched));
             input.Count(files[i], fetched);
             local[i] = fetched.ToFile(table.PartitionColumns, files[i].Partition);
+            if (files[i].Number is { } number)
+                local[i] = local[i] with { Spans = await SpansAsync(number, files[i], fetched, read, cancellationToken) };
         }, cancellationToken);
         var partitionColumns = table.PartitionColumns.Where(p => read.Exists(c => string.Equals(c.Name, p, StringComparison.OrdinalIgnoreCase)));
         input.Session.AddTable(new TableSchema(table.Name, read) { PartitionColumns = [.. partitionColumns] }, part.Cut([.. local.Zip(files, (l, f) => (l, f.Rows))]));
+    }
+
+    private async Task<IReadOnlyList<RowSpan>> SpansAsync(
+        int number, BatchFile file, LocalSlice local, List<ColumnSchema> read, CancellationToken cancellationToken)
+    {
+        var sources = read.Exists(column => column.Name == MetadataColumns.SourceFile)
+            ? await RowOrigins.SourcesAsync(store, file.Path, file.HasParts, cancellationToken) : [];
+        return RowOrigins.SpansOf(number, local, file.RowGroups, sources);
     }
 
     private async Task<IReadOnlyList<string>> FetchStatesAsync(TaskInput input, IEnumerable<BatchTaskRef> states, CancellationToken cancellationToken)

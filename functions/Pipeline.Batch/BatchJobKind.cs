@@ -1,4 +1,5 @@
 using Pipeline.Jobs;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Batch;
@@ -19,7 +20,11 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
     public virtual SpecTable Fields => BatchSpec.Fields.Table;
 
     /// <inheritdoc/>
-    public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken) => spec.Keep(await planner.CheckAsync(spec, cancellationToken));
+    public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken)
+    {
+        // Whether a table exists or has a log yet, and which rows are new, is for the job to find when it starts.
+        if (await planner.CheckAsync(spec, cancellationToken) is { Statement: null, Positions: [] } plan) spec.Keep(plan);
+    }
 
     /// <inheritdoc/>
     public async Task<JobPlan> PlanAsync(JobSpec spec, CancellationToken cancellationToken)
@@ -34,7 +39,10 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
         var read = spec.Once(BatchSpec.Read);
         return new DataUse(
             by,
-            [.. read.Tables.Select(t => DataUse.Dataset(t.Value.Name)).Distinct(StringComparer.Ordinal), .. read.Score is { } score ? [DataUse.Model(score.Model)] : Array.Empty<string>()],
+            [
+                .. read.Tables.Select(t => t.Value.Name).Union(read.Statement is MergeStatement ? [read.Output!.Dataset] : []).Select(DataUse.Dataset),
+                .. read.Score is { } score ? [DataUse.Model(score.Model)] : Array.Empty<string>(),
+            ],
             read.Output is { } output ? [DataUse.Dataset(output.Dataset)] : []);
     }
 }

@@ -40,18 +40,32 @@ public static class BatchOrchestrator
         var stages = new StageGraphOrchestrator(context, new JobRun(job.Id, run), shape, progress);
         try
         {
-            await stages.RunAsync();
-            if (stages.Failure is var (stage, error))
-                throw progress.Fail(error, stage);
-            // What they write must not come after the end.
-            await Task.WhenAll(stages.Overtaken);
-            return await RunFinalAsync(context, new JobRun(job.Id, run), shape, progress);
+            await EndAsync(stages.RunAsync());
+            var final = await RunFinalAsync(context, new JobRun(job.Id, run), "final", progress);
+            if (final.Rewrites > 0)
+            {
+                var rewrite = new BatchShapeStage("rewrite", final.Rewrites, Merges: false);
+                progress.Extend("final", rewrite, "commit");
+                await EndAsync(stages.RunAsync(rewrite));
+                final = await RunFinalAsync(context, new JobRun(job.Id, run), "commit", progress);
+            }
+
+            return progress.Output(final, shape.PlanMs);
         }
         catch (JobFailedException) when (shape.Shuffles)
         {
             await Task.WhenAll(stages.Overtaken);
             await RemoveRemainsAsync(context, new JobRun(job.Id, run));
             throw;
+        }
+
+        async Task EndAsync(Task running)
+        {
+            await running;
+            if (stages.Failure is var (stage, error))
+                throw progress.Fail(error, stage);
+            // What they write must not come after the end.
+            await Task.WhenAll(stages.Overtaken);
         }
     }
 
@@ -60,20 +74,19 @@ public static class BatchOrchestrator
     public static Task<TaskReport> RunChunkAsync([OrchestrationTrigger] TaskOrchestrationContext context, BatchChunk chunk) =>
         RunTasksAsync(context, chunk, [], start => start());
 
-    private static async Task<JobOutput> RunFinalAsync(
-        TaskOrchestrationContext context, JobRun run, BatchShape shape, BatchProgress progress)
+    private static async Task<BatchOutcome> RunFinalAsync(TaskOrchestrationContext context, JobRun run, string name, BatchProgress progress)
     {
-        progress.Enter("final");
+        progress.Enter(name);
         try
         {
             var final = await context.CallActivityAsync<BatchOutcome>(
                 nameof(BatchActivities.RunFinalTask), run, JobOrchestration.Retries);
-            progress.Done("final", (final.IsWrittenBefore ? final.Report with { Rows = 0, Bytes = 0 } : final.Report).Of("final"));
-            return progress.Output(final, shape.PlanMs);
+            progress.Done(name, (final.IsWrittenBefore ? final.Report with { Rows = 0, Bytes = 0 } : final.Report).Of(name));
+            return final;
         }
         catch (TaskFailedException e)
         {
-            throw progress.Fail(JobOrchestration.ErrorOf(e, "final"));
+            throw progress.Fail(JobOrchestration.ErrorOf(e, name));
         }
     }
 

@@ -1,3 +1,5 @@
+using Pipeline.Sql;
+
 namespace Pipeline.Batch;
 
 /// <summary>The dataset that a batch job writes.</summary>
@@ -22,6 +24,9 @@ public sealed record BatchOutputSpec(string Dataset, IReadOnlyList<string> Parti
     /// <summary>Put the new data in the place of the partitions that it has rows of.</summary>
     public const string ReplacePartitions = "replace-partitions";
 
+    /// <summary>Rewrite the files whose rows a MERGE, UPDATE or DELETE changes. A spec cannot name this mode.</summary>
+    internal const string Change = "change";
+
     private static readonly string[] Compressions = ["zstd", "snappy", "gzip", "uncompressed"];
 
     /// <summary>The codec where none is named.</summary>
@@ -37,6 +42,13 @@ public sealed record BatchOutputSpec(string Dataset, IReadOnlyList<string> Parti
             "What to do if the dataset already has data: "
                 + "fail, append, replace all of it, or replace only the partitions present in the result.");
     }
+
+    /// <summary>What a statement writes.</summary>
+    internal static BatchOutputSpec Of(WriteStatement statement, string dataset) => statement switch
+    {
+        CreateStatement create => new(dataset, create.PartitionBy, DefaultCompression, create.OrReplace ? Replace : Fail),
+        _ => new(dataset, [], DefaultCompression, statement is InsertStatement ? Append : Change),
+    };
 
     internal static BatchOutputSpec? Read(SpecReader reader, List<SpecFault> faults)
     {

@@ -36,6 +36,17 @@ public sealed record BatchPlan(
     [JsonInclude]
     internal OutputRead? OutputRead { get; init; }
 
+    /// <summary>The statement that the query was lowered from; null for a SELECT.</summary>
+    [JsonInclude]
+    internal PlannedStatement? Statement { get; init; }
+
+    /// <summary>The positions of its incremental tables, which commit with the output.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<ReadPosition> Positions { get => field ?? []; init; }
+
+    /// <summary>Whether its commit stands once it is made, whatever becomes of the job.</summary>
+    internal bool KeepsCommit => Statement is not null || Positions.Count > 0;
+
     /// <summary>The columns of the result's files: the query's, and those of the model.</summary>
     internal IReadOnlyList<ColumnSchema> Written() => Score is null ? ResultColumns : [.. ResultColumns, .. Score.Columns];
 
@@ -93,8 +104,9 @@ public sealed record BatchPlan(
         Stages.Index().Where(s => MakesResult(s.Item)).SelectMany(s => Enumerable.Range(0, s.Item.TaskCount).Select(i => TaskOf(run.JobId, run.Run, s.Index, i)));
 
     /// <summary>Where a task leaves what it makes.</summary>
-    internal (string Container, string Path) OutputOf(BatchTaskRef task) => Stages[task.Stage] switch
+    internal (string Container, string Path) OutputOf(BatchTaskRef task) => Stages.ElementAtOrDefault(task.Stage) switch
     {
+        null => (JobFiles.Container, BatchFiles.Rewritten(task.JobRun, task.Index)),
         { IsOutput: true } => (JobFiles.Container, BatchFiles.Added(task)),
         { Shuffle: not null } or { Pieces: > 0 } => (JobFiles.Container, BatchFiles.Shuffle(task)),
         var stage when MakesResult(stage) => (Container(), Part(new JobRun(task.JobId, task.Run), Stages.Take(task.Stage).Where(MakesResult).Sum(s => s.TaskCount) + task.Index)),

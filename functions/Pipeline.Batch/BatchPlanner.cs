@@ -25,24 +25,38 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
 
     private async Task<BatchPlan> PlanAsync(BatchSpec spec, string? jobId, List<SpecFault> faults, CancellationToken cancellationToken)
     {
-        spec = await FillAsync(spec, faults, cancellationToken);
         // A query that names tables can be checked against them only if all of them are there.
-        var tables = await OpenAsync(spec, jobId is not null, faults, cancellationToken);
-        var complete = !faults.Exists(f => f.Pointer.StartsWith("/tables", StringComparison.Ordinal));
-        var query = spec.Query.Length == 0 ? null
-            : complete ? await QueryAsync(spec, tables, faults, cancellationToken)
-            : await ParseAsync(spec, faults, cancellationToken);
+        var open = await OpenAsync(spec, jobId is not null, faults, cancellationToken);
+        if (spec.Query.Length > 0 && faults.Exists(f => f.Pointer.StartsWith("/tables", StringComparison.Ordinal)))
+        {
+            await ParseAsync(spec, faults, cancellationToken);
+            spec = spec with { Query = "" };
+        }
+
+        var lowered = spec.Query.Length == 0 ? new LoweredQuery(spec, open, null, e => e.Message)
+            : await new QueryLowering(datasets, publisher.Tables, queries, jobId is not null).LowerAsync(spec, open, faults, cancellationToken);
+        (spec, var tables) = (lowered.Spec, lowered.Tables);
+        var query = spec.Query.Length == 0 ? null : await QueryAsync(lowered, faults, cancellationToken);
         var score = query is not null && spec.Score is { } model ? await scoring.PlanAsync(model, query.Result, faults, cancellationToken) : null;
         if (spec.Output is { } output)
         {
             // Without the model, nobody can tell a wrong column from one of the model's.
             if (query is not null && (spec.Score is null) == (score is null))
                 CheckPartitionBy(output, [.. query.Result.Concat(score?.Columns ?? []).Select(c => c.Name)], faults);
-            await publisher.CheckAsync(output, query is not null && (spec.Score is null) == (score is null) ? [.. query.Result, .. score?.Columns ?? []] : null, jobId, faults, cancellationToken);
+            IReadOnlyList<ColumnSchema>? columns =
+                query is not null && (spec.Score is null) == (score is null) ? [.. query.Result, .. score?.Columns ?? []] : null;
+            if (spec.Statement is null) await publisher.CheckAsync(output, columns, jobId, faults, cancellationToken);
         }
         if (faults.Count > 0)
-            throw new SpecException([.. faults.Select(spec.Place)]);
-        return await PlanAsync(spec, tables, query!, score, cancellationToken);
+            throw new SpecException([.. faults.Select(spec.Place).Select(InStatement)]);
+        return await PlanAsync(spec, tables, query!, score, cancellationToken) with
+        {
+            Statement = lowered.Statement,
+            Positions = [.. tables.Select(table => table.Position).OfType<ReadPosition>()],
+        };
+
+        SpecFault InStatement(SpecFault fault) =>
+            spec.Statement is not null && fault.Pointer.StartsWith("/output/", StringComparison.Ordinal) ? fault with { Pointer = "/query" } : fault;
     }
 
     private static async Task<BatchPlan> PlanAsync(BatchSpec spec, IReadOnlyList<OpenTable> tables, QueryPlan query, BatchScore? score, CancellationToken cancellationToken)
@@ -68,8 +82,11 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             var shared = split is null ? null : Shared(split, table.Schema.Name);
             if (query.Reads.FirstOrDefault(r => Same(r.Table, table.Schema.Name)) is { } reads)
                 read.Add(await ReadAsync(table, shared is null ? reads : reads with { Columns = shared }, shared is not null, cancellationToken));
-            else
+            else if (!tables.Any(variant => Same(variant.VariantOf ?? "", table.Schema.Name)))
                 notes.Add($"The query does not read table '{table.Schema.Name}'.");
+            if (table.Position is { } at)
+                notes.Add(at.From == ReadPosition.None ? $"Table '{table.Schema.Name}' is incremental. This first run reads all its rows."
+                    : $"Table '{table.Schema.Name}' has the rows added after version {at.From}, up to version {at.To}.");
         }
 
         var bottlenecks = split is not null ? query.Bottlenecks
@@ -111,22 +128,6 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     private static BatchOptions Shares(BatchSpec spec, IReadOnlyList<OpenTable> tables) =>
         tables.Any(t => t.IsLocal) ? spec.Options with { ParallelTasks = Math.Min(spec.Options.ParallelTasks, Environment.ProcessorCount) } : spec.Options;
 
-    // Without its parameters, there is no query that could be checked.
-    private static async Task<BatchSpec> FillAsync(BatchSpec spec, List<SpecFault> faults, CancellationToken cancellationToken)
-    {
-        if (spec.Parameters.Count == 0)
-            return spec;
-        try
-        {
-            return spec with { Query = await QueryPlanner.FillAsync(spec.Query, spec.Parameters, cancellationToken) };
-        }
-        catch (SqlException e)
-        {
-            faults.Add(new SpecFault("/query", e.Message));
-            return spec with { Query = "" };
-        }
-    }
-
     // Who submits a job hears at once why a table cannot be opened; a job that runs tries again where that may help.
     private async Task<List<OpenTable>> OpenAsync(BatchSpec spec, bool forJob, List<SpecFault> faults, CancellationToken cancellationToken)
     {
@@ -135,7 +136,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         {
             try
             {
-                tables.Add(new OpenTable(datasets, await datasets.FindAsync(dataset, cancellationToken), name));
+                tables.Add(dataset.Checkpoint is not null ? await IncrementalTables.OpenAsync(datasets, spec, name, dataset, cancellationToken)
+                    : new OpenTable(datasets, await datasets.FindAsync(dataset, cancellationToken), name) { IsPast = dataset.IsPast });
             }
             catch (StorageException e) when (!forJob || !e.MayHeal)
             {
@@ -152,31 +154,31 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         return spec.Options.ShufflePartitions is not null || bytes > (spec.Options.TaskSize ?? (tables.Any(t => t.IsLocal) ? TaskPacking.LargestOnOneMachine : TaskPacking.SmallestShare)) ? largest : null;
     }
 
-    private static async Task<QueryPlan?> ParseAsync(BatchSpec spec, List<SpecFault> faults, CancellationToken cancellationToken)
+    private static async Task ParseAsync(BatchSpec spec, List<SpecFault> faults, CancellationToken cancellationToken)
     {
+        var sql = spec.Statement is { } statement ? ChangeQuery.Outline(statement) : spec.Query;
         try
         {
-            await QueryPlanner.ParseAsync(spec.Query, cancellationToken);
+            await QueryPlanner.FillAsync(sql, spec.Parameters, cancellationToken);
         }
         catch (SqlException e)
         {
-            faults.Add(new SpecFault("/query", e.Message));
+            faults.Add(new SpecFault("/query", spec.Statement is null ? e.Message : QueryLowering.Explain(e, spec.Query, sql)));
         }
-        return null;
     }
 
-    private async Task<QueryPlan?> QueryAsync(BatchSpec spec, IReadOnlyList<OpenTable> tables, List<SpecFault> faults, CancellationToken cancellationToken)
+    private async Task<QueryPlan?> QueryAsync(LoweredQuery lowered, List<SpecFault> faults, CancellationToken cancellationToken)
     {
+        var (spec, tables) = (lowered.Spec, lowered.Tables);
         try
         {
-            var largest = Largest(spec, tables);
-            return await queries.PlanAsync(spec.Query, [.. tables.Select(t => t.Schema)], largest, cancellationToken,
+            return await (spec.Statement is null ? queries : queries.ForGenerated).PlanAsync(
+                spec.Query, [.. tables.Select(t => t.Schema)], Largest(spec, tables), cancellationToken,
                 reads => new TableMeter(tables, Shares(spec, tables)).MeasureAsync(reads, cancellationToken));
         }
         catch (SqlException e)
         {
-            // With values in it, the query is another text, whose lines the user has not.
-            faults.Add(new SpecFault("/query", spec.Parameters.Count > 0 ? e.Reason : e.Message));
+            faults.Add(new SpecFault("/query", lowered.Explain(e)));
             return null;
         }
     }

@@ -40,6 +40,13 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
         }
     }
 
+    /// <summary>A stage and a last task are added to the plan.</summary>
+    public void Extend(string after, BatchShapeStage stage, string last)
+    {
+        _progress = _progress with { Stages = _progress.Stages + 2, TasksTotal = _progress.TasksTotal + stage.Tasks + 1 };
+        if (_stages.Count > 0) _stages.AddRange(new StageProgress(stage.Name, [after], 0, stage.Tasks), new(last, [stage.Name], 0, 1));
+    }
+
     public void Enter(string stage)
     {
         _progress = _progress with { Stage = stage, StageNumber = _progress.StageNumber + 1 };
@@ -70,6 +77,8 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
     {
         if (final.Report.Error is { } error)
             throw Fail(error);
+        if (final.Rewrites > 0)
+            throw Fail(new JobError("The lists of rewritten files no longer exist, so nothing was changed. Submit the job again."));
         var statistics = new Dictionary<string, long>
         {
             ["tasks"] = _progress.TasksTotal,

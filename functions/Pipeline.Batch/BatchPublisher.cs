@@ -7,6 +7,12 @@ namespace Pipeline.Batch;
 /// <summary>Writes a job's result as a dataset. All of it joins the dataset in one commit, when the job is done: until then nobody sees any of it.</summary>
 public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, DatasetListing listing, TableCommitter tables, BatchInputs inputs, OutputFiles outputs, PartitionedOutput partitioned, FooterReader footers, TimeProvider time)
 {
+    /// <summary>Commits to datasets.</summary>
+    internal TableCommitter Tables => tables;
+
+    /// <summary>Applies the change sets of MERGE, UPDATE and DELETE.</summary>
+    internal ChangePublisher Changes => field ??= new ChangePublisher(store, datasets, tables, new JobPlans(store));
+
     /// <summary>Whether a job may write its output; checked before it starts, and again when it commits.</summary>
     /// <param name="output">What the spec says.</param>
     /// <param name="columns">The result's columns; null where they are not known.</param>
@@ -48,15 +54,17 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
             var partitionBy = output.PartitionBy.Count > 0 || output.Mode == BatchOutputSpec.Replace ? output.PartitionBy
                 : before?.Metadata.PartitionColumns ?? await PartitionColumnsAsync(output, cancellationToken);
             var added = await WriteAsync(plan, run, output, partitionBy, files, cancellationToken);
+            if (plan.KeepsCommit) added = await WithoutEmptyAsync(output, added, cancellationToken);
             try
             {
-                await tables.CommitAsync(
+                var after = await tables.CommitAsync(
                     output.Dataset, table => ChangeAsync(plan, run, output, partitionBy, added, table, cancellationToken),
                     cancellationToken, replacesAll: output.Mode == BatchOutputSpec.Replace);
+                if (added.Count == 0 && after?.Version == before?.Version) return;
             }
             catch (Exception e) when (e is SpecException or StorageException { MayHeal: false })
             {
-                await RemoveAsync(output, run.JobId, cancellationToken);
+                await RemoveAsync(output, run.JobId, plan.KeepsCommit, cancellationToken);
                 throw;
             }
         }
@@ -66,17 +74,33 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
 
     /// <summary>Removes what a job that did not end has written to a dataset. Where it had replaced data by the time, the new data stays: without it
     /// there would be none.</summary>
-    public async Task RemoveAsync(BatchOutputSpec output, string jobId, CancellationToken cancellationToken)
+    public Task RemoveAsync(BatchOutputSpec output, string jobId, CancellationToken cancellationToken) =>
+        RemoveAsync(output, jobId, keepsCommit: false, cancellationToken);
+
+    /// <summary>The same, but a commit may stand: to undo it would leave the positions of incremental tables behind.</summary>
+    internal async Task RemoveAsync(BatchOutputSpec output, string jobId, bool keepsCommit, CancellationToken cancellationToken)
     {
-        var table = output.Mode is BatchOutputSpec.Append or BatchOutputSpec.Fail
+        var table = !keepsCommit && output.Mode is BatchOutputSpec.Append or BatchOutputSpec.Fail
             ? await tables.CommitAsync(output.Dataset, table => table?.Files.Values.Where(f => IsOf(jobId, f.Path)).ToList() is { Count: > 0 } mine
                 ? new TableChange("DELETE") { Removed = mine } : null, cancellationToken)
             : await listing.Log.FindAsync(output.Dataset, cancellationToken);
         await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{output.Dataset}/", cancellationToken))
         {
-            if (DatasetFolders.IsTableFile(file.Path) && IsOf(jobId, file.Path) && table?.Files.ContainsKey((DeltaPath.FromObject(output.Dataset, file.Path), null)) != true)
-                await store.DeleteAsync(DatasetFolders.Container, file.Path, cancellationToken);
+            if (!DatasetFolders.IsTableFile(file.Path) || !IsOf(jobId, file.Path)) continue;
+            var key = (DeltaPath.FromObject(output.Dataset, file.Path), (string?)null);
+            if (table?.Files.ContainsKey(key) == true || (keepsCommit && table?.Removed.ContainsKey(key) == true)) continue;
+            await store.DeleteAsync(DatasetFolders.Container, file.Path, cancellationToken);
+            if (output.Mode == BatchOutputSpec.Change)
+                await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(output.Dataset, file.Path), cancellationToken);
         }
+    }
+
+    // A frequent job that finds nothing new would fill its output with empty files.
+    private async Task<IReadOnlyList<DeltaAdd>> WithoutEmptyAsync(BatchOutputSpec output, IReadOnlyList<DeltaAdd> added, CancellationToken ct)
+    {
+        var isEmpty = added.ToLookup(file => DeltaStatistics.Rows(file.Stats) == 0);
+        foreach (var file in isEmpty[true]) await store.DeleteAsync(DatasetFolders.Container, DeltaPath.ToObject(output.Dataset, file.Path), ct);
+        return [.. isEmpty[false]];
     }
 
     private async Task<TableChange?> ChangeAsync(
@@ -86,17 +110,32 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     {
         if (table is not null && Knows(table, $"{run.JobId}~{run.Run}-")) return null; // An earlier attempt has committed.
         var live = table?.Files.Values.ToList() ?? [];
-        var others = live.Where(f => !IsOf(run.JobId, f.Path)).ToList();
+        var positions = IncrementalTables.Advance(plan, table, writesRows: added.Count > 0);
+        if (plan.KeepsCommit && table is not null && added.Count + positions.Count == 0
+            && (output.Mode != BatchOutputSpec.Replace || plan.Positions.Count > 0))
+            return null;
+        var others = live.Where(f => !IsRepeated(f)).ToList();
         if (output.Mode == BatchOutputSpec.Fail && others.Count > 0) throw new SpecException([Occupied(output)]);
         if (table is not null && others.Count > 0 && output.Mode != BatchOutputSpec.Replace && !table.Metadata.PartitionColumns.SequenceEqual(partitionBy))
             throw new SpecException([PartitionFault(output, table.Metadata.PartitionColumns, null) ?? Occupied(output)]);
         // What an earlier run of this job has written goes in any mode: a job that is started again does not double its rows.
-        var whole = output.Mode == BatchOutputSpec.Replace || others.Count == 0;
+        var whole = output.Mode == BatchOutputSpec.Replace || (others.Count == 0 && !(plan.KeepsCommit && table is not null));
         var values = added.Select(file => Partition(file.PartitionValues)).ToHashSet(StringComparer.Ordinal);
         if (plan.OutputRead is { } read)
             await read.CheckAsync(listing.Log, table, output, IsReplaced, cancellationToken);
-        var removed = whole ? live : [.. live.Where(f => IsOf(run.JobId, f.Path) || IsReplaced(f.PartitionValues))];
-        return new TableChange("WRITE") { Added = added, Removed = removed, Columns = ParquetCarrier.WithStoredNames(plan.Written()), PartitionBy = partitionBy, IsWhole = whole };
+        var removed = whole ? live : [.. live.Where(f => IsRepeated(f) || IsReplaced(f.PartitionValues))];
+        return new TableChange(plan.Statement?.Operation ?? "WRITE")
+        {
+            Added = added,
+            Removed = removed,
+            Columns = ParquetCarrier.WithStoredNames(plan.Written()),
+            PartitionBy = partitionBy,
+            IsWhole = whole,
+            Transactions = positions,
+        };
+
+        // An incremental run does not write the rows of an earlier one again.
+        bool IsRepeated(DeltaAdd file) => plan.Positions.Count == 0 && IsOf(run.JobId, file.Path);
 
         bool IsReplaced(IReadOnlyDictionary<string, string?> partition) =>
             output.Mode == BatchOutputSpec.Replace
@@ -136,8 +175,9 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
 
         return await outputs.AddAsync(output, [.. written.OrderBy(f => f.Path, StringComparer.Ordinal).Select((f, i) =>
         {
-            var values = OutputFiles.ValuesOf(f.Partition, partitionBy);
-            return (BatchFiles.Published(output, run, i, OutputFiles.FolderOf(values)), (Func<Stream>?)(() => File.OpenRead(f.Path)), values);
+            var values = DeltaPartition.ValuesOf(f.Partition, partitionBy);
+            return (BatchFiles.Published(output, run, i, DeltaPartition.FolderOf(values)),
+                (Func<Stream>?)(() => File.OpenRead(f.Path)), values);
         })], cancellationToken);
     }
 

@@ -10,7 +10,7 @@ internal sealed class BatchRemains(JobSpecs specs, BatchPublisher publisher) : I
     {
         if (await specs.FindAsync(jobId, cancellationToken) is { } json
             && JobSpec.Parse(json, null) is { Kind: "batch" or ScoringJobKind.Name } spec
-            && BatchSpec.Read(spec).Output is { } output)
-            await publisher.RemoveAsync(output, jobId, cancellationToken);
+            && BatchSpec.Read(spec) is { Output: { } output } read)
+            await publisher.RemoveAsync(output, jobId, keepsCommit: read.IsIncremental || read.Statement is not null, cancellationToken);
     }
 }

@@ -24,7 +24,7 @@ public sealed record BatchSpec(
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, DatasetVersion>>> Tables = Table.Datasets("tables",
             "Maps each table name in the query to a dataset, optionally at a specific version.");
         public static readonly SpecField<string?> Query = Table.Lines("query",
-            "One DuckDB SELECT, as a string or an array of lines.", required: true);
+            "One SELECT, MERGE, UPDATE, DELETE, INSERT or CREATE TABLE, as a string or an array of lines.", required: true);
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> Parameters = Table.Values("parameters",
             "Values for the query's parameters: 'day' sets $day. Strings such as 2026-12-01 are treated as dates.");
         public static readonly SpecField<SpecReader?> Score = ScoreSpec.Declare(Table, "A model that scores each row of the result.");
@@ -34,6 +34,15 @@ public sealed record BatchSpec(
 
     /// <summary>The values of the query's parameters, as constants of SQL.</summary>
     internal IReadOnlyList<KeyValuePair<string, string>> Parameters { get; init; } = [];
+
+    /// <summary>The statement that <see cref="Query"/> is; null for a SELECT. <see cref="Output"/> is its target.</summary>
+    internal WriteStatement? Statement { get; init; }
+
+    /// <summary>The job's name.</summary>
+    internal string Name { get; init; } = "";
+
+    /// <summary>Whether a table is incremental.</summary>
+    internal bool IsIncremental => Tables.Any(table => table.Value.Checkpoint is not null);
 
     /// <summary>Says of a fault where the document has it: a short form has other fields.</summary>
     internal Func<SpecFault, SpecFault> Place { get; init; } = fault => fault;
@@ -78,7 +87,34 @@ public sealed record BatchSpec(
         var output = reader.Read(Fields.Output) is { } outputReader ? BatchOutputSpec.Read(outputReader, faults) : null;
         var options = reader.Read(Fields.Options) is { } optionsReader ? BatchOptions.Read(optionsReader) : BatchOptions.Default;
         reader.End();
-        return new BatchSpec(valid, query ?? "", score, output, options) { Parameters = parameters };
+        var read = new BatchSpec(valid, query ?? "", score, output, options) { Parameters = parameters, Name = spec.Name };
+        return IncrementalTables.Check(WithStatement(read, faults), faults);
+    }
+
+    private static BatchSpec WithStatement(BatchSpec spec, List<SpecFault> faults)
+    {
+        WriteStatement? statement;
+        try
+        {
+            statement = StatementParser.Parse(spec.Query);
+        }
+        catch (SqlException e)
+        {
+            faults.Add(new SpecFault("/query", e.Message));
+            return spec with { Query = "" };
+        }
+
+        if (statement is null) return spec;
+        if (spec.Output is not null)
+            faults.Add(new SpecFault("/output", $"The statement writes to '{statement.Target}'. Remove 'output', or write a SELECT."));
+        if (spec.Score is not null)
+            faults.Add(new SpecFault("/score", "Only the rows of a SELECT can be scored. Write them to a dataset with 'output'."));
+        var (name, target) = spec.Tables.FirstOrDefault(table => NameScope.Same(table.Key, statement.Target));
+        if (target is { IsPast: true } or { Checkpoint: not null })
+            faults.Add(new SpecFault(TablePointer(name), "A statement writes to the latest version of its target. Give only the dataset's name."));
+        var dataset = target?.Name ?? statement.Target;
+        return CheckDataset(dataset, "/query", faults)
+            ? spec with { Statement = statement, Score = null, Output = BatchOutputSpec.Of(statement, dataset) } : spec with { Query = "" };
     }
 
     internal static string TablePointer(string table) => $"/tables/{SpecReader.Escape(table)}";

@@ -28,6 +28,8 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
     /// <summary>Runs a task of a stage over its share, and leaves its state, or its part of the result.</summary>
     public Task<TaskReport> RunStageTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken)
     {
+        if (task.Stage == plan.Stages.Count)
+            return publisher.Changes.RunTaskAsync(plan, task, cancellationToken);
         var stage = plan.Stages[task.Stage];
         if (stage.IsOutput)
             return WithLostAsync(plan, () => partitioned.WriteAsync(plan, task, cancellationToken), cancellationToken);
@@ -76,12 +78,16 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
     /// <summary>Makes the result, and the dataset that the spec wants written.</summary>
     public async Task<BatchOutcome> RunFinalTaskAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken)
     {
+        if (plan.Statement is not null && await EndStatementAsync(plan, run, new TaskReport(), cancellationToken) is { } ended)
+            return ended;
         var parts = plan.StatesAreResult ? plan.ResultTasks(run).Count() : 1;
         var report = plan.StatesAreResult ? new TaskReport() : await RunStepAsync(
             plan, run, plan.FinalSql, plan.FinalInputs, (plan.Container(), plan.Part(run, 0)), (session, sql, path) => WriteResultAsync(plan, session, sql, path, cancellationToken), cancellationToken);
 
         _sessions.Close(run);
         var files = Enumerable.Range(0, parts).Select(i => plan.Part(run, i)).ToList();
+        if (plan.Statement is not null)
+            return await RunStatementAsync(plan, run, files, report, cancellationToken);
         var (rows, bytes) = await inputs.MeasureAsync(plan.Container(), files, cancellationToken);
         var columns = await ResultSchemas.OffloadAsync(
             store, run.JobId, [.. plan.Written().Select(c => new ResultColumn(c.Name, c.Type))], cancellationToken);
@@ -97,6 +103,32 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         };
     }
 
+    private async Task<BatchOutcome> RunStatementAsync(
+        BatchPlan plan, JobRun run, List<string> files, TaskReport report, CancellationToken ct)
+    {
+        var (result, tasks) = plan.Output is not { } output ? (new StatementResult(0, 0, 0, null), 0)
+            : output.Mode == BatchOutputSpec.Change ? await publisher.Changes.PublishAsync(plan, run, files, ct) : (await AppendAsync(output), 0);
+        if (result is null) return new BatchOutcome(report, [], []) { Rewrites = tasks };
+        await result.WriteAsync(store, run, ct);
+        return (await EndStatementAsync(plan, run, report, ct))!;
+
+        async Task<StatementResult> AppendAsync(BatchOutputSpec target)
+        {
+            var (rows, _) = await inputs.MeasureAsync(plan.Container(), files, ct);
+            await publisher.PublishAsync(plan, run, target, files, ct);
+            return new StatementResult(rows, 0, 0, (await publisher.Tables.FindLogAsync(target.Dataset, ct))?.Version);
+        }
+    }
+
+    // The rows of a statement's query are in the table by now. Its result is their number.
+    private async Task<BatchOutcome?> EndStatementAsync(BatchPlan plan, JobRun run, TaskReport report, CancellationToken ct)
+    {
+        if (await StatementResult.FindAsync(store, run, report, ct) is not { } outcome) return null;
+        await RemoveAsync(JobFiles.Results, $"{BatchFiles.Parts(run)}part-", ct);
+        if (plan.LeavesFiles) await RemoveAsync(JobFiles.Container, run.Folder, ct);
+        return outcome;
+    }
+
     /// <summary>Removes what the tasks of a job that failed have left for each other, of its result, and in its output dataset.</summary>
     public async Task RemoveRemainsAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken)
     {
@@ -104,7 +136,7 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         await RemoveAsync(JobFiles.Container, run.Folder, cancellationToken);
         await RemoveAsync(JobFiles.Results, BatchFiles.Parts(run), cancellationToken);
         if (plan.Output is { } output)
-            await publisher.RemoveAsync(output, run.JobId, cancellationToken);
+            await publisher.RemoveAsync(output, run.JobId, plan.KeepsCommit, cancellationToken);
     }
 
     // The plan and lists of files stay: they are small, and an attempt that comes late finds by them that all is done.

@@ -4,14 +4,23 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>A table of a query while it is planned: the dataset behind it, and the footers of those of its files that matter.</summary>
-internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset, string name)
+internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset, string name, string? metadata = null)
 {
     private readonly Dictionary<string, ParquetFooter> _footers = new(StringComparer.Ordinal);
     private readonly Dictionary<(string? Partitions, string? Statistics), IReadOnlyList<(DatasetFile File, int Index)>> _kept = [];
 
     public DatasetSnapshot Dataset => dataset;
 
-    public TableSchema Schema { get; } = dataset.Table(name);
+    public TableSchema Schema { get; } = WithMetadata(dataset.Table(name), metadata);
+
+    /// <summary>Whether an earlier version was asked for.</summary>
+    public bool IsPast { get; init; }
+
+    /// <summary>For an incremental table, which versions it has the rows of.</summary>
+    public ReadPosition? Position { get; init; }
+
+    /// <summary>For a variant, the name of the table that the query refers to.</summary>
+    public string? VariantOf { get; init; }
 
     /// <summary>Whether it lies on this machine.</summary>
     public bool IsLocal => dataset.Files is [var file, ..] && datasets.IsLocal(file);
@@ -34,8 +43,19 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
         var filter = (read.Filter?.Partitions, read.Filter?.Statistics);
         if (!_kept.TryGetValue(filter, out var kept)) _kept[filter] = kept = await KeepAsync(read, cancellationToken);
         var stored = StoredNames(read.Columns);
-        return [.. kept.GroupBy(g => g.File).Select(g => Slice(g.Key, [.. g.Select(x => x.Index)], stored))];
+        return [.. kept.GroupBy(g => g.File).Select(g => WithOrigin(Slice(g.Key, [.. g.Select(x => x.Index)], stored)))];
     }
+
+    private static TableSchema WithMetadata(TableSchema schema, string? column) => column is null ? schema
+        : schema with { Columns = [.. schema.Columns, new ColumnSchema(column, column == MetadataColumns.RowId ? "BIGINT" : "VARCHAR")] };
+
+    private Dictionary<string, int> Numbers => field ??= dataset.Files.Index().ToDictionary(f => f.Item.Object.Path, f => f.Index);
+
+    private BatchFile WithOrigin(BatchFile file) => metadata is null ? file : file with
+    {
+        Number = Numbers[file.Path],
+        HasParts = metadata == MetadataColumns.SourceFile && dataset.Files[Numbers[file.Path]].Entry is { } add && UploadOrigin.HasParts(add),
+    };
 
     /// <summary>Prunes a read, and packs what is left into tasks of at least about <paramref name="smallest"/> bytes.</summary>
     public async Task<(TableRead Read, IReadOnlyList<BatchTask> Tasks)> PackAsync(

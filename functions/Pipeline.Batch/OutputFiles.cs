@@ -50,14 +50,4 @@ public sealed class OutputFiles(IObjectStore store, FooterReader footers)
             throw new SpecException("/output/partitionBy", $"A value of {string.Join(" or ", partitionBy)} is too long for a folder name. Partition by a column with shorter values.");
         }
     }
-
-    /// <summary>The values of the partition columns, as the log has them: a time is in UTC there, without saying so.</summary>
-    internal static Dictionary<string, string?> ValuesOf(IReadOnlyDictionary<string, string?> partition, IReadOnlyList<string> partitionBy) => partitionBy.ToDictionary(
-        p => p,
-        p => partition.FirstOrDefault(v => string.Equals(v.Key, p, StringComparison.OrdinalIgnoreCase)).Value is { } value
-            ? value.Length > 19 && value[10] == ' ' && value.EndsWith("+00", StringComparison.Ordinal) ? value[..^3] : value
-            : null);
-
-    /// <summary>The folders of a partition.</summary>
-    internal static string FolderOf(Dictionary<string, string?> values) => string.Concat(values.Select(v => DeltaPath.Folder(v.Key, v.Value)));
 }

@@ -19,8 +19,7 @@ internal sealed record OutputRead(long? Version, string? TableId, string? Folder
     public static OutputRead? Of(BatchSpec spec, IReadOnlyList<OpenTable> tables, IReadOnlyList<TableRead> reads)
     {
         var own = (from table in tables
-                   where table.Dataset.Name == spec.Output?.Dataset
-                       && !spec.Tables.First(named => named.Key == table.Schema.Name).Value.IsPast
+                   where table.Dataset.Name == spec.Output?.Dataset && !table.IsPast
                    from read in reads
                    where read.Table.Equals(table.Schema.Name, StringComparison.OrdinalIgnoreCase)
                    orderby table.Dataset.Version

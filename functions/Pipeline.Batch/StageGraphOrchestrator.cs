@@ -22,14 +22,16 @@ internal sealed class StageGraphOrchestrator(TaskOrchestrationContext context, J
     {
         var stages = new List<Task>();
         foreach (var (index, stage) in shape.Stages.Index())
-            stages.Add(RunStageAsync(index, [.. stage.DependsOn?.Select(i => stages[i]) ?? stages.TakeLast(1)]));
+            stages.Add(RunStageAsync(index, stage, [.. stage.DependsOn?.Select(i => stages[i]) ?? stages.TakeLast(1)]));
         return Task.WhenAll(stages);
     }
 
-    private async Task RunStageAsync(int index, List<Task> inputs)
+    /// <summary>Runs one more stage after all others.</summary>
+    public Task RunAsync(BatchShapeStage stage) => RunStageAsync(shape.Stages.Count, stage, []);
+
+    private async Task RunStageAsync(int index, BatchShapeStage stage, List<Task> inputs)
     {
         foreach (var input in inputs) await input;
-        var stage = shape.Stages[index];
         var first = new BatchTaskRef(run.JobId, run.Run, index, 0, 0, stage.Name);
         if (Failure is null && stage.Reduces && await LayOutAsync(first) is { } laidOut)
             progress.LaidOut(stage, stage = stage.With(laidOut));

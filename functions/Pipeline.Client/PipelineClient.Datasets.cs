@@ -100,6 +100,11 @@ public partial class PipelineClient
     internal Task AbortUploadAsync(DatasetUpload upload, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Delete, $"{DatasetPath(upload.Dataset)}/uploads/{upload.Id}", null, cancellationToken);
 
+    /// <summary>Makes an earlier version of a dataset the latest, by a new commit.</summary>
+    public Task<DatasetView> RestoreDatasetAsync(string dataset, long version, CancellationToken cancellationToken = default) => SendAsync(
+        HttpMethod.Post, FormattableString.Invariant($"{DatasetPath(dataset)}/restore?version={version}"), null,
+        ClientJson.Default.DatasetView, cancellationToken);
+
     /// <summary>Makes a dataset that Pipeline 1.0 wrote readable by other engines.</summary>
     public Task<DatasetView> RepairDatasetAsync(string dataset, CancellationToken cancellationToken = default) =>
         SendAsync(HttpMethod.Post, $"{DatasetPath(dataset)}/repair", null, ClientJson.Default.DatasetView, cancellationToken);

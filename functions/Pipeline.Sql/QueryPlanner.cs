@@ -14,6 +14,12 @@ public sealed class QueryPlanner
     /// <param name="time">The clock; its time of planning is <c>now()</c> for the whole job.</param>
     public QueryPlanner(TimeProvider? time = null) => _time = time ?? TimeProvider.System;
 
+    /// <summary>Whether it plans what statements were lowered to, which may be longer than a user's query.</summary>
+    internal bool IsForGenerated { get; private init; }
+
+    /// <summary>The planner for such SQL.</summary>
+    internal QueryPlanner ForGenerated => new(_time) { IsForGenerated = true };
+
     /// <summary>Checks that a query is one SELECT in DuckDB's dialect, without the tables that it names.</summary>
     /// <exception cref="SqlException">It is not.</exception>
     public static async Task ParseAsync(string sql, CancellationToken cancellationToken)
@@ -28,7 +34,7 @@ public sealed class QueryPlanner
     {
         using var binder = new QueryBinder([]);
         var names = new List<string>();
-        new SqlChecker(sql, []) { Unknown = names.Add }.Check(await binder.Parser.ParseAsync(sql, parameters, cancellationToken));
+        new SqlChecker(sql, []) { Unknown = names.Add, Found = _ => { } }.Check(await binder.Parser.ParseAsync(sql, parameters, cancellationToken));
         return [.. names.Distinct(StringComparer.OrdinalIgnoreCase)];
     }
 
@@ -37,9 +43,16 @@ public sealed class QueryPlanner
     /// <param name="values">Their values, as <see cref="SqlParameters"/> writes them.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="SqlException">It is not one SELECT, a parameter has no value, or a value no parameter.</exception>
-    public static async Task<string> FillAsync(string sql, IReadOnlyList<KeyValuePair<string, string>> values, CancellationToken cancellationToken)
+    public static Task<string> FillAsync(
+        string sql, IReadOnlyList<KeyValuePair<string, string>> values, CancellationToken cancellationToken) =>
+        FillAsync(sql, values, isGenerated: false, cancellationToken);
+
+    /// <summary>The same, also for what a statement was lowered to.</summary>
+    internal static async Task<string> FillAsync(
+        string sql, IReadOnlyList<KeyValuePair<string, string>> values, bool isGenerated, CancellationToken cancellationToken)
     {
         using var binder = new QueryBinder([]);
+        binder.Parser.IsForGenerated = isGenerated;
         return await binder.Parser.PrintAsync(await binder.Parser.ParseAsync(sql, values, cancellationToken), cancellationToken);
     }
 
@@ -57,6 +70,7 @@ public sealed class QueryPlanner
             : tables.FirstOrDefault(t => string.Equals(t.Name, largeTable, StringComparison.OrdinalIgnoreCase))
                 ?? throw new ArgumentException($"The driving table {largeTable} is not among the tables.", nameof(largeTable));
         using var binder = new QueryBinder([]);
+        binder.Parser.IsForGenerated = IsForGenerated;
         var query = await binder.Parser.ParseAsync(sql, cancellationToken);
         new SqlChecker(sql, tables).Check(query);
         foreach (var table in tables.Where(t => Reads(query, t))) binder.AddTable(table.Name, table.Columns);

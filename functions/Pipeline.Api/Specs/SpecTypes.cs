@@ -272,6 +272,12 @@ internal static partial class SpecTypes
                     ["dataset"] = new JsonObject { ["type"] = "string", ["minLength"] = 1, ["description"] = "The dataset's name." },
                     ["version"] = new JsonObject { ["type"] = "integer", ["minimum"] = 0, ["description"] = "The dataset version. Default: the latest." },
                     ["asOf"] = new JsonObject { ["type"] = "string", ["description"] = "A date or time (ISO 8601, UTC): the latest version as of that time." },
+                    ["incremental"] = new JsonObject
+                    {
+                        ["type"] = new JsonArray("boolean", "string"),
+                        ["description"] = "Reads only the rows added since the last successful run. A string names the position, "
+                            + "which true stores under the job's name.",
+                    },
                 },
                 ["required"] = new JsonArray("dataset"),
                 ["additionalProperties"] = false,
@@ -301,10 +307,21 @@ internal static partial class SpecTypes
             return (new DatasetVersion(name), "");
         if (json.ValueKind != JsonValueKind.Object)
             return (null, $"Must be a non-empty string, or an object with 'dataset'; got {SpecValue.Kind(json)}.");
-        if (json.EnumerateObject().FirstOrDefault(p => p.Name is not ("dataset" or "version" or "asOf")) is { Value.ValueKind: not JsonValueKind.Undefined } other)
-            return (null, $"Unknown field '{SpecValue.Shorten(other.Name)}'; a table has the fields dataset, version and asOf.");
+        if (json.EnumerateObject().FirstOrDefault(p => p.Name is not ("dataset" or "version" or "asOf" or "incremental"))
+            is { Value.ValueKind: not JsonValueKind.Undefined } other)
+            return (null, $"Unknown field '{SpecValue.Shorten(other.Name)}'; a table has the fields dataset, version, asOf and incremental.");
         if (!json.TryGetProperty("dataset", out var dataset) || dataset.ValueKind != JsonValueKind.String || dataset.GetString()!.Length == 0)
             return (null, "The field 'dataset' must name a dataset.");
+        if (json.TryGetProperty("incremental", out var incremental) && incremental.ValueKind != JsonValueKind.False)
+        {
+            var checkpoint = incremental.ValueKind == JsonValueKind.String ? incremental.GetString()! : "";
+            return incremental.ValueKind != JsonValueKind.True && checkpoint.Length is < 1 or > 100
+                ? (null, "The field 'incremental' must be true, false, or a name of 1 to 100 characters.")
+                : json.TryGetProperty("version", out _) || json.TryGetProperty("asOf", out _)
+                    ? (null, "An incremental table reads up to the latest version. Remove 'version' or 'asOf'.")
+                    : (new DatasetVersion(dataset.GetString()!) { Checkpoint = checkpoint }, "");
+        }
+
         long number = 0;
         if (json.TryGetProperty("version", out var version) && (!IsInteger(version, out number) || number < 0))
             return (null, "The field 'version' must be a non-negative integer.");

@@ -25,6 +25,7 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
     internal async Task<(OpenResult Table, IReadOnlyList<ResultColumn> Columns, long Rows)?> TryRunAsync(JobSpec spec, CancellationToken cancellationToken)
     {
         var read = BatchSpec.Read(spec);
+        if (read.Statement is not null) return null;
         spec.Keep(read with { Options = read.Options with { TaskSize = MostBytes } });
         var plan = await planner.CheckAsync(spec, cancellationToken);
         if (plan.Stages.Count > 0 || plan.Output is not null || plan.Score is not null) return null;

@@ -13,7 +13,7 @@ internal static partial class QuerySpec
     {
         public static readonly SpecTable Table = new("A query. Table names refer to datasets.");
         public static readonly SpecField<string?> Query = Table.Lines("query",
-            "One DuckDB SELECT, as a string or an array of lines.", required: true);
+            "One SELECT, MERGE, UPDATE, DELETE, INSERT or CREATE TABLE, as a string or an array of lines.", required: true);
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> Parameters = Table.Values("parameters", "Values for the query's parameters: 'day' sets $day.");
     }
 
@@ -38,7 +38,7 @@ internal static partial class QuerySpec
     }
 
     /// <summary>Makes the spec.</summary>
-    /// <param name="sql">One SELECT, perhaps with a semicolon at its end.</param>
+    /// <param name="sql">One statement, perhaps with a semicolon at its end.</param>
     /// <param name="name">What the job is called.</param>
     /// <param name="parameters">The values of its parameters.</param>
     /// <param name="datasetOf">Gives the dataset behind a table; null where they have the same name.</param>
@@ -47,7 +47,11 @@ internal static partial class QuerySpec
     public static async Task<byte[]> MakeAsync(string sql, string name, JsonObject parameters, Func<string, string>? datasetOf, CancellationToken cancellationToken)
     {
         sql = sql.Trim('\uFEFF').Trim().TrimEnd(';').TrimEnd();
-        var tables = new JsonObject((await QueryPlanner.TablesAsync(sql, Constants(parameters), cancellationToken)).Select(t => KeyValuePair.Create(t, (JsonNode?)(datasetOf?.Invoke(t) ?? t))));
+        var statement = StatementParser.Parse(sql);
+        var tables = new JsonObject((await TablesAsync(sql, statement, parameters, cancellationToken))
+            .Select(t => KeyValuePair.Create(t, (JsonNode?)(datasetOf?.Invoke(t) ?? t))));
+        if (statement is not null && (datasetOf?.Invoke(statement.Target) ?? statement.Target) != statement.Target)
+            throw new SqlException(SqlErrorKind.Forbidden, $"Statements change datasets, not files. Upload '{statement.Target}' first.");
         var spec = new JsonObject
         {
             ["kind"] = "batch",
@@ -57,6 +61,20 @@ internal static partial class QuerySpec
         };
         if (parameters.Count > 0) spec["parameters"] = parameters.DeepClone();
         return JsonSerializer.SerializeToUtf8Bytes(spec, StoredJson.Options);
+    }
+
+    private static async Task<IReadOnlyList<string>> TablesAsync(
+        string sql, WriteStatement? statement, JsonObject parameters, CancellationToken cancellationToken)
+    {
+        var query = statement is null ? sql : ChangeQuery.Outline(statement);
+        try
+        {
+            return await QueryPlanner.TablesAsync(query, Constants(parameters), cancellationToken);
+        }
+        catch (SqlException e) when (statement is not null)
+        {
+            throw new SqlException(e.Kind, QueryLowering.Explain(e, sql, query), inner: e);
+        }
     }
 
     /// <summary>The values of parameters as SQL.</summary>
@@ -79,6 +97,6 @@ internal static partial class QuerySpec
 }
 
 /// <summary>The request body of <c>POST /api/query</c>. Plain SQL is also accepted.</summary>
-/// <param name="Query">One DuckDB SELECT. Table names refer to datasets.</param>
+/// <param name="Query">One SELECT, or a statement that changes a table. Table names refer to datasets.</param>
 /// <param name="Parameters">Values for the query's parameters: <c>day</c> sets <c>$day</c>.</param>
 public sealed record QueryRequest(string Query, IReadOnlyDictionary<string, JsonElement>? Parameters = null);

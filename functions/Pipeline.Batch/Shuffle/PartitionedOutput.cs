@@ -88,8 +88,9 @@ public sealed class PartitionedOutput(IObjectStore store, ShuffleStore shuffles,
         var written = piece.IsWhole ? [new WrittenFile(local[0], piece.Segments[0].Rows, piece.Segments[0].Partition)] : await JoinAsync();
         return (await files.AddAsync(output, [.. written.Select((f, i) =>
         {
-            var values = OutputFiles.ValuesOf(f.Partition, output.PartitionBy);
-            return (BatchFiles.Published(output, run, (task.Index * NumbersPerTask) + before + i, OutputFiles.FolderOf(values)), (Func<Stream>?)(() => File.OpenRead(f.Path)), values);
+            var values = DeltaPartition.ValuesOf(f.Partition, output.PartitionBy);
+            return (BatchFiles.Published(output, run, (task.Index * NumbersPerTask) + before + i, DeltaPartition.FolderOf(values)),
+                (Func<Stream>?)(() => File.OpenRead(f.Path)), values);
         })], cancellationToken), spilled);
 
         async Task<IReadOnlyList<WrittenFile>> JoinAsync()

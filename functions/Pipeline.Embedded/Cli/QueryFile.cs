@@ -35,7 +35,8 @@ internal static class QueryFile
         var files = new List<(string Dataset, LocalDataset Local)>();
         try
         {
-            if (explained is null && await LiveQuery.ReadAsync(sql, QuerySpec.Constants(parameters), cancellationToken) is not null)
+            if (explained is null && StatementParser.Parse(sql) is null
+                && await LiveQuery.ReadAsync(sql, QuerySpec.Constants(parameters), cancellationToken) is not null)
             {
                 var live = Encoding.UTF8.GetBytes(new JsonObject { ["query"] = sql, ["parameters"] = parameters.DeepClone() }.ToJsonString());
                 return new SpecFile(live, SpecJson.Parse(live), folder) { IsQuery = true, IsLive = true };

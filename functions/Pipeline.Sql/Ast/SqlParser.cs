@@ -24,9 +24,14 @@ internal sealed class SqlParser(DuckDbSession session)
     // What DuckDB reads and writes depends on the text alone. Queries come again, and most steps of every plan have the same few parts. In characters.
     private static readonly MemoryCache s_known = new(new MemoryCacheOptions { SizeLimit = 8_000_000 });
 
+    /// <summary>Whether it parses what a statement was lowered to, which may be longer than a user's query.</summary>
+    public bool IsForGenerated { get; set; }
+
+    private int Limit => IsForGenerated ? MaxGeneratedBytes : MaxBytes;
+
     /// <summary>The tree of one SELECT.</summary>
     /// <exception cref="SqlException">Not one SELECT, not SQL, or too much of it.</exception>
-    public Task<JsonObject> ParseAsync(string sql, CancellationToken cancellationToken) => ParseAsync(sql, MaxBytes, cancellationToken);
+    public Task<JsonObject> ParseAsync(string sql, CancellationToken cancellationToken) => ParseAsync(sql, Limit, cancellationToken);
 
     /// <summary>The tree of a SELECT that the planner wrote, which may be longer than a user's.</summary>
     /// <exception cref="SqlException">Not one SELECT, not SQL, or too much of it.</exception>
@@ -46,7 +51,7 @@ internal sealed class SqlParser(DuckDbSession session)
     /// <exception cref="SqlException">It is not one SELECT, a parameter has no value, or a value no parameter.</exception>
     public async Task<JsonObject> ParseAsync(string sql, IReadOnlyList<KeyValuePair<string, string>> values, CancellationToken cancellationToken)
     {
-        var statement = await ReadAsync(sql, MaxBytes, cancellationToken);
+        var statement = await ReadAsync(sql, Limit, cancellationToken);
         var names = Parameters(statement);
         SqlParameters.Check(names, [.. values.Select(v => v.Key)]);
         var constants = new Dictionary<string, JsonObject>(StringComparer.OrdinalIgnoreCase);
@@ -200,7 +205,8 @@ internal sealed class SqlParser(DuckDbSession session)
         return error.Type switch
         {
             "not implemented" => new SqlException(SqlErrorKind.Forbidden,
-                "Only SELECT is allowed, not statements that write, attach, copy, load, set or explain. (PIVOT needs an explicit value list: PIVOT … ON column IN (…).)"),
+                "Only SELECT is allowed, and in a batch query also MERGE, UPDATE, DELETE, INSERT or CREATE TABLE. "
+                + "(PIVOT needs an explicit value list: PIVOT … ON column IN (…).)"),
             "serialization" => new SqlException(SqlErrorKind.Forbidden, $"The query uses a type that cannot be checked: {error.Message}"),
             _ when error.Message.Contains("depth", StringComparison.OrdinalIgnoreCase) || error.Message.Contains("stack", StringComparison.OrdinalIgnoreCase) =>
                 new SqlException(SqlErrorKind.TooLarge, $"The query is nested too deeply: {error.Message}", position),

@@ -116,6 +116,20 @@ internal sealed class QueryBinder : IDisposable
         }
     }
 
+    /// <summary>The value of a constant expression; null if it is not an integer.</summary>
+    public async Task<long?> NumberAsync(string expression, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _session.RunAsync($"SELECT CAST({expression} AS BIGINT)",
+                reader => reader.Read() && !reader.IsDBNull(0) ? (long?)reader.GetInt64(0) : null, cancellationToken);
+        }
+        catch (Exception e) when (e is SqlException or SqlExecutionException or SqlMemoryException or SqlTimeoutException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>The microseconds and the months of a constant expression; nulls if it is not an interval.</summary>
     public async Task<(long? Microseconds, long Months)> IntervalAsync(string expression, CancellationToken cancellationToken)
     {

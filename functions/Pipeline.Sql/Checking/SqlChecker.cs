@@ -28,6 +28,9 @@ internal sealed class SqlChecker(string sql, IReadOnlyList<TableSchema> tables)
     /// <summary>Is told of tables that there are not; null where such a table is a fault.</summary>
     public Action<string>? Unknown { get; init; }
 
+    /// <summary>Is told of each reference to a table that is no CTE. Only then may one name a version.</summary>
+    public Action<JsonObject>? Found { get; init; }
+
     /// <summary>Checks a whole query.</summary>
     /// <exception cref="SqlException">It does what it may not do, or names what there is not.</exception>
     public void Check(JsonObject query)
@@ -238,10 +241,13 @@ internal sealed class SqlChecker(string sql, IReadOnlyList<TableSchema> tables)
     {
         var name = item.Text("table_name");
         CheckSchema(item, "schema_name", "catalog_name", name);
-        if (item["at_clause"] is not null)
+        if (item["at_clause"] is not null && (Found is null || scope.Has(name)))
         {
-            throw Forbidden("AT (VERSION or TIMESTAMP) is not allowed: datasets have no versions", item);
+            throw Forbidden("AT (VERSION or TIMESTAMP) applies only to a dataset in a batch query", item);
         }
+
+        CheckNode(item["at_clause"], scope);
+        if (!scope.Has(name)) Found?.Invoke(item);
 
         if (scope.Has(name) || tables.Any(t => string.Equals(t.Name, name, StringComparison.OrdinalIgnoreCase)))
         {

@@ -16,4 +16,7 @@ public sealed record ParquetFile(
 
     /// <summary>The numbers of rows in the file that are deleted; null for none.</summary>
     public IReadOnlyList<long>? Deleted { get; init; }
+
+    /// <summary>The origin of all its rows, in order; null if no <see cref="MetadataColumns"/> are read.</summary>
+    internal IReadOnlyList<RowSpan>? Spans { get; init; }
 }

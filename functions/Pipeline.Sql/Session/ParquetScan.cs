@@ -15,7 +15,7 @@ internal sealed class ParquetScan
         Files = [file];
         _columns = file.Columns?.DistinctBy(c => c.Name, StringComparer.OrdinalIgnoreCase)
             .ToDictionary(c => c.Name, StringComparer.OrdinalIgnoreCase);
-        _partition = file is not { Rows: null, Deleted: null } ? null
+        _partition = file is not { Rows: null, Deleted: null, Spans: null or [_] } ? null
             : string.Join('\0', schema.PartitionColumns.Select(c => file.HasPartitionFolders ? "" : PartitionValue(c)));
     }
 
@@ -47,6 +47,7 @@ internal sealed class ParquetScan
     /// <summary>The SQL for a column that is stored in files; NULL if none of these has it.</summary>
     public string StoredValue(ColumnSchema column)
     {
+        if (Files[0].Spans is not null && MetadataColumns.Is(column.Name)) return MetadataColumns.Value(column.Name, Files);
         if (_columns?.ContainsKey(column.StoredName) == false) return "NULL";
         var value = Find(column)?.Source?.Sql ?? column.Source?.Sql ?? SqlText.Name(column.Name);
         // Delta tables store TIMESTAMP as UTC. DuckDB's cast uses a calendar for every value, which takes ten times as long as the scan.

@@ -125,6 +125,9 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     /// <summary>The store that has the datasets.</summary>
     internal IObjectStore Store => store;
 
+    /// <summary>The logs of the datasets that are tables.</summary>
+    internal DeltaLog Log => listing.Log;
+
     /// <summary>Reads and caches Parquet footers.</summary>
     internal FooterReader Footers => footers;
 
@@ -143,9 +146,10 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     }
 
     /// <summary>A table's version as a dataset.</summary>
-    internal static DatasetSnapshot SnapshotOf(DeltaSnapshot table) => s_snapshots.GetValue(table, Describe);
+    internal static DatasetSnapshot SnapshotOf(DeltaSnapshot table) => s_snapshots.GetValue(table, all => SnapshotOf(all, all.Files.Values));
 
-    private static DatasetSnapshot Describe(DeltaSnapshot table)
+    /// <summary>Some data files with a table's schema.</summary>
+    internal static DatasetSnapshot SnapshotOf(DeltaSnapshot table, IEnumerable<DeltaAdd> files)
     {
         var partitions = table.Metadata.PartitionColumns;
         var stored = partitions.Select(p => table.Columns.FirstOrDefault(c => c.Name == p)?.StoredName ?? p).ToList();
@@ -153,7 +157,8 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             table.Dataset, table.Version,
             [.. table.Columns.Select(c => new DatasetColumn(c.Name, c.SqlType, c.Nullable) { Source = DeltaSchema.Source(c) is { } sql ? new ColumnSource(c.StoredName, sql) : null })],
             partitions,
-            [.. table.Files.Values.Select(f => new SnapshotFile(DatasetListing.ObjectOf(table.Dataset, f), stored.Count == 0 ? [] : [.. stored.Select(p => f.PartitionValues.GetValueOrDefault(p))])
+            [.. files.Select(f => new SnapshotFile(DatasetListing.ObjectOf(table.Dataset, f),
+                stored.Count == 0 ? [] : [.. stored.Select(p => f.PartitionValues.GetValueOrDefault(p))])
             {
                 Statistics = f.Stats,
                 Deletes = f.DeletionVector,

@@ -6,6 +6,9 @@ namespace Pipeline.Storage;
 /// <param name="AsOf">A time: the version that was the latest then; null where none is named.</param>
 public sealed record DatasetVersion(string Name, long? Number = null, DateTimeOffset? AsOf = null)
 {
+    /// <summary>For an incremental read, the name of its position; empty for the job's name. Null reads all rows.</summary>
+    internal string? Checkpoint { get; init; }
+
     /// <summary>Whether it is not simply the latest.</summary>
     internal bool IsPast => Number is not null || AsOf is not null;
 }

@@ -34,6 +34,9 @@ internal static class UploadOrigin
             ? name
             : null;
 
+    /// <summary>Whether a file lists its parts.</summary>
+    public static bool HasParts(DeltaAdd file) => FileOrigin.WriterOf(file) == Writer;
+
     /// <summary>The tags of a converted copy: they retain the size of the upload.</summary>
     public static IReadOnlyDictionary<string, string?> TagsOfCopy(DeltaAdd source) =>
         new Dictionary<string, string?> { [UploadedBytes] = BytesOf(source).ToString(CultureInfo.InvariantCulture) };
@@ -111,7 +114,8 @@ internal static class UploadOrigin
                 continue;
             var rest =
                 await rewriter.CutAsync(table.Dataset, file, new FileSchema(table.Columns, table.Metadata.PartitionColumns), rows, ct);
-            added.Add(await TagAsync(store, table.Dataset, rest, [.. parts.Where(part => !IsRemoved(part))], ct));
+            rest = await TagAsync(store, table.Dataset, rest, [.. parts.Where(part => !IsRemoved(part))], ct);
+            added.Add(AddedRows.AsRewrite(rest, file));
         }
 
         RejectIfUntracked(table, names.Except(found));

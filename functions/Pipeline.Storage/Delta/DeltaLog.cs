@@ -74,12 +74,20 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         var actions = new List<DeltaAction>();
         for (var next = version + 1; next <= table.Version; next++)
         {
-            var path = DeltaPath.Commit(table.Dataset, next);
-            if (await store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } lines) return null;
-            ReadLines(table.Dataset, path, lines, actions.Add);
+            if (await ReadCommitAsync(table.Dataset, next, ct) is not { } commit) return null;
+            actions.AddRange(commit);
         }
 
         return actions.Exists(action => action.IsErased) ? null : actions;
+    }
+
+    /// <summary>The actions of one commit; null if it is no longer retained.</summary>
+    public async Task<List<DeltaAction>?> ReadCommitAsync(string dataset, long version, CancellationToken ct)
+    {
+        var (path, actions) = (DeltaPath.Commit(dataset, version), new List<DeltaAction>());
+        if (await store.TryReadAllAsync(DatasetFolders.Container, path, ct) is not { } lines) return null;
+        ReadLines(dataset, path, lines, actions.Add);
+        return actions;
     }
 
     private async Task<bool> IsErasedAsync(DeltaLogFile commit, CancellationToken ct)
@@ -169,20 +177,22 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     /// <param name="operation">What was done, in Delta's words where it has some.</param>
     /// <param name="actions">The change.</param>
     /// <param name="ct">Gives up.</param>
+    /// <param name="id">The commit's <c>txnId</c>; null for a random one.</param>
     /// <returns>The new version; null where another writer has made it.</returns>
-    public async Task<DeltaSnapshot?> TryCommitAsync(string dataset, DeltaSnapshot? before, string operation, IReadOnlyList<DeltaAction> actions, CancellationToken ct)
+    public async Task<DeltaSnapshot?> TryCommitAsync(
+        string dataset, DeltaSnapshot? before, string operation, IReadOnlyList<DeltaAction> actions, CancellationToken ct, string? id = null)
     {
         // So that versions are in the order of their times, though clocks differ.
         var now = time.GetUtcNow();
         if (before?.CommittedAt >= now) now = before.CommittedAt.AddMilliseconds(1);
-        var (version, id) = ((before?.Version ?? -1) + 1, Guid.NewGuid().ToString());
+        var version = (before?.Version ?? -1) + 1;
         var info = new DeltaCommitInfo
         {
             Timestamp = now.ToUnixTimeMilliseconds(),
             Operation = operation,
             OperationParameters = JsonSerializer.SerializeToElement(new Dictionary<string, string>()),
             EngineInfo = "Pipeline",
-            TxnId = id,
+            TxnId = id ?? Guid.NewGuid().ToString(),
         };
         IReadOnlyList<DeltaAction> commit = [new DeltaAction { CommitInfo = info }, .. actions];
         var lines = DeltaAction.Write(commit);

@@ -43,6 +43,9 @@ internal sealed record TableChange(string Operation)
     /// <summary>Whether uploads are still committed file by file afterwards; see <see cref="TableRules.AutoCommit"/>.</summary>
     public bool KeepsAutoCommit { get; init; }
 
+    /// <summary>The commit's <c>txnId</c>, by which a retry finds that it is done; null for a random one.</summary>
+    public string? Id { get; init; }
+
     /// <summary>Whether every file of the table is checked against the schema, and not only those that the change affects.</summary>
     public bool Repairs { get; init; }
 }

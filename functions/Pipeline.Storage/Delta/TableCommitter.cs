@@ -38,6 +38,12 @@ public sealed class TableCommitter(
     /// <summary>How long a writer may take from its look at the log to its commit; tests of deletions do not wait.</summary>
     internal TimeSpan SettlesFor { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Knows which columns it pseudonymises.</summary>
+    internal DatasetPseudonyms Pseudonyms => _pseudonyms;
+
+    /// <summary>Merges small batches by key.</summary>
+    internal TableUpsert Upserts => field ??= new TableUpsert(store, catalog, this);
+
     /// <summary>Writes converted copies of data files.</summary>
     internal FileRewriter Rewriter => field ??= new FileRewriter(store, catalog.Footers);
 
@@ -225,7 +231,7 @@ public sealed class TableCommitter(
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         List<DeltaAction> actions = [.. TableRules.Describe(before, change, columns, now), .. FileActions(change, now)];
         if (change.Repairs && actions.Count == 0) return before;
-        if (await listing.Log.TryCommitAsync(dataset, before, change.Operation, actions, ct) is not { } after) return null;
+        if (await listing.Log.TryCommitAsync(dataset, before, change.Operation, actions, ct, change.Id) is not { } after) return null;
         try
         {
             await listing.Upkeep.CheckpointAsync(after, ct);

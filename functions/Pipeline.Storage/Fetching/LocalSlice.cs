@@ -17,6 +17,9 @@ public sealed record LocalSlice(string Path, IReadOnlyList<RowRange>? Rows, bool
     /// <summary>The columns that the file has.</summary>
     internal IReadOnlyList<DatasetColumn> Columns { get; init; } = [];
 
+    /// <summary>All row groups of the stored file.</summary>
+    internal IReadOnlyList<ParquetRowGroup> RowGroups { get; init; } = [];
+
     /// <summary>The numbers of rows in the local file that are deleted; null for none.</summary>
     internal IReadOnlyList<long>? Deleted { get; init; }
 

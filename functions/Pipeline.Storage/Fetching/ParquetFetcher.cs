@@ -31,7 +31,14 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         // A column of that name would hide the numbers by which DuckDB picks the rows of a file in place.
         var canPickRows = !footer.Columns.Any(c => c.Name.Equals("file_row_number", StringComparison.OrdinalIgnoreCase));
         if (store.LocalPath(slice.Container, slice.Path) is { } inPlace && (canPickRows || rowGroups.Count == footer.RowGroups.Count))
-            return new LocalSlice(inPlace, Rows(footer, rowGroups), IsInPlace: true, BytesFetched: 0) { Columns = footer.Columns, Deleted = deleted };
+        {
+            return new LocalSlice(inPlace, Rows(footer, rowGroups), IsInPlace: true, BytesFetched: 0)
+            {
+                Columns = footer.Columns,
+                RowGroups = footer.RowGroups,
+                Deleted = deleted,
+            };
+        }
 
         // DuckDB reads the files of many partitions at once where it finds their values in folders.
         var partition = Directory.CreateDirectory(Path.Combine([folder.Path, .. slice.Path.Split('/')[..^1].Where(HivePartition.IsPartition)]));
@@ -39,7 +46,12 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         try
         {
             var fetched = await DownloadAsync(file, footer, Columns(slice, footer), rowGroups, local, ct);
-            return new LocalSlice(local, Rows: null, IsInPlace: false, fetched) { Columns = footer.Columns, Deleted = Renumber(deleted, footer, rowGroups) };
+            return new LocalSlice(local, Rows: null, IsInPlace: false, fetched)
+            {
+                Columns = footer.Columns,
+                RowGroups = footer.RowGroups,
+                Deleted = Renumber(deleted, footer, rowGroups),
+            };
         }
         catch (IOException e) when (StorageFullException.IsDiskFull(e))
         {

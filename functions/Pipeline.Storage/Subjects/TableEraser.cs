@@ -133,6 +133,7 @@ public sealed class TableEraser
             var add = TableCommitter.Describe(table.Dataset, file, await _footers.ReadAsync(file, token), source.PartitionValues.Select(p => (p.Key, p.Value)));
             added[i] = !FileOrigin.IsTracked(source) ? add
                 : await FileOrigin.CutAsync(_store, table.Dataset, add, source, await _files.NumbersAsync(holder, schema, sql, token), token);
+            added[i] = AddedRows.AsRewrite(added[i]!, source);
         });
         var isDone = false;
         await _tables.CommitAsync(table.Dataset, now =>

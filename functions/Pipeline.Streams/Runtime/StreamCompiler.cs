@@ -36,7 +36,10 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         var sinks = new List<IStreamSink>();
         foreach (var (index, sinkReader) in sinkReaders.Index())
         {
-            var context = new StreamSinkContext(name, spec.Hub, index, query?.IsWindowed ?? true, result);
+            var context = new StreamSinkContext(name, spec.Hub, index, query?.IsWindowed ?? true, result)
+            {
+                IsTotal = query?.IsTotal ?? false,
+            };
             if (ReadSink(sinkReader, context) is { } sink)
                 sinks.Add(sink);
         }

@@ -41,10 +41,16 @@ internal sealed class DeltaEngines(Process python) : IDisposable
     }
 
     /// <summary>Runs an action of engines.py, which must succeed.</summary>
-    public async Task RunAsync(string action, string table, string file, string? partitionBy = null)
+    public Task RunAsync(string action, string table, string file, string? partitionBy = null) =>
+        RunAsync(action, new { action, table, file, partitionBy = partitionBy?.Split(',') });
+
+    /// <summary>Merges a file into a table with delta-rs. A clause has the name of its method, a condition and values.</summary>
+    public Task MergeAsync(string table, string file, string on, IEnumerable<object> clauses) =>
+        RunAsync("delta-rs merge", new { action = "delta-rs merge", table, file, on, clauses });
+
+    private async Task RunAsync(string action, object request)
     {
-        await python.StandardInput.WriteLineAsync(
-            JsonSerializer.Serialize(new { action, table, file, partitionBy = partitionBy?.Split(',') }));
+        await python.StandardInput.WriteLineAsync(JsonSerializer.Serialize(request));
         await python.StandardInput.FlushAsync();
         var result = await python.StandardOutput.ReadLineAsync().WaitAsync(s_timeout);
         Assert.True(result == "ok", $"{action}: {result}");

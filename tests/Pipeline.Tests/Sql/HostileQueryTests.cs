@@ -120,7 +120,7 @@ public class HostileQueryTests
     [InlineData("with __pl_cte0 as (select 1) select * from flights", "cannot start with the reserved prefix __pl_")]
     [InlineData("select $1 from flights", "Parameters must be named")]
     [InlineData("select * from flights where delay = ?", "Parameters must be named")]
-    [InlineData("select * from flights at (version => 1)", "datasets have no versions")]
+    [InlineData("select * from flights at (version => 1)", "only to a dataset in a batch query")]
     [InlineData("select rowid from flights", "rowid")]
     public async Task Plan_OfAForbiddenQuery_IsRefusedByName(string sql, string? message)
     {

@@ -14,6 +14,7 @@ internal sealed class DatasetsCommand : Verb
         Arguments.Add(_dataset);
         Subcommands.Add(new DatasetHistoryCommand());
         Subcommands.Add(new DatasetPseudonymsCommand());
+        Subcommands.Add(new DatasetRestoreCommand());
         Subcommands.Add(new DatasetRepairCommand());
         Subcommands.Add(new DatasetDeleteCommand());
     }
@@ -50,6 +51,27 @@ internal sealed class DatasetHistoryCommand : Verb
     {
         await using var app = await context.ConnectAsync();
         DatasetText.Answer(context, await app.Client.GetDatasetHistoryAsync(parsed.GetRequiredValue(_dataset), parsed.GetValue(_top) ?? Usual, context.Interrupted));
+    }
+}
+
+/// <summary><c>datasets restore DATASET VERSION</c>: makes an earlier version the latest.</summary>
+internal sealed class DatasetRestoreCommand : Verb
+{
+    private readonly Argument<string> _dataset = new("DATASET") { Description = "The dataset" };
+    private readonly Argument<long> _version = new("VERSION") { Description = "The version to restore, as 'datasets history' lists it" };
+
+    public DatasetRestoreCommand()
+        : base("restore", "Make an earlier version of a dataset the latest")
+    {
+        Arguments.Add(_dataset);
+        Arguments.Add(_version);
+    }
+
+    public override async Task RunAsync(CliContext context, ParseResult parsed)
+    {
+        await using var app = await context.ConnectAsync();
+        DatasetText.Answer(context,
+            await app.Client.RestoreDatasetAsync(parsed.GetRequiredValue(_dataset), parsed.GetValue(_version), context.Interrupted));
     }
 }
 

@@ -8,7 +8,14 @@ namespace Pipeline.Embedded.Cli.Commands;
 /// <summary><c>query SQL</c>: rows of datasets and files; without a query, a prompt for them.</summary>
 internal sealed class QueryCommand : Verb
 {
-    private readonly Argument<string?> _sql = new("SQL") { Description = "A single SELECT over datasets (by name), files (by quoted path) or stream('HUB'), which returns a hub's events from the last minute (up to LIMIT, or 20) and then new ones until LIMIT or Ctrl-C", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _sql = new("SQL")
+    {
+        Description = "A single SELECT over datasets (by name), files (by quoted path) or stream('HUB'), which returns a hub's events "
+            + "from the last minute (up to LIMIT, or 20) and then new ones until LIMIT or Ctrl-C. MERGE, UPDATE, DELETE, INSERT and "
+            + "CREATE TABLE change a dataset",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
     private readonly Option<string?> _file = new("--file", "-f") { Description = "Read the query from a file, or from standard input (-)", HelpName = "FILE" };
     private readonly Option<string[]> _set = CommonArguments.Set();
     private readonly ResultOutput _output = new();

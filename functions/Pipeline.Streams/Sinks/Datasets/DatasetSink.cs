@@ -216,7 +216,9 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
             var columns = footer.Columns.Select(c => new ColumnSchema(c.Name, c.Type)).ToList();
             var slice = new ParquetSlice(info.Container, info.Path, info.ETag, [.. columns.Select(c => c.Name)], [.. Enumerable.Range(0, footer.RowGroups.Count)]) { Deletes = file.File.DeletionVector };
             var local = await services.Fetcher.FetchAsync(slice, folder, cancellationToken);
-            added.AddRange(await WriteAsync(columns, [new ParquetFile(local.Path, Rows: ranges) { Deleted = local.Deleted }], file.File.PartitionValues, kept, folder, cancellationToken));
+            var rest = await WriteAsync(columns, [new ParquetFile(local.Path, Rows: ranges) { Deleted = local.Deleted }],
+                file.File.PartitionValues, kept, folder, cancellationToken);
+            added.AddRange(rest.Select(add => AddedRows.AsRewrite(add, file.File)));
         }
 
         return added;

@@ -19,6 +19,18 @@ internal sealed class DatasetSinkKind(DatasetSinkServices services) : IStreamSin
         var by = DatasetGranularity.All.FirstOrDefault(g => g.Word == word);
         var sound = dataset is not null;
         if (dataset is not null && NameFault(dataset) is { } fault) Fault(Field, fault);
+        if (reader.Read(Own.Key) is { Count: > 0 } key)
+        {
+            var names = context.Result?.Select(c => c.Name).ToList();
+            foreach (var unknown in key.Where(name => names?.Contains(name, StringComparer.OrdinalIgnoreCase) == false))
+                Fault("key", $"The query's result has no column '{unknown}'.{NearestName.Hint(unknown, names!)}");
+            if (by is not null || column is not null)
+                Fault("key", "An upsert keeps the dataset's partitions. Remove 'partitionBy' and 'timeColumn', and create the dataset "
+                    + "with CREATE TABLE … PARTITIONED BY.");
+            if (compression is not (null or DatasetSinkSpec.UsualCompression)) Fault("compression", "An upsert always writes zstd.");
+            return sound ? new UpsertSink(dataset!, [.. key.Distinct(StringComparer.OrdinalIgnoreCase)], context, services) : null;
+        }
+
         if (by is not null && context.Result?.Any(c => c.Name.Equals(by.Column, StringComparison.OrdinalIgnoreCase)) == true)
             Fault("partitionBy",
                 $"Partitioning adds a column '{by.Column}', which the query's result already has. Rename the result column.");
@@ -58,6 +70,9 @@ internal sealed class DatasetSinkKind(DatasetSinkServices services) : IStreamSin
         public SpecField<string?> TimeColumn { get; } = table.Text("timeColumn", "The time column that determines a row's folder, for queries without windows.", maxLength: 200);
 
         public SpecField<string?> Compression { get; } = table.Choice("compression", s_compressions, "The Parquet codec; zstd by default.");
+
+        public SpecField<IReadOnlyList<string>> Key { get; } = table.Texts("key",
+            "The columns that identify a row. A row then replaces the dataset's row with its key, instead of being appended.", maxCount: 16);
     }
 
     private static string? NameFault(string dataset)

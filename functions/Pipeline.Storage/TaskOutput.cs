@@ -1,6 +1,4 @@
-using Pipeline.Storage;
-
-namespace Pipeline.Batch;
+namespace Pipeline.Storage;
 
 /// <summary>Commits what tasks make.</summary>
 internal static class TaskOutput

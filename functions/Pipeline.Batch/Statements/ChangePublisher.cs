@@ -1,0 +1,124 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>
+/// Applies the change set that a job's query has computed: tasks rewrite the files that it touches, and one commit swaps them. Every step
+/// may run twice.
+/// </summary>
+internal sealed class ChangePublisher(IObjectStore store, DatasetCatalog datasets, TableCommitter tables, JobPlans plans)
+{
+    private const string PlanName = "rewrites";
+    private const int FilesPerTask = 1_000_000;
+
+    private readonly ParquetFetcher _fetcher = new(store, datasets.Footers);
+
+    /// <summary>Commits the changes, unless tasks must rewrite the files first.</summary>
+    /// <returns>What was committed, or else the number of those tasks.</returns>
+    /// <exception cref="WriteConflictException">Another writer has changed what the statement read or rewrites.</exception>
+    public async Task<(StatementResult? Result, int Tasks)> PublishAsync(
+        BatchPlan plan, JobRun run, IReadOnlyList<string> files, CancellationToken ct)
+    {
+        var isPlanned = await store.FindAsync(JobFiles.Container, $"{run.Folder}{PlanName}.json", ct) is not null;
+        var rewrites = isPlanned ? await plans.ReadAsync<RewritePlan>(run, ct, PlanName)
+            : await plans.WriteAsync(run, await PlanAsync(plan, files, ct), ct, PlanName);
+        var done = new FileChanges?[rewrites.Tasks.Count];
+        var threads = Math.Max(1, Environment.ProcessorCount / Math.Max(1, rewrites.Tasks.Count(task => task.Files.Count > 0)));
+        var options = new ParallelOptions { MaxDegreeOfParallelism = rewrites.IsSmall ? Environment.ProcessorCount : 16, CancellationToken = ct };
+        await Parallel.ForAsync(0, done.Length, options, async (i, token) => done[i] = await FindAsync(run, i, token)
+            ?? (rewrites.IsSmall ? await WriteAsync(plan, run, rewrites.Tasks[i], i, threads, token) : null));
+        if (done.Contains(null)) return (null, done.Length);
+        var changes = FileChanges.Sum([.. done.OfType<FileChanges>()]);
+        var table = await tables.CommitAsync(plan.Output!.Dataset, latest => ChangeAsync(plan, run, changes, latest, ct), ct);
+        if (changes.Added.Count + changes.Removed.Count > 0)
+        {
+            await store.WriteAsync(
+                DatasetFolders.Container, $"{table!.Dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, ct);
+        }
+
+        return (new StatementResult(changes.Inserted, changes.Updated, changes.Deleted, table?.Version), 0);
+    }
+
+    /// <summary>Runs one of the tasks that rewrite files.</summary>
+    public async Task<TaskReport> RunTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken ct)
+    {
+        var watch = Stopwatch.StartNew();
+        var rewrite = (await plans.ReadAsync<RewritePlan>(task.JobRun, ct, PlanName)).Tasks[task.Index];
+        var changes = await FindAsync(task.JobRun, task.Index, ct) ?? await WriteAsync(plan, task.JobRun, rewrite, task.Index, 1, ct);
+        return new TaskReport(
+            Rows: changes.Added.Sum(file => DeltaStatistics.Rows(file.Stats) ?? 0), Bytes: changes.Added.Sum(file => file.Size),
+            BytesRead: changes.Removed.Sum(file => file.Size), WriteMs: watch.ElapsedMilliseconds);
+    }
+
+    private async Task<RewritePlan> PlanAsync(BatchPlan plan, IReadOnlyList<string> paths, CancellationToken ct)
+    {
+        var (changes, numbers) = (new List<DatasetFile>(), new SortedSet<int>());
+        foreach (var path in paths)
+        {
+            var file = await store.FindAsync(JobFiles.Results, path, ct) ?? throw new ObjectNotFoundException(JobFiles.Results, path);
+            changes.Add(new DatasetFile(file, [], await datasets.Footers.ReadAsync(file, ct)));
+            using var folder = TaskFolder.Create();
+            var ids = await _fetcher.FetchAsync(changes[^1].Slice([plan.ResultColumns[0]]), folder, ct);
+            numbers.UnionWith(await ChangeWriter.TouchedAsync([ids.ToFile([], [])], folder, ct));
+        }
+
+        var (_, touched) = await OpenAsync(plan, numbers, ct);
+        return RewritePlan.Of(touched.ConvertAll(file => (file.Number, file.File.Object.Length)), changes, plan.Options,
+            isLocal: store.LocalPath(JobFiles.Results, paths[0]) is not null);
+    }
+
+    private async Task<FileChanges> WriteAsync(BatchPlan plan, JobRun run, RewriteTask task, int index, int threads, CancellationToken ct)
+    {
+        var (table, files) = await OpenAsync(plan, task.Files, ct);
+        using var folder = TaskFolder.Create();
+        var local = new List<ParquetFile>();
+        foreach (var slice in task.Changes) local.Add((await _fetcher.FetchAsync(slice, folder, ct)).ToFile([], []));
+        var options = new DuckDbSessionOptions
+        {
+            Threads = threads,
+            MemoryLimitBytes = plan.Options.MemoryPerTask * threads,
+            StatementTimeout = plan.Options.TaskTimeout,
+        };
+        var writer = new ChangeWriter(store, datasets.Footers, table, n => BatchFiles.Name(run, ((long)index * FilesPerTask) + n), options);
+        var changes = await writer.WriteAsync(new ChangeSet(plan.ResultColumns, plan.Statement!.Updated!, local), files, files.Count == 0, ct);
+        await store.WriteAsync(JobFiles.Container, BatchFiles.Rewritten(run, index),
+            new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(changes)), WriteCondition.None, ct);
+        return changes;
+    }
+
+    // The latest version, if it still has the files that these numbers stood for when the job was planned.
+    private async Task<(DeltaSnapshot Table, List<(int Number, SnapshotFile File)> Files)> OpenAsync(
+        BatchPlan plan, IEnumerable<int> numbers, CancellationToken ct)
+    {
+        var target = plan.Tables.First(table => table.Name == plan.Statement!.Target);
+        var table = await datasets.Log.FindAsync(target.Dataset, ct);
+        if (table is null || table.Metadata.Id != plan.OutputRead!.TableId
+            || !DatasetCatalog.SnapshotOf(table).Table("t").Columns.SequenceEqual(target.Columns.SkipLast(1)))
+            throw new WriteConflictException(target.Dataset);
+        var planned = target.Files.ToDictionary(file => file.Number!.Value);
+        var live = DatasetCatalog.SnapshotOf(table).Files.ToDictionary(file => (file.Object.Path, file.Deletes?.Id));
+        return (table, [.. numbers.Select(number => (number, live.GetValueOrDefault((planned[number].Path, planned[number].Deletes?.Id))
+            ?? throw new WriteConflictException(target.Dataset)))]);
+    }
+
+    private async Task<TableChange?> ChangeAsync(BatchPlan plan, JobRun run, FileChanges changes, DeltaSnapshot? table, CancellationToken ct)
+    {
+        var (id, read, writesRows) = ($"{run.JobId}~{run.Run}", plan.OutputRead!, changes.Added.Count + changes.Removed.Count > 0);
+        if (table is not null && (await datasets.Log.ActionsSinceAsync(table, read.Version ?? 0, ct))?.Any(a => a.CommitInfo?.TxnId == id) == true)
+            return null;
+        var positions = IncrementalTables.Advance(plan, table, writesRows);
+        if (!writesRows && positions.Count == 0) return null;
+        await read.CheckAsync(datasets.Log, table, plan.Output!, _ => false, ct);
+        // A compaction changes no rows, but the files that the new ones replace must still be there.
+        if (changes.Removed.Any(file => !table!.Files.ContainsKey(file.Key))) throw new WriteConflictException(plan.Output!.Dataset);
+        return new TableChange(plan.Statement!.Operation) { Id = id, Added = changes.Added, Removed = changes.Removed, Transactions = positions };
+    }
+
+    private async Task<FileChanges?> FindAsync(JobRun run, int index, CancellationToken ct) =>
+        await store.TryReadAllAsync(JobFiles.Container, BatchFiles.Rewritten(run, index), ct) is { } json
+            ? JsonSerializer.Deserialize<FileChanges>(json) : null;
+}

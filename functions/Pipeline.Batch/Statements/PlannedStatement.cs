@@ -1,0 +1,17 @@
+using Pipeline.Sql;
+
+namespace Pipeline.Batch;
+
+/// <summary>What a plan records of the statement that its query was lowered from.</summary>
+/// <param name="Operation">Its name in the table's history.</param>
+/// <param name="Target">For a change set, the table of the plan that its row ids refer to; null if the query's rows are written.</param>
+/// <param name="Updated">See <see cref="ChangeQuery.Updated"/>.</param>
+internal sealed record PlannedStatement(string Operation, string? Target = null, IReadOnlyList<string>? Updated = null);
+
+/// <summary>A job whose SQL is one SELECT over plain tables, without parameters.</summary>
+/// <param name="Spec">Its spec, with that SELECT. The query is empty after a fault.</param>
+/// <param name="Tables">The tables that it may read.</param>
+/// <param name="Statement">The statement that it stands for; null for none.</param>
+/// <param name="Explain">Gives the message for an error in the SELECT, with its position in the user's text where that is known.</param>
+internal sealed record LoweredQuery(
+    BatchSpec Spec, IReadOnlyList<OpenTable> Tables, PlannedStatement? Statement, Func<SqlException, string> Explain);

@@ -1,0 +1,142 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Turns a job's SQL into the SELECT that is planned: lowers a statement, fills in parameters and resolves table variants.</summary>
+/// <param name="datasets">The datasets.</param>
+/// <param name="tables">Commits to them.</param>
+/// <param name="queries">Binds queries.</param>
+/// <param name="forJob">Whether the job is about to run, and not only checked.</param>
+internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tables, QueryPlanner queries, bool forJob)
+{
+    /// <summary>Lowers the SQL of a spec whose tables are open.</summary>
+    public async Task<LoweredQuery> LowerAsync(BatchSpec spec, IReadOnlyList<OpenTable> open, List<SpecFault> faults, CancellationToken ct)
+    {
+        var query = new LoweredQuery(spec, open, null, e => e.Message);
+        try
+        {
+            if (spec.Statement is CreateStatement create)
+                query = await CreateAsync(query, create, ct);
+            else if (spec.Statement is { } statement)
+                query = await ChangeAsync(query, statement, ct);
+            return await ResolveAsync(query, ct);
+        }
+        catch (SqlException e)
+        {
+            faults.Add(new SpecFault("/query", query.Explain(e)));
+        }
+        catch (StorageException e) when (!forJob || !e.MayHeal)
+        {
+            faults.Add(new SpecFault("/query", e.Message));
+        }
+
+        return query with { Spec = spec with { Query = "", Output = spec.Statement is null ? spec.Output : null } };
+    }
+
+    /// <summary>The message for an error in SQL that was generated from a statement.</summary>
+    public static string Explain(SqlException error, string statement, string generated) =>
+        new SqlException(error.Kind, error.Reason, error.Position is { } at ? SqlFragment.Locate(statement, generated, at) : null).Message;
+
+    private async Task<LoweredQuery> CreateAsync(LoweredQuery query, CreateStatement create, CancellationToken ct)
+    {
+        query = With(query, create.Query) with { Statement = new PlannedStatement(create.Operation) };
+        if (create.OrReplace || !await ExistsAsync(query.Spec.Output!.Dataset, ct)) return query;
+        return create.IfNotExists
+            ? query with { Spec = query.Spec with { Query = "SELECT 1 WHERE false", Parameters = [], Output = null }, Tables = [] }
+            : throw new StorageException($"The dataset '{query.Spec.Output.Dataset}' already exists. "
+                + "Write CREATE OR REPLACE TABLE, CREATE TABLE IF NOT EXISTS or INSERT INTO.");
+    }
+
+    private async Task<LoweredQuery> ChangeAsync(LoweredQuery query, WriteStatement statement, CancellationToken ct)
+    {
+        var output = query.Spec.Output!;
+        // Rows are addressed by the files of a version, so a plain folder gets its log first.
+        var table = forJob ? await tables.FindAsync(output.Dataset, ct) : await datasets.Log.FindAsync(output.Dataset, ct);
+        var dataset = table?.HasSchema == true ? DatasetCatalog.SnapshotOf(table) : await datasets.FindAsync(output.Dataset, ct);
+        var target = ChangeSet.TargetOf(dataset, table, (await tables.Pseudonyms.FindAsync(output.Dataset, ct)).Columns, statement);
+        if (statement is MergeStatement merge)
+        {
+            var changes = ChangeQuery.Of(merge, target);
+            var rows = new OpenTable(datasets, dataset, target.Schema.Name, MetadataColumns.RowId) { VariantOf = statement.Target };
+            return With(query, changes.Sql) with
+            {
+                Tables = [.. query.Tables.Where(other => !IsTarget(other)), new OpenTable(datasets, dataset, statement.Target), rows],
+                Statement = new PlannedStatement(statement.Operation, target.Schema.Name, changes.Updated),
+            };
+        }
+
+        var insert = (InsertStatement)statement;
+        query = With(query, ChangeQuery.Of(insert, target, await ColumnsAsync(With(query, ChangeQuery.Outline(insert)), ct)));
+        return query with
+        {
+            Spec = query.Spec with { Output = output with { PartitionBy = dataset.PartitionColumns } },
+            Statement = new PlannedStatement(statement.Operation),
+        };
+
+        bool IsTarget(OpenTable other) => NameScope.Same(other.Schema.Name, statement.Target);
+    }
+
+    private async Task<IReadOnlyList<string>> ColumnsAsync(LoweredQuery query, CancellationToken ct)
+    {
+        try
+        {
+            query = await ResolveAsync(query, ct);
+            var plan = await queries.ForGenerated.PlanAsync(query.Spec.Query, [.. query.Tables.Select(table => table.Schema)], null, ct);
+            return [.. plan.Result.Select(column => column.Name)];
+        }
+        catch (SqlException e)
+        {
+            throw new SqlException(e.Kind, query.Explain(e), inner: e);
+        }
+    }
+
+    // Both steps print the query again, and the lines of that text are not the user's.
+    private async Task<LoweredQuery> ResolveAsync(LoweredQuery query, CancellationToken ct)
+    {
+        var (spec, open) = (query.Spec, query.Tables.ToList());
+        var sql = spec.Parameters.Count == 0 ? spec.Query
+            : await QueryPlanner.FillAsync(spec.Query, spec.Parameters, isGenerated: spec.Statement is not null, ct);
+        try
+        {
+            (sql, var variants) = await TableVariants.ResolveAsync(sql, ct);
+            foreach (var variant in variants) open.Add(await OpenAsync(variant, query.Tables, ct));
+        }
+        catch (SqlException e) when (spec.Parameters.Count > 0)
+        {
+            throw new SqlException(e.Kind, e.Reason, inner: e);
+        }
+
+        return sql == spec.Query ? query : query with { Spec = spec with { Query = sql }, Tables = open, Explain = e => e.Reason };
+    }
+
+    private async Task<OpenTable> OpenAsync(TableVariant variant, IReadOnlyList<OpenTable> open, CancellationToken ct)
+    {
+        var table = open.FirstOrDefault(table => NameScope.Same(table.Schema.Name, variant.Table)) ?? throw new SqlException(
+            SqlErrorKind.Binding, $"There is no table {variant.Table}.{NearestName.Hint(variant.Table, open.Select(t => t.Schema.Name))}");
+        var version = new DatasetVersion(table.Dataset.Name, variant.Version, variant.AsOf);
+        var dataset = version.IsPast ? await datasets.FindAsync(version, ct) : table.Dataset;
+        if (variant.Metadata is not null) ChangeSet.EnsureHasMetadata(dataset);
+        return new OpenTable(datasets, dataset, variant.Name, variant.Metadata)
+        {
+            IsPast = table.IsPast || version.IsPast,
+            VariantOf = table.VariantOf ?? table.Schema.Name,
+        };
+    }
+
+    private async Task<bool> ExistsAsync(string dataset, CancellationToken ct)
+    {
+        try
+        {
+            await datasets.FindAsync(dataset, ct);
+            return true;
+        }
+        catch (DatasetNotFoundException)
+        {
+            return false;
+        }
+    }
+
+    private static LoweredQuery With(LoweredQuery query, string generated) =>
+        query with { Spec = query.Spec with { Query = generated }, Explain = e => Explain(e, query.Spec.Query, generated) };
+}

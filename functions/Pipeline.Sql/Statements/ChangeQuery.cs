@@ -1,0 +1,125 @@
+using System.Globalization;
+
+namespace Pipeline.Sql;
+
+/// <summary>
+/// MERGE, UPDATE or DELETE lowered to the SELECT of its change set: a row for each row that changes, ordered by
+/// <see cref="MetadataColumns.RowId"/>, with inserts last. It is planned and distributed like any other query.
+/// </summary>
+/// <param name="Sql">The SELECT. Its columns are the row id (null for an insert), <see cref="Action"/> and the new values.</param>
+/// <param name="Updated">The columns that updates have values for. The others stay as they are.</param>
+internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
+{
+    /// <summary>The column with a row's <see cref="RowAction"/>.</summary>
+    public const string Action = "$action";
+
+    private const string Source = "\"$source\"";
+
+    /// <summary>Lowers a statement.</summary>
+    /// <exception cref="SqlException">It names columns that the target lacks.</exception>
+    public static ChangeQuery Of(MergeStatement statement, StatementTarget target)
+    {
+        var (alias, source) = (SqlText.Name(statement.Alias), SqlText.Name(statement.Source?.Alias ?? ""));
+        var clauses = statement.Clauses.Select(clause => (Clause: clause, Values: target.Assign(
+            clause.Values?.Select(value => (value.Column, $"({value.Value})")).ToList()
+            ?? [.. target.Schema.Columns.Select(column => ((string?)column.Name, $"{source}.{SqlText.Name(column.Name)}"))]))).ToList();
+        var updated = clauses.Where(c => c.Clause.Action == RowAction.Update).SelectMany(c => c.Values.Keys).ToHashSet();
+        var inserts = clauses.Exists(c => c.Clause.Action == RowAction.Insert);
+        var columns = target.Schema.Columns.Where(column => inserts || updated.Contains(column.Name)).ToList();
+        var selects = clauses.GroupBy(c => c.Clause.Match).Select(side =>
+        {
+            var conditions = side.Select(c => c.Clause.Condition).ToList();
+            var action = First(conditions, [.. side.Select(c => SqlText.Number((int)c.Clause.Action))]);
+            var rowId = side.Key == MergeMatch.SourceOnly ? "CAST(NULL AS BIGINT)" : $"{alias}.{SqlText.Name(MetadataColumns.RowId)}";
+            var values = columns.Select(column =>
+                $", {First(conditions, [.. side.Select(c => ValueOf(c.Clause, c.Values, column))])} AS {SqlText.Name(column.Name)}");
+            var where = side.Any(c => c.Clause.Action == RowAction.None) ? $" WHERE {Guarded(side.Select(c => c.Clause))} > 0"
+                : conditions.Contains(null) ? "" : $" WHERE ({string.Join(") OR (", conditions)})";
+            return $"SELECT {rowId} AS {SqlText.Name(MetadataColumns.RowId)}, {action} AS {SqlText.Name(Action)}{string.Concat(values)}"
+                + $"\nFROM {From(statement, target, side.Key)}{where}";
+        });
+        var order = target.Schema.PartitionColumns.Where(_ => inserts).Prepend(MetadataColumns.RowId).Select(SqlText.Name);
+        var ctes = statement.Source is { } merged
+            ? $"{(statement.With is { } with ? $"{with}," : "WITH")} {Source} AS (SELECT * FROM {merged.Relation})" : $"{statement.With}";
+        return new ChangeQuery(
+            $"{ctes}\nSELECT * FROM ({string.Join("\nUNION ALL ", selects)}) ORDER BY {string.Join(", ", order)}",
+            [.. columns.Select(column => column.Name).Where(updated.Contains)]);
+
+        string ValueOf(MergeClause clause, Dictionary<string, string> values, ColumnSchema column) => clause.Action switch
+        {
+            RowAction.Insert => Matchable(target.Cast(values.GetValueOrDefault(column.Name), column), column, statement, target),
+            RowAction.Update when updated.Contains(column.Name) =>
+                target.Cast(values.GetValueOrDefault(column.Name) ?? $"{alias}.{SqlText.Name(column.Name)}", column),
+            _ => $"CAST(NULL AS {column.Type})",
+        };
+    }
+
+    /// <summary>The SELECT of the rows that an INSERT appends, with the target's columns and types.</summary>
+    /// <param name="statement">The statement.</param>
+    /// <param name="target">The table.</param>
+    /// <param name="names">The column names of the statement's query.</param>
+    /// <exception cref="SqlException">They do not fit the target's.</exception>
+    public static string Of(InsertStatement statement, StatementTarget target, IReadOnlyList<string> names)
+    {
+        var columns = statement.ByName ? names : statement.Columns;
+        if (columns is not null && columns.Count != names.Count)
+            throw new SqlException(SqlErrorKind.Binding, $"INSERT names {columns.Count} columns, but its query has {names.Count}.");
+        var aliases = names.Select((_, i) => string.Create(CultureInfo.InvariantCulture, $"\"${i}\"")).ToList();
+        var values = target.Assign([.. aliases.Select((alias, i) => (columns?[i], alias))]);
+        var select = target.Schema.Columns.Select(c => $"{target.Cast(values.GetValueOrDefault(c.Name), c)} AS {SqlText.Name(c.Name)}");
+        return $"{statement.With} SELECT {string.Join(", ", select)} FROM ({statement.Query}) AS {Source}({string.Join(", ", aliases)})";
+    }
+
+    /// <summary>A query that has the tables and parameters of a statement. It is for parsing, where the target's columns are unknown.</summary>
+    public static string Outline(WriteStatement statement) => statement switch
+    {
+        CreateStatement create => create.Query,
+        InsertStatement insert => $"{insert.With} SELECT * FROM ({insert.Query})",
+        MergeStatement merge => $"{merge.With} SELECT " + string.Join(", ", merge.Clauses
+            .SelectMany(clause => (clause.Values ?? []).Select(value => value.Value).Append(clause.Condition)).OfType<SqlFragment>()
+            .Select(part => $"({part})").Append($"({merge.Source?.On ?? "true"})"))
+            + $" FROM {SqlText.Name(merge.Target)}{((merge.Source?.Relation ?? merge.Joined?.ToString()) is { } from ? $", {from}" : "")}",
+        _ => throw new ArgumentException("Unknown kind of statement.", nameof(statement)),
+    };
+
+    private static string From(MergeStatement statement, StatementTarget target, MergeMatch side)
+    {
+        var table = $"{SqlText.Name(target.Schema.Name)} AS {SqlText.Name(statement.Alias)}";
+        if (statement.Source is not { } merged) return statement.Joined is null ? table : $"{table}, {statement.Joined}";
+        var source = $"{Source} AS {SqlText.Name(merged.Alias)}";
+        return side switch
+        {
+            MergeMatch.Both => $"{table} JOIN {source} ON ({merged.On})",
+            MergeMatch.SourceOnly => $"{source} ANTI JOIN {table} ON ({merged.On})",
+            _ => $"{table} ANTI JOIN {source} ON ({merged.On})",
+        };
+    }
+
+    // The value of the first clause that applies, for rows that some clause applies to.
+    private static string First(List<SqlFragment?> conditions, List<string> values) => values.Distinct().Count() == 1 ? values[0]
+        : $"CASE {string.Concat(conditions.Zip(values).SkipLast(1).Select(c => $"WHEN ({c.First}) THEN {c.Second} "))}ELSE {values[^1]} END";
+
+    private static string Guarded(IEnumerable<MergeClause> clauses) =>
+        $"CASE {string.Concat(clauses.Select(c => $"WHEN ({c.Condition?.ToString() ?? "true"}) THEN {(int)c.Action} "))}END";
+
+    // A real value never equals a stored pseudonym, so every run would insert its row again.
+    private static string Matchable(string value, ColumnSchema column, MergeStatement statement, StatementTarget target)
+    {
+        if (!target.Pseudonymised.Contains(column.Name, StringComparer.OrdinalIgnoreCase) || !Mentions(statement.Source!.On, column.Name))
+            return value;
+        var message = $"The key '{column.Name}' is pseudonymised in the target table but not in the source, so no row can match. "
+            + "Pseudonymise the source's column too.";
+        return $"CASE WHEN NOT regexp_matches({value}, '^psn[0-9]+-') THEN error({SqlText.Literal(message)}) ELSE {value} END";
+    }
+
+    private static bool Mentions(string sql, string column)
+    {
+        for (var tokens = new SqlTokens(sql); !tokens.AtEnd;)
+        {
+            if (!tokens.AtName) tokens.Skip();
+            else if (NameScope.Same(tokens.Name(""), column)) return true;
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,148 @@
+using System.Text.RegularExpressions;
+
+namespace Pipeline.Sql;
+
+/// <summary>
+/// A cursor over the tokens of a statement. DuckDB gives syntax trees only for SELECT, so other statements are cut into their expressions
+/// and subqueries here. DuckDB still parses those, as parts of the SELECT that the statement is lowered to.
+/// </summary>
+internal sealed partial class SqlTokens
+{
+    private readonly string _sql;
+    private readonly List<Token> _tokens = [];
+    private int _next;
+
+    public SqlTokens(string sql)
+    {
+        _sql = sql;
+        var depth = 0;
+        for (var at = SkipBlanks(0); at < sql.Length; at = SkipBlanks(_tokens[^1].End))
+        {
+            var text = sql.Substring(at, LengthAt(at));
+            var isName = _tokens is [.., { Keyword: "." }];
+            var keyword = isName && text != "*" ? "" : text.ToUpperInvariant();
+            var isAlias = _tokens is [.., { Keyword: "AS" }];
+            if (keyword is ")" or "]" or "}" || (keyword == "END" && !isAlias)) depth--;
+            _tokens.Add(new Token(at, at + text.Length, depth, keyword));
+            if (keyword is "(" or "[" or "{" || (keyword == "CASE" && !isAlias)) depth++;
+        }
+
+        while (_tokens is [.., { Keyword: ";" }]) _tokens.RemoveAt(_tokens.Count - 1);
+    }
+
+    public bool AtEnd => _next >= _tokens.Count;
+
+    /// <summary>Whether a name comes next.</summary>
+    public bool AtName => !AtEnd && _sql[_tokens[_next].Start] is var first && (first is '"' or '_' or > '\x7f' || char.IsLetter(first));
+
+    /// <summary>The next token, or one after it, in upper case; empty after the last.</summary>
+    public string Peek(int ahead = 0) => _next + ahead < _tokens.Count ? _tokens[_next + ahead].Keyword : "";
+
+    /// <summary>Whether these keywords, separated by spaces, come next.</summary>
+    public bool At(string keywords) => keywords.Split(' ').Index().All(word => Peek(word.Index) == word.Item);
+
+    /// <summary>Consumes keywords if they come next.</summary>
+    public bool Accept(string keywords)
+    {
+        if (!At(keywords)) return false;
+        _next += keywords.Split(' ').Length;
+        return true;
+    }
+
+    public void Skip() => _next++;
+
+    public void Expect(string keywords)
+    {
+        if (!Accept(keywords)) throw Unexpected(keywords);
+    }
+
+    /// <summary>Consumes an identifier. A string counts as one, because files are named so.</summary>
+    public string Name(string what)
+    {
+        if (!AtName && !Peek().StartsWith('\'')) throw Peek() == "`" ? SqlParser.Backticks(Position) : Unexpected(what);
+        var token = _tokens[_next++];
+        var text = _sql[token.Start..token.End];
+        return text is ['"' or '\'', .. var inner, var quote] && quote == text[0]
+            ? inner.Replace($"{quote}{quote}", $"{quote}", StringComparison.Ordinal) : text;
+    }
+
+    /// <summary>Consumes a list in parentheses.</summary>
+    public List<T> List<T>(Func<T> item)
+    {
+        Expect("(");
+        var items = new List<T>();
+        do items.Add(item());
+        while (Accept(","));
+        Expect(")");
+        return items;
+    }
+
+    /// <summary>Consumes at least one token, up to the first of some keywords on this level, the end of the level, or a semicolon.</summary>
+    public SqlFragment Until(string what, params string[] keywords)
+    {
+        var first = _next;
+        var depth = AtEnd ? 0 : _tokens[first].Depth;
+        if (Peek() is ")" or "]" or "}") throw Unexpected(what);
+        while (!AtEnd && _tokens[_next].Depth >= depth && Peek() != ";" && !(_tokens[_next].Depth == depth && IsStop())) _next++;
+        if (_next == first) throw Unexpected(what);
+        return new SqlFragment(_sql[_tokens[first].Start.._tokens[_next - 1].End], _tokens[first].Start);
+
+        // The FROM of IS DISTINCT FROM starts no clause.
+        bool IsStop() => keywords.Any(At) && !(Peek() == "FROM" && _next > 0 && _tokens[_next - 1].Keyword == "DISTINCT");
+    }
+
+    /// <summary>The first of some keywords outside all parentheses; null if there is none.</summary>
+    public string? FirstOf(params string[] keywords) => _tokens.Find(t => t.Depth == 0 && keywords.Contains(t.Keyword))?.Keyword;
+
+    public SqlException Unexpected(string expected) =>
+        Error($"Invalid SQL: expected {expected}, but found {(AtEnd ? "the end" : $"'{Shorten(_tokens[_next])}'")}.");
+
+    public SqlException Error(string message) => new(SqlErrorKind.Syntax, message, Position);
+
+    private SqlPosition Position => SqlFragment.PositionAt(_sql, AtEnd ? _sql.TrimEnd().Length : _tokens[_next].Start);
+
+    private string Shorten(Token token) => _sql.Substring(token.Start, Math.Min(40, token.End - token.Start));
+
+    private int SkipBlanks(int at)
+    {
+        while (at < _sql.Length)
+        {
+            var rest = _sql.AsSpan(at);
+            if (char.IsWhiteSpace(rest[0]) || rest[0] == '\uFEFF') at++;
+            else if (rest.StartsWith("--")) at += rest.IndexOfAny('\n', '\r') is >= 0 and var end ? end : rest.Length;
+            else if (rest.StartsWith("/*")) at += CommentLength(rest);
+            else break;
+        }
+
+        return at;
+    }
+
+    // Block comments nest.
+    private static int CommentLength(ReadOnlySpan<char> text)
+    {
+        for (int at = 0, depth = 0; at + 1 < text.Length; at++)
+        {
+            if (text[at..].StartsWith("/*")) (depth, at) = (depth + 1, at + 1);
+            else if (text[at..].StartsWith("*/")) (depth, at) = (depth - 1, at + 1);
+            if (depth == 0) return at + 1;
+        }
+
+        return text.Length;
+    }
+
+    // An unterminated string runs to the end, where DuckDB reports it.
+    private int LengthAt(int at)
+    {
+        if (DollarQuote().Match(_sql, at) is not { Success: true } tag) return Lexeme().Match(_sql, at).Length;
+        return _sql.IndexOf(tag.Value, at + tag.Length, StringComparison.Ordinal) is >= 0 and var end
+            ? end + tag.Length - at : _sql.Length - at;
+    }
+
+    [GeneratedRegex(@"\G\$(?:[^\W\d]\w*)?\$")]
+    private static partial Regex DollarQuote();
+
+    [GeneratedRegex("""\G(?>[eE]'(?>[^'\\]+|\\.|'')*'?|'(?>[^']+|'')*'?|"(?>[^"]+|"")*"?|\d+(?:\.\d*)?|[\w$]+|.)""", RegexOptions.Singleline)]
+    private static partial Regex Lexeme();
+
+    private sealed record Token(int Start, int End, int Depth, string Keyword);
+}

@@ -1,0 +1,205 @@
+using System.Text;
+
+namespace Pipeline.Sql;
+
+/// <summary>Parses the statements that write to a table: MERGE, UPDATE, DELETE, INSERT and CREATE TABLE.</summary>
+internal sealed class StatementParser(SqlTokens tokens)
+{
+    private const string Returning = "RETURNING";
+
+    private static readonly string[] s_verbs = ["MERGE INTO", "UPDATE", "DELETE FROM", "INSERT"];
+
+    /// <summary>The statement; null if it is a query, or something else for DuckDB's parser to reject.</summary>
+    /// <exception cref="SqlException">It is a statement that writes, but not a valid one.</exception>
+    public static WriteStatement? Parse(string sql, int maxBytes = SqlParser.MaxBytes)
+    {
+        if (Encoding.UTF8.GetByteCount(sql) > maxBytes) return null;
+        var tokens = new SqlTokens(sql);
+        var hasCtes = tokens.At("WITH") && tokens.FirstOf("SELECT", "FROM", "INTO", "SET", "DELETE") is "INTO" or "SET" or "DELETE";
+        var with = hasCtes ? tokens.Until("WITH", s_verbs) : null;
+        if (new StatementParser(tokens).Statement() is not { } statement) return null;
+        if (tokens.AtEnd) return statement with { With = with };
+        throw tokens.Peek() switch
+        {
+            ";" => tokens.Error("Write one statement. To run several in order, make them the steps of a workflow."),
+            Returning => tokens.Error("RETURNING is not supported. A statement returns the numbers of rows that it has changed."),
+            "ON" when tokens.At("ON CONFLICT") => tokens.Error("Datasets have no keys for ON CONFLICT. Use MERGE INTO."),
+            _ => tokens.Unexpected("the end of the statement"),
+        };
+    }
+
+    private WriteStatement? Statement() =>
+        tokens.Accept("MERGE") ? Merge()
+        : tokens.Accept("UPDATE") ? Update()
+        : tokens.Accept("DELETE") ? Delete()
+        : tokens.Accept("INSERT") ? Insert()
+        : tokens.Accept("CREATE TABLE") ? Create(orReplace: false)
+        : tokens.Accept("CREATE OR REPLACE TABLE") ? Create(orReplace: true)
+        : null;
+
+    private CreateStatement Create(bool orReplace)
+    {
+        if (orReplace && tokens.At("IF NOT EXISTS")) throw tokens.Error("Write either OR REPLACE or IF NOT EXISTS.");
+        var ifNotExists = tokens.Accept("IF NOT EXISTS");
+        var target = Table();
+        var columns = tokens.At("(") ? tokens.List(ColumnDefinition) : null;
+        tokens.Accept("USING DELTA");
+        var partitionBy = tokens.Accept("PARTITIONED BY") ? tokens.List(Column) : [];
+        if (columns is null) tokens.Expect("AS");
+        var query = columns is null ? $"{tokens.Until("a query")}" : $"SELECT {string.Join(", ", columns)} WHERE false";
+        return new CreateStatement(target, query, partitionBy, orReplace, ifNotExists);
+    }
+
+    private string ColumnDefinition()
+    {
+        string[] constraints = ["PRIMARY KEY", "NOT NULL", "UNIQUE", "DEFAULT", "CHECK", "REFERENCES", "FOREIGN KEY", "CONSTRAINT"];
+        RejectConstraint();
+        var (name, type) = (Column(), tokens.Until("a type", [",", .. constraints]));
+        RejectConstraint();
+        return $"CAST(NULL AS {type}) AS {SqlText.Name(name)}";
+
+        void RejectConstraint()
+        {
+            if (Array.Find(constraints, tokens.At) is { } found)
+                throw tokens.Error($"{found} is not supported: datasets have no constraints or defaults. Remove it.");
+        }
+    }
+
+    private InsertStatement Insert()
+    {
+        if (tokens.At("OR")) throw tokens.Error("Datasets have no keys for INSERT OR REPLACE or INSERT OR IGNORE. Use MERGE INTO.");
+        if (tokens.At("OVERWRITE"))
+            throw tokens.Error("Use CREATE OR REPLACE TABLE … AS, or a job whose output.mode is 'replace-partitions'.");
+        tokens.Expect("INTO");
+        tokens.Accept("TABLE");
+        var target = Table();
+        var byName = tokens.Accept("BY NAME");
+        tokens.Accept("BY POSITION");
+        var hasColumns = !byName && tokens.At("(") && tokens.Peek(2) is "," or ")";
+        var columns = hasColumns ? tokens.List(Column) : null;
+        return new InsertStatement(target, tokens.Until("a query or VALUES", Returning, "ON CONFLICT"), columns, byName);
+    }
+
+    private MergeStatement Update()
+    {
+        var target = Table();
+        var alias = Alias("SET") ?? target;
+        tokens.Expect("SET");
+        var values = Assignments(alias, "FROM", "WHERE");
+        var joined = tokens.Accept("FROM") ? tokens.Until("a table", "WHERE", Returning) : null;
+        return new MergeStatement("UPDATE", target, alias, [new(MergeMatch.Both, Where(), RowAction.Update, values)]) { Joined = joined };
+    }
+
+    private MergeStatement Delete()
+    {
+        tokens.Expect("FROM");
+        var target = Table();
+        var alias = Alias("USING", "WHERE", Returning) ?? target;
+        var joined = tokens.Accept("USING") ? tokens.Until("a table", "WHERE", Returning) : null;
+        return new MergeStatement("DELETE", target, alias, [new(MergeMatch.Both, Where(), RowAction.Delete, [])]) { Joined = joined };
+    }
+
+    private MergeStatement Merge()
+    {
+        tokens.Expect("INTO");
+        var target = Table();
+        var alias = Alias("USING") ?? target;
+        tokens.Expect("USING");
+        var source = Source(alias);
+        var clauses = new List<MergeClause>();
+        do clauses.Add(Clause(alias, clauses));
+        while (tokens.At("WHEN"));
+        return new MergeStatement("MERGE", target, alias, clauses) { Source = source };
+    }
+
+    private MergeSource Source(string target)
+    {
+        var table = tokens.At("(") ? null : tokens.Name("a table or a subquery");
+        var relation = table is null ? Parenthesized() : SqlText.Name(table);
+        if (table is not null && tokens.At("(")) relation += Parenthesized();
+        var alias = Alias("ON", "USING", "AT", "WHEN", "JOIN") ?? table ?? "source";
+        relation += $" AS {SqlText.Name(alias)}{(tokens.At("(") ? Parenthesized() : "")}";
+        if (tokens.Accept("AT")) relation += $" AT {Parenthesized()}";
+        if (tokens.Accept("USING"))
+        {
+            var keys = tokens.List(Column).Select(SqlText.Name).Select(k => $"{SqlText.Name(target)}.{k} = {SqlText.Name(alias)}.{k}");
+            return new MergeSource(relation, alias, string.Join(" AND ", keys));
+        }
+
+        tokens.Expect("ON");
+        return new MergeSource(relation, alias, $"{tokens.Until("a condition", "WHEN")}");
+    }
+
+    private MergeClause Clause(string alias, List<MergeClause> earlier)
+    {
+        tokens.Expect("WHEN");
+        var match = tokens.Accept("MATCHED") ? MergeMatch.Both
+            : tokens.Accept("NOT MATCHED BY SOURCE") ? MergeMatch.TargetOnly
+            : tokens.Accept("NOT MATCHED BY TARGET") || tokens.Accept("NOT MATCHED") ? MergeMatch.SourceOnly
+            : throw tokens.Unexpected("MATCHED or NOT MATCHED");
+        if (earlier.Exists(clause => clause.Match == match && clause.Condition is null))
+            throw tokens.Error("This WHEN clause never applies: an earlier one for the same rows has no condition. Put that one last.");
+        var condition = tokens.Accept("AND") ? tokens.Until("a condition", "THEN") : null;
+        tokens.Expect("THEN");
+        if (tokens.Accept("DO NOTHING")) return new MergeClause(match, condition, RowAction.None, []);
+        if (match == MergeMatch.SourceOnly) return new MergeClause(match, condition, RowAction.Insert, InsertedValues());
+        if (tokens.Accept("DELETE")) return new MergeClause(match, condition, RowAction.Delete, []);
+        if (!tokens.Accept("UPDATE")) throw tokens.Unexpected("UPDATE, DELETE or DO NOTHING");
+        if (match == MergeMatch.Both && (tokens.Accept("SET *") || AcceptAllColumns()))
+            return new MergeClause(match, condition, RowAction.Update, null);
+        tokens.Expect("SET");
+        return new MergeClause(match, condition, RowAction.Update, Assignments(alias, "WHEN"));
+    }
+
+    private List<(string?, SqlFragment)>? InsertedValues()
+    {
+        if (!tokens.Accept("INSERT")) throw tokens.Unexpected("INSERT or DO NOTHING");
+        if (tokens.Accept("*") || AcceptAllColumns()) return null;
+        var columns = tokens.At("(") ? tokens.List(Column) : null;
+        tokens.Expect("VALUES");
+        var values = tokens.List(() => tokens.Until("a value", ","));
+        return columns is null || columns.Count == values.Count ? [.. values.Select((value, i) => (columns?[i], value))]
+            : throw tokens.Error($"INSERT names {columns.Count} columns, but has {values.Count} values.");
+    }
+
+    private bool AcceptAllColumns() => tokens.Accept("BY NAME") || tokens.AtEnd || tokens.At("WHEN");
+
+    private List<(string?, SqlFragment)> Assignments(string alias, params string[] ends)
+    {
+        var values = new List<(string?, SqlFragment)>();
+        do
+        {
+            var column = Column();
+            if (tokens.At(".") && !NameScope.Same(column, alias))
+                throw tokens.Error($"SET assigns whole columns of {alias}. To change a field, write {column} = struct_update({column}, …).");
+            if (tokens.Accept(".")) column = Column();
+            tokens.Expect("=");
+            values.Add((column, tokens.Until("a value", [",", Returning, .. ends])));
+        }
+        while (tokens.Accept(","));
+        return values;
+    }
+
+    private SqlFragment? Where() => tokens.Accept("WHERE") ? tokens.Until("a condition", Returning) : null;
+
+    private string Parenthesized()
+    {
+        tokens.Expect("(");
+        var inner = tokens.Until("a query or a list");
+        tokens.Expect(")");
+        return $"({inner})";
+    }
+
+    private string Column() => tokens.Name("a column name");
+
+    private string Table()
+    {
+        tokens.Accept("MAIN .");
+        var name = tokens.Name("a table name");
+        return tokens.At("-") || tokens.At(".")
+            ? throw tokens.Error($"Put a table name that contains '{tokens.Peek()}' in double quotes.") : name;
+    }
+
+    private string? Alias(params string[] clauses) =>
+        tokens.Accept("AS") || (tokens.AtName && !clauses.Any(tokens.At)) ? tokens.Name("an alias") : null;
+}

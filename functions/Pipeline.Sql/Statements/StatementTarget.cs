@@ -1,0 +1,43 @@
+namespace Pipeline.Sql;
+
+/// <summary>The table that a statement writes to.</summary>
+/// <param name="Schema">Its columns, under the name by which the lowered query reads it with <see cref="MetadataColumns.RowId"/>.</param>
+/// <param name="NotNull">The columns that reject nulls.</param>
+/// <param name="Pseudonymised">The columns that hold pseudonyms.</param>
+internal sealed record StatementTarget(TableSchema Schema, IReadOnlyCollection<string> NotNull, IReadOnlyCollection<string> Pseudonymised)
+{
+    /// <summary>The column that a statement names.</summary>
+    /// <exception cref="SqlException">There is none.</exception>
+    public ColumnSchema Column(string name) => Schema.Columns.FirstOrDefault(column => NameScope.Same(column.Name, name))
+        ?? throw new SqlException(SqlErrorKind.Binding,
+            $"The target table has no column '{name}'.{NearestName.Hint(name, Schema.Columns.Select(column => column.Name))}");
+
+    /// <summary>Pairs values with their columns: the named ones, or else all of the table's in order.</summary>
+    /// <exception cref="SqlException">A column is unknown or named twice, or the numbers differ.</exception>
+    public Dictionary<string, string> Assign(IReadOnlyList<(string? Column, string Value)> values)
+    {
+        if (values is [(null, _), ..] && values.Count != Schema.Columns.Count)
+        {
+            throw new SqlException(SqlErrorKind.Binding, $"The target table has {Schema.Columns.Count} columns, but {values.Count} values "
+                + "are inserted. List the columns after the table's name, or write INSERT INTO … BY NAME.");
+        }
+
+        var assigned = new Dictionary<string, string>();
+        foreach (var (index, (name, value)) in values.Index())
+        {
+            var column = name is null ? Schema.Columns[index] : Column(name);
+            if (!assigned.TryAdd(column.Name, value))
+                throw new SqlException(SqlErrorKind.Binding, $"The column '{column.Name}' is assigned twice.");
+        }
+
+        return assigned;
+    }
+
+    /// <summary>A value as it is written to a column; null writes NULL.</summary>
+    public string Cast(string? value, ColumnSchema column)
+    {
+        var cast = $"CAST({value ?? "NULL"} AS {column.Type})";
+        return NotNull.Contains(column.Name)
+            ? $"coalesce({cast}, error({SqlText.Literal($"The column '{column.Name}' of the target table cannot be null.")}))" : cast;
+    }
+}

@@ -1,0 +1,80 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Pipeline.Storage;
+
+/// <summary>Finds the rows that were added to a table after a version, from the commits since then.</summary>
+internal static class AddedRows
+{
+    // Marks a file that holds the remaining rows of another one. The value identifies that file.
+    private const string RewriteOf = "pipeline.rewriteOf";
+
+    // Operations whose files hold new rows, even if they replace others.
+    private static readonly string[] s_writes =
+        ["WRITE", "STREAMING UPDATE", "REPLAY", "CREATE OR REPLACE TABLE", "CREATE OR REPLACE TABLE AS SELECT"];
+
+    /// <summary>Marks a file as having no new rows, but those of another file that remain.</summary>
+    public static DeltaAdd AsRewrite(DeltaAdd file, DeltaAdd source) => Tagged(file, IdOf(source.Path));
+
+    /// <summary>Gives a copy the mark of its original.</summary>
+    public static DeltaAdd Like(DeltaAdd copy, DeltaAdd original) => SourceOf(original) is { } id ? Tagged(copy, id) : copy;
+
+    /// <summary>
+    /// The data files with those rows. A compaction adds none: the files that it has merged are read instead, while they are retained.
+    /// </summary>
+    /// <exception cref="UntrackedRowsException">The log or the files no longer tell which rows are new.</exception>
+    public static async Task<IReadOnlyList<DeltaAdd>> SinceAsync(
+        IObjectStore store, DeltaLog log, DeltaSnapshot table, long version, CancellationToken ct)
+    {
+        var files = new Dictionary<string, DeltaAdd>(StringComparer.Ordinal);
+        for (var next = version + 1; next <= table.Version; next++)
+        {
+            var commit = await log.ReadCommitAsync(table.Dataset, next, ct)
+                ?? throw new UntrackedRowsException($"version {next} is older than its retention period");
+            Apply(files, commit, next);
+        }
+
+        foreach (var file in files.Values.Where(file => !table.Files.ContainsKey(file.Key)))
+        {
+            if (await store.FindAsync(DatasetFolders.Container, DeltaPath.ToObject(table.Dataset, file.Path), ct) is null)
+                throw new UntrackedRowsException("new files were compacted, and the originals are older than its retention period");
+        }
+
+        return [.. files.Values];
+    }
+
+    private static void Apply(Dictionary<string, DeltaAdd> files, List<DeltaAction> commit, long version)
+    {
+        var operation = commit.Select(action => action.CommitInfo?.Operation).FirstOrDefault(name => name is not null) ?? "";
+        if (commit.Exists(action => action.IsErased) && operation is not ("DELETE" or "OPTIMIZE"))
+            throw new UntrackedRowsException($"an erasure or pseudonymisation has removed version {version} from its history");
+        var added = commit.Select(action => action.Add).OfType<DeltaAdd>().Where(file => file.DataChange).ToList();
+        var removed = commit.Select(action => action.Remove).OfType<DeltaRemove>().Where(file => file.DataChange)
+            .Select(file => IdOf(file.Path)).ToHashSet();
+        var isDelete = operation == "DELETE";
+        if (operation == "RESTORE" ? added.Count + removed.Count > 0 : removed.Count > 0 && !isDelete && !s_writes.Contains(operation))
+            throw new UntrackedRowsException($"version {version} ({operation}) changed existing rows");
+
+        // Another engine's DELETE may not say which file has become which. The rows then count as they were added.
+        string? Source(DeltaAdd file) => SourceOf(file) ?? (removed.Contains(IdOf(file.Path)) && isDelete ? IdOf(file.Path) : null);
+        if (isDelete && added.Exists(file => Source(file) is null)) return;
+        var fresh = added.FindAll(file => Source(file) is not { } source || files.ContainsKey(source));
+        // An upload replaces an earlier one of the same name, also if a compaction has merged that since.
+        var names = removed.Count == 0 ? [] : fresh.Select(UploadOrigin.NameOf).OfType<string>().ToHashSet();
+        if (names.Count > 0) removed.UnionWith(files.Where(file => names.Contains(UploadOrigin.NameOf(file.Value) ?? "")).Select(f => f.Key));
+        foreach (var id in removed) files.Remove(id);
+        foreach (var file in fresh) files[IdOf(file.Path)] = file;
+    }
+
+    private static string? SourceOf(DeltaAdd file) => file.Tags?.GetValueOrDefault(RewriteOf);
+
+    // A hash, because a path may contain a value that is erased later.
+    private static string IdOf(string path) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path)).AsSpan(0, 12));
+
+    private static DeltaAdd Tagged(DeltaAdd file, string id) =>
+        file with { Tags = new Dictionary<string, string?>(file.Tags ?? new Dictionary<string, string?>()) { [RewriteOf] = id } };
+}
+
+/// <summary>The new rows of a table cannot be told from the others.</summary>
+/// <param name="reason">Why, as a clause.</param>
+internal sealed class UntrackedRowsException(string reason) : StorageException(reason);

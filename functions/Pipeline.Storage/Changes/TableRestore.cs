@@ -1,0 +1,43 @@
+namespace Pipeline.Storage;
+
+/// <summary>Makes an earlier version of a table the latest, by a new commit.</summary>
+internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, TableCommitter tables)
+{
+    /// <summary>Restores the rows and the schema, and the positions of the incremental jobs that write the table.</summary>
+    /// <exception cref="StorageException">There is no such version, or its files are no longer retained.</exception>
+    public async Task RestoreAsync(DatasetVersion version, CancellationToken ct)
+    {
+        var number = (await catalog.FindAsync(version, ct)).Version;
+        await tables.CommitAsync(version.Name, async latest => latest is null
+            ? throw new DatasetNotFoundException($"There is no dataset '{version.Name}'.")
+            : await ChangeAsync(latest, await catalog.Log.ReadAsync(latest, new DatasetVersion(version.Name, number), ct), ct), ct);
+    }
+
+    private async Task<TableChange?> ChangeAsync(DeltaSnapshot latest, DeltaSnapshot past, CancellationToken ct)
+    {
+        var added = past.Files.Values.Where(file => !latest.Files.ContainsKey(file.Key)).ToList();
+        foreach (var file in added)
+        {
+            if ((await store.FindAsync(DatasetFolders.Container, DeltaPath.ToObject(past.Dataset, file.Path), ct))?.Length != file.Size)
+            {
+                throw new StorageException($"Cannot restore version {past.Version} of dataset '{past.Dataset}': some of its files are no "
+                    + "longer retained. Choose a later version.");
+            }
+        }
+
+        var isSameSchema = latest.Metadata.SchemaString == past.Metadata.SchemaString
+            && latest.Metadata.PartitionColumns.SequenceEqual(past.Metadata.PartitionColumns);
+        var change = new TableChange("RESTORE")
+        {
+            Added = added,
+            Removed = [.. latest.Files.Values.Where(file => !past.Files.ContainsKey(file.Key))],
+            Columns = isSameSchema ? null : DatasetCatalog.SnapshotOf(past, []).Table("t").Columns,
+            PartitionBy = past.Metadata.PartitionColumns,
+            IsWhole = !isSameSchema,
+            Transactions = [.. latest.Transactions.Values.Where(txn => txn.AppId.StartsWith(ReadPosition.Prefix, StringComparison.Ordinal))
+                .Select(txn => txn with { Version = ReadPosition.Stored(past, txn.AppId) })
+                .Where(txn => txn.Version != ReadPosition.Stored(latest, txn.AppId))],
+        };
+        return isSameSchema && change is { Added: [], Removed: [], Transactions: [] } ? null : change;
+    }
+}

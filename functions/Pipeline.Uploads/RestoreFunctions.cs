@@ -1,0 +1,27 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Azure.Functions.Worker;
+using Pipeline.Storage;
+
+namespace Pipeline.Uploads;
+
+/// <summary>Restores earlier versions of datasets.</summary>
+public sealed class RestoreFunctions(IObjectStore store, DatasetCatalog datasets, TableCommitter tables)
+{
+    /// <summary>Makes an earlier version of a dataset the latest, by a new commit. The versions in between stay readable.</summary>
+    [Function("RestoreDataset")]
+    [RequiresRole(Role.Operator)]
+    [Query("version", "The version to restore.", 0, int.MaxValue, Required = true)]
+    [Answers(200, typeof(DatasetView))]
+    [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Policy, ProblemTypes.StorageFull)]
+    public async Task<IActionResult> RestoreAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/datasets/{name}/restore")] HttpRequest request,
+        string name,
+        CancellationToken cancellationToken)
+    {
+        var version = Responses.Number(request.Query, "version", 0) ?? throw new SpecException(
+            "", "Add ?version=N. The dataset's history lists its versions.", ProblemTypes.InvalidRequest);
+        await new TableRestore(store, datasets, tables).RestoreAsync(new DatasetVersion(name, version), cancellationToken);
+        return Responses.Ok(await datasets.DescribeAsync(name, cancellationToken));
+    }
+}

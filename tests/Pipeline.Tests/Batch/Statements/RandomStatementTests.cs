@@ -1,0 +1,62 @@
+using System.Globalization;
+using Pipeline.Storage;
+using Xunit.Abstractions;
+
+namespace Pipeline.Tests.Batch.Statements;
+
+/// <summary>Random statements leave the same rows as in DuckDB, in one task and in many, on a local and on a remote store.</summary>
+[Trait("Tier", "Full")]
+public sealed class RandomStatementTests(ITestOutputHelper output)
+{
+    private const string Rows = "select n as id, n % 7 as v, 'x' || n as s, n % 3 as p from range({0}, {1}, {2}) r(n)";
+    private const string Checksum = "select count(*), sum(hash(id, v, s, p) % 1000003)::BIGINT from t";
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Statements_OneAfterAnother_EqualDuckDb(bool isSplit, bool isPartitioned)
+    {
+        var seed = int.Parse(Environment.GetEnvironmentVariable("PIPELINE_SEED") ?? "37", CultureInfo.InvariantCulture);
+        var random = new Random(seed + (isPartitioned ? 1 : 0));
+        using var bed = new BatchBed(over: isSplit ? store => new CountingStore(store) : null);
+        Directory.CreateDirectory(bed.Folder["datasets", "t"]);
+        for (var file = 0; file < 3; file++)
+            bed.Duck.Write(Range(file * 6_000, (file + 1) * 6_000, 1), bed.Folder["datasets", $"t/{file}.parquet"], "ROW_GROUP_SIZE 2048");
+        bed.Duck.Run($"create table t as {Range(0, 18_000, 1)}");
+        if (isPartitioned) await bed.SqlAsync("create or replace table t partitioned by (p) as from t");
+        var fields = new { options = isSplit ? new { taskSize = "24KB" } : new object() };
+
+        for (var i = 0; i < 6; i++)
+        {
+            var sql = Statement(random, i);
+            output.WriteLine(sql);
+            bed.Duck.Run(sql);
+
+            Assert.Matches(@"^\d+,\d+,\d+,\d+$", await bed.SqlAsync(sql, fields));
+            Assert.Equal(string.Join(',', bed.Duck.Rows(Checksum)[0]), await bed.SqlAsync(Checksum));
+        }
+
+        Assert.Equal(isSplit, bed.Reports.Exists(report => report.Task is { StageName: "rewrite", Index: > 0 }));
+        Assert.Equal(isSplit, bed.Reports.Exists(report => report.Task is { StageName: not "rewrite", Index: > 0 }));
+        Assert.Equal(isPartitioned, (await bed.Get<DatasetCatalog>().FindAsync("t", default)).PartitionColumns.Count > 0);
+    }
+
+    private static string Statement(Random random, int number)
+    {
+        string Pick(params string[] choices) => choices[random.Next(choices.Length)];
+        var first = random.Next(15_000);
+        var range = $"id between {first} and {first + random.Next(9_000)}";
+        if (number == 1) return $"update t set {Pick("v = v + 1", "s = null, p = (p + v) % 3")} where {range} and v <> 3";
+        if (number == 3) return $"delete from t where {range} and {Pick("v = 2", "p = 1", "id % 5 in (select v from t)")}";
+        var source = Pick($"({Range(first, first + 12_000, 1 + random.Next(40))})", "(select * replace (id * 2 as id) from t where v = 1)");
+        return $"merge into t using {source} x on t.id = x.id "
+            + Pick("", "when matched and t.v = 4 then delete ", "when matched and x.p = 0 then update set v = t.v + x.v ")
+            + Pick("when matched then update set s = x.s || '!', p = x.v % 3 ", "when matched and x.id % 2 = 0 then update set v = null ")
+            + Pick("when not matched then insert values (x.id, x.v, x.s, x.p) ", "when not matched and x.v > 2 then insert (id) values (x.id) ")
+            + Pick("", "when not matched by source and t.id % 11 = 0 then delete", "when not matched by source then update set v = 1");
+    }
+
+    private static string Range(int first, int end, int step) =>
+        Rows.Replace("{0}, {1}, {2}", FormattableString.Invariant($"{first}, {end}, {step}"), StringComparison.Ordinal);
+}

@@ -1,0 +1,81 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Pipeline.Batch;
+using Pipeline.Jobs;
+using Pipeline.Tests.Storage;
+
+namespace Pipeline.Tests.Batch.Statements;
+
+/// <summary>Runs SQL as jobs, the way their orchestration does.</summary>
+internal static class StatementRuns
+{
+    /// <summary>The spec of a statement whose tables are the datasets that it names. Other fields replace those.</summary>
+    public static async Task<string> SpecAsync(string sql, object? fields = null)
+    {
+        var more = JsonSerializer.SerializeToNode(fields ?? new { })!.AsObject();
+        var spec = JsonNode.Parse(await QuerySpec.MakeAsync(sql, "job", more["parameters"]?.AsObject() ?? [], null, default))!;
+        foreach (var (name, value) in more) spec[name] = value?.DeepClone();
+        return spec.ToJsonString();
+    }
+
+    /// <summary>Runs a job up to its final task.</summary>
+    public static async Task<JobRun> BeginAsync(this BatchBed bed, string sql, object? fields = null)
+    {
+        var id = Guid.NewGuid().ToString("n")[..12];
+        return (await bed.RunStagesAsync(await SpecAsync(sql, fields), $"job-{id}", id)).Run;
+    }
+
+    /// <summary>Runs the rest of a job, and returns its rows or its error.</summary>
+    public static async Task<string> EndAsync(this BatchBed bed, JobRun run)
+    {
+        var outcome = await bed.Activities.RunFinalTask(run, default);
+        if (outcome.Rewrites > 0)
+        {
+            var stages = (await bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default)).Stages.Count;
+            for (var index = 0; index < outcome.Rewrites; index++)
+            {
+                var task = new BatchTaskRef(run.JobId, run.Run, stages, 0, index, "rewrite");
+                bed.Reports.Add((task, await bed.Activities.RunStageTask(task, default)));
+                if (bed.Reports[^1].Report.Error is { } failure) return failure.Message;
+            }
+
+            outcome = await bed.Activities.RunFinalTask(run, default);
+        }
+
+        if (outcome.Report.Error is { } error) return error.Message;
+        var files = string.Join(", ", outcome.Files.Select(file => $"'{bed.Folder[JobFiles.Results, file]}'"));
+        var rows = bed.Duck.Rows($"SELECT coalesce(COLUMNS(*)::VARCHAR, '-') FROM read_parquet([{files}])");
+        return string.Join(' ', rows.Select(row => string.Join(',', row)).Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>Runs a job. A statement returns <c>inserted,updated,deleted,version</c>.</summary>
+    public static async Task<string> SqlAsync(this BatchBed bed, string sql, object? fields = null) =>
+        await bed.EndAsync(await bed.BeginAsync(sql, fields));
+
+    /// <summary>Why a job is refused.</summary>
+    public static async Task<string> RefusedAsync(this BatchBed bed, string sql, object? fields = null)
+    {
+        var spec = JsonSerializer.SerializeToNode(fields ?? new { tables = new { t = "t" } })!;
+        (spec["kind"], spec["name"], spec["query"]) = ("batch", spec["name"]?.DeepClone() ?? "job", sql);
+        var refusal = await Assert.ThrowsAsync<SpecException>(() => bed.CheckAsync(spec.ToJsonString()));
+        return string.Join('\n', refusal.Faults.Select(fault => $"{fault.Pointer}: {fault.Detail}"));
+    }
+
+    /// <summary>Crashes the rest of a job at one of its writes, and retries it.</summary>
+    public static async Task<string> EndDespiteCrashAsync(this BatchBed bed, JobRun run, FaultyStore store, int step)
+    {
+        store.KillAt(step);
+        try
+        {
+            return await bed.EndAsync(run);
+        }
+        catch (FaultyStore.KilledException)
+        {
+            return await bed.EndAsync(run);
+        }
+        finally
+        {
+            store.KillAt(0);
+        }
+    }
+}
