@@ -21,7 +21,7 @@ internal static class Catalog
         new DurableBenchmark(), new BatchBenchmark(), new TpchBenchmark(), new StreamsBenchmark(), new TrainingBenchmark(),
         new SimulationBenchmark(), new GridBenchmark(), new DashboardBenchmark(), new SubjectsBenchmark(), new ClusterBenchmark(),
         new FlinkBenchmark(), new SuiteBenchmark(), new FlexBenchmark(),
-        new MergeBenchmark(), new IncrementalBenchmark(),
+        new MergeBenchmark(), new IncrementalBenchmark(), new FunctionBenchmark(),
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =

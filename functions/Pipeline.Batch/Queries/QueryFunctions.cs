@@ -43,7 +43,8 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
 
         // What runs now means the dates of now, whether or not it becomes a job.
         (var spec, json) = jobs.Read(json);
-        await policy.EnsureAsync(jobs.Use(json, "query"), cancellationToken);
+        var use = jobs.Use(json, "query");
+        if (await policy.EnsureAsync(use, cancellationToken)) DataFlow.Enter(use with { IsConfidential = true });
         if (await queries.TryRunAsync(spec, cancellationToken) is not var (table, columns, rows))
         {
             // Where there is no task hub, as in a command of its own, who asked starts the job.

@@ -197,6 +197,8 @@ internal sealed class SqlParser(DuckDbSession session)
         return node;
     }
 
+    private static string Sentence(string hint) => hint.Length == 0 ? "" : $".{hint}";
+
     private static SqlException Fault(string sql, JsonObject result)
     {
         using var document = JsonDocument.Parse(result.ToJsonString());
@@ -211,7 +213,7 @@ internal sealed class SqlParser(DuckDbSession session)
             _ when error.Message.Contains("depth", StringComparison.OrdinalIgnoreCase) || error.Message.Contains("stack", StringComparison.OrdinalIgnoreCase) =>
                 new SqlException(SqlErrorKind.TooLarge, $"The query is nested too deeply: {error.Message}", position),
             _ when error.Message.Contains('`', StringComparison.Ordinal) => Backticks(position),
-            _ => new SqlException(SqlErrorKind.Syntax, $"Invalid SQL: {error.Message}", position),
+            _ => new SqlException(SqlErrorKind.Syntax, $"Invalid SQL: {error.Message}{Sentence(SparkDialect.SyntaxHint(sql))}", position),
         };
     }
 }

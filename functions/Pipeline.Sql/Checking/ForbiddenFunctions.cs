@@ -40,8 +40,8 @@ internal static class ForbiddenFunctions
         ["query_table"] = RunsSql,
     }.ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
 
-    private static readonly FrozenSet<string> Tables = new[] { "range", "generate_series", "unnest", "json_each", "json_tree", "repeat", "repeat_row" }
-        .ToFrozenSet(StringComparer.OrdinalIgnoreCase);
+    private static readonly FrozenSet<string> Tables = FrozenSet.Create(
+        StringComparer.OrdinalIgnoreCase, "range", "generate_series", "unnest", "explode", "json_each", "json_tree", "repeat", "repeat_row");
 
     /// <summary>Why an expression may not call a function; null if it may.</summary>
     public static string? WhyNotInExpression(string name) =>
@@ -52,10 +52,10 @@ internal static class ForbiddenFunctions
         : null;
 
     /// <summary>Why FROM may not call a table function; null if it may.</summary>
-    public static string? WhyNotInFrom(string name) => Tables.Contains(name) ? null
+    public static string? WhyNotInFrom(string name) => Tables.Contains(name) || SqlFunctions.Find(name)?.IsTable == true ? null
         : Scalars.TryGetValue(name, out var reason) ? reason
         : name.StartsWith("read_", StringComparison.OrdinalIgnoreCase) || name.EndsWith("_scan", StringComparison.OrdinalIgnoreCase) || name.StartsWith("parquet_", StringComparison.OrdinalIgnoreCase)
             || name.StartsWith("sniff_", StringComparison.OrdinalIgnoreCase) || string.Equals(name, "glob", StringComparison.OrdinalIgnoreCase)
             ? "a job can read only its own tables, not files. Declare the data under \"tables\""
-        : $"only {string.Join(", ", Tables.Order(StringComparer.Ordinal))} are allowed in FROM";
+        : $"only {string.Join(", ", Tables.Order(StringComparer.Ordinal))} and the app's own table functions are allowed in FROM";
 }

@@ -16,6 +16,9 @@ internal sealed class FunctionCatalogue
         Macros = macros;
     }
 
+    /// <summary>The names of all functions.</summary>
+    public required FrozenSet<string> All { get; init; }
+
     /// <summary>Aggregate functions.</summary>
     public FrozenSet<string> Aggregates { get; }
 
@@ -25,7 +28,7 @@ internal sealed class FunctionCatalogue
     /// <summary>Functions that exist only for other databases' tools to look into the system.</summary>
     public FrozenSet<string> Internals { get; }
 
-    /// <summary>Macros over expressions, DuckDB's own and <see cref="SizeGuards"/>: parameters and definition.</summary>
+    /// <summary>Macros over expressions, DuckDB's own, Spark's and <see cref="SizeGuards"/>: parameters and definition.</summary>
     public FrozenDictionary<string, (IReadOnlyList<string> Parameters, string Definition)> Macros { get; }
 
     /// <summary>Whether a function is a macro, and no guard of ours before a function.</summary>
@@ -42,6 +45,7 @@ internal sealed class FunctionCatalogue
     {
         using var session = DuckDbSession.Open();
         session.Guard(SizeGuards.Statements);
+        session.Guard(string.Join(' ', SparkDialect.Macros.Values));
         var rows = session.Read(
             """
             SELECT DISTINCT function_name, function_type, coalesce(stability, ''), schema_name, array_to_string(parameters, ','), coalesce(macro_definition, '')
@@ -67,7 +71,10 @@ internal sealed class FunctionCatalogue
             main.Where(r => r.Type == "macro").GroupBy(r => r.Name, StringComparer.OrdinalIgnoreCase).ToFrozenDictionary(
                 g => g.Key,
                 g => ((IReadOnlyList<string>)g.First().Parameters.Split(',', StringSplitOptions.RemoveEmptyEntries), g.First().Definition),
-                StringComparer.OrdinalIgnoreCase));
+                StringComparer.OrdinalIgnoreCase))
+        {
+            All = Names(rows),
+        };
 
         static FrozenSet<string> Names(IEnumerable<(string Name, string Type, string Stability, string Schema, string Parameters, string Definition)> rows) =>
             rows.Select(r => r.Name).ToFrozenSet(StringComparer.OrdinalIgnoreCase);

@@ -64,7 +64,7 @@ internal sealed class QueryBinder : IDisposable
     private static string Explain(DuckDbError error)
     {
         var lines = error.Message.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return string.Join(' ', lines.Take(4)) + (lines.Length > 4 ? " …" : "");
+        return string.Join(' ', lines.Take(4)) + (lines.Length > 4 ? " …" : "") + SparkDialect.FunctionHint(error.Message);
     }
 
     /// <summary>The result's names and types, or null if the query does not bind.</summary>

@@ -177,10 +177,11 @@ public sealed partial class DuckDbSession : IDisposable
         }
     }
 
-    /// <summary>Sets <see cref="SizeGuards"/> and <see cref="JsonGuards"/> up before the first statement that they concern.</summary>
+    /// <summary>Sets <see cref="SizeGuards"/>, <see cref="JsonGuards"/> and added functions up before the first statement that needs them.</summary>
     internal void Guard(string sql)
     {
         GuardJson(sql);
+        DefineFunctions(sql);
         if (_isGuarded || !SizeGuards.Concern(sql)) return;
         _isGuarded = true;
         try
@@ -325,6 +326,8 @@ public sealed partial class DuckDbSession : IDisposable
 
     internal Exception Translate(DuckDbError error, Exception exception)
     {
+        if (SqlFunctions.IsConfidential() && UserFunction.WithoutValues(error.Message) is { } redacted)
+            return new SqlExecutionException(redacted, error.Type, new InvalidOperationException(redacted));
         return error.Type switch
         {
             "Out of Memory" when error.IsRefusalOfTheSystem => new SqlMemoryException(

@@ -8,6 +8,8 @@ public sealed record DataFlow(string By, string? JobId, DataUse? Use)
 {
     private static readonly AsyncLocal<DataFlow?> s_current = new();
 
+    static DataFlow() => Sql.SqlFunctions.IsConfidential = () => Current?.IsConfidential == true;
+
     /// <summary>Whether data with a policy was opened or written. Errors then go to the store alone: they may quote it, and logs and task hubs are
     /// elsewhere.</summary>
     internal bool IsConfidential { get; private set; }

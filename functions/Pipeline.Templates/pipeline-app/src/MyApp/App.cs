@@ -3,10 +3,11 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline;
 using Pipeline.Simulation;
+using Pipeline.Sql;
 
 namespace MyApp;
 
-/// <summary>What this app adds to Pipeline. Functions are found by their attribute; programs and services are registered here.</summary>
+/// <summary>What this app adds to Pipeline. Azure functions are found by their attribute; all else is registered here.</summary>
 public static class App
 {
     /// <summary>Registers everything, on this machine and on Azure.</summary>
@@ -14,5 +15,7 @@ public static class App
     {
         PipelineApp.Configure(builder, configuration);
         builder.Services.AddSingleton<ProgramDefinition, RodDefinition>();
+        SqlFunctions.AddScalar("domain_of", TextFunctions.DomainOf);
+        SqlFunctions.AddTable("words", TextFunctions.Words);
     }
 }

@@ -23,6 +23,17 @@ public sealed class AppTests(RunningApp app) : IClassFixture<RunningApp>
         Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
     }
 
+    [Fact]
+    public async Task SqlFunctions_InAQuery_AreCalled()
+    {
+        using var answer = await app.Client.PostAsJsonAsync("api/query", new
+        {
+            query = "select domain_of(value), count(*) from words('a@Example.org b@example.org') group by all",
+        });
+
+        Assert.Equal("""[["example.org",2]]""", (await answer.Content.ReadFromJsonAsync<JsonNode>())!["rows"]!.ToJsonString());
+    }
+
     private async Task<double> HeatAsync(int ranks)
     {
         var id = await app.RunAsync(new JsonObject

@@ -1,0 +1,38 @@
+namespace Pipeline.Sql;
+
+public sealed partial class DuckDbSession
+{
+    private readonly HashSet<string> _functions = new(StringComparer.OrdinalIgnoreCase);
+
+    // To define a function takes up to a millisecond, so a session gets each one with the first statement that may call it.
+    private void DefineFunctions(string sql)
+    {
+        var macros = SparkDialect.Macros.GetAlternateLookup<ReadOnlySpan<char>>();
+        for (var open = sql.IndexOf('(', StringComparison.Ordinal); open >= 0; open = sql.IndexOf('(', open + 1))
+        {
+            var before = sql.AsSpan(0, open).TrimEnd().TrimEnd('"');
+            var start = before.Length;
+            while (start > 0 && (char.IsAsciiLetterOrDigit(before[start - 1]) || before[start - 1] == '_')) start--;
+            if (macros.TryGetValue(before[start..], out var macro)) Define(before[start..].ToString(), () => Execute(macro));
+            else if (SqlFunctions.Find(before[start..]) is { } function) Define(function.Name, () => function.Define(this));
+        }
+    }
+
+    private void Define(string name, Action define)
+    {
+        // Added first, because Execute comes back here.
+        if (!_functions.Add(name)) return;
+        try
+        {
+            // A function joins the transaction of an unfinished statement, and is rolled back with it. This ends that statement.
+            Execute("SELECT 1");
+            define();
+            CatalogChanges++;
+        }
+        catch
+        {
+            _functions.Remove(name);
+            throw;
+        }
+    }
+}
