@@ -36,7 +36,9 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
 
     /// <summary>The message for an error in SQL that was generated from a statement.</summary>
     public static string Explain(SqlException error, string statement, string generated) =>
-        new SqlException(error.Kind, error.Reason, error.Position is { } at ? SqlFragment.Locate(statement, generated, at) : null).Message;
+        error.Reason.Contains($"\"{MetadataColumns.RowId}\" must appear in the GROUP BY", StringComparison.Ordinal)
+        ? "A row's new value cannot be an aggregate. Put the aggregate into a subquery."
+        : new SqlException(error.Kind, error.Reason, error.Position is { } at ? SqlFragment.Locate(statement, generated, at) : null).Message;
 
     private async Task<LoweredQuery> CreateAsync(LoweredQuery query, CreateStatement create, CancellationToken ct)
     {

@@ -85,6 +85,12 @@ internal sealed partial class SqlTokens
         if (Peek() is ")" or "]" or "}") throw Unexpected(what);
         while (!AtEnd && _tokens[_next].Depth >= depth && Peek() != ";" && !(_tokens[_next].Depth == depth && IsStop())) _next++;
         if (_next == first) throw Unexpected(what);
+        if (_tokens[_next - 1].Keyword is ['\'' or '"', ..] text && text.Count(text[0].Equals) % 2 == 1)
+        {
+            _next--;
+            throw Error("Invalid SQL: this quote is never closed.");
+        }
+
         return new SqlFragment(_sql[_tokens[first].Start.._tokens[_next - 1].End], _tokens[first].Start);
 
         // The FROM of IS DISTINCT FROM starts no clause.
@@ -130,7 +136,7 @@ internal sealed partial class SqlTokens
         return text.Length;
     }
 
-    // An unterminated string runs to the end, where DuckDB reports it.
+    // An unterminated string runs to the end.
     private int LengthAt(int at)
     {
         if (DollarQuote().Match(_sql, at) is not { Success: true } tag) return Lexeme().Match(_sql, at).Length;

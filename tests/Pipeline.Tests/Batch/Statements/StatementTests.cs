@@ -50,6 +50,8 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
     [InlineData("update t set w = 1", "no column 'w'")]
     [InlineData("update t set v = 1, V = 2", "assigned twice")]
     [InlineData("update t set v = 1\nwhere idd = 1", "(line 2, column 7)")]
+    [InlineData("update t set v = 'it''s", "never closed. (line 1, column 18)")]
+    [InlineData("update t set id = max(id)", "into a subquery")]
     [InlineData("update t set v.x = 1", "struct_update")]
     [InlineData("update t set v = where id = 1", "expected a value, but found 'where'. (line 1")]
     [InlineData("delete from t where id = 1) or (true", "expected the end of the statement")]
