@@ -163,10 +163,12 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     {
         path = FilePaths.Of(request, path);
         string? hint = null;
+        IReadOnlyList<string>? columns = null;
         var options = new UploadOptions(
             TakesTableAttribute.Read(request.Query), Responses.Number(request.Query, "wait", 0, 1) == 1, found => hint = found)
         {
             Id = UploadId.Read(request.Query),
+            OnColumns = names => columns = names,
             Replaces = Responses.Number(request.Query, "replace", 0, 1) == 1,
         };
         if (request.Query["sha256"].ToString() is not { Length: > 0 } sha256)
@@ -191,7 +193,9 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         return Uploaded(written);
 
         IActionResult Uploaded(ObjectInfo file) =>
-            Responses.Ok(new UploadedFile(file.Container, file.Path, file.Length, file.ETag, file.LastModified, hint), StatusCodes.Status201Created);
+            Responses.Ok(
+                new UploadedFile(file.Container, file.Path, file.Length, file.ETag, file.LastModified, hint) { Columns = columns },
+                StatusCodes.Status201Created);
     }
 
     /// <summary>Completes an upload: its files are added atomically. Large text files are imported by a job: 202 with its URL.</summary>

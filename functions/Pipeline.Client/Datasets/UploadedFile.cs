@@ -27,4 +27,8 @@ public sealed record DatasetFileSource(string Path, long Bytes, DateTimeOffset M
 /// <param name="ETag">An opaque version identifier that changes with every write. Compare it for equality only.</param>
 /// <param name="LastModified">When the file was last written.</param>
 /// <param name="Hint">A warning about something that may be unintended, such as a string that is almost a number.</param>
-public sealed record UploadedFile(string Container, string Path, long Length, string ETag, DateTimeOffset LastModified, string? Hint);
+public sealed record UploadedFile(string Container, string Path, long Length, string ETag, DateTimeOffset LastModified, string? Hint)
+{
+    /// <summary>The names of the file's columns; null if it is not a table, or is converted later by an import job.</summary>
+    public IReadOnlyList<string>? Columns { get; init; }
+}

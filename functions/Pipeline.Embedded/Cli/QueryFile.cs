@@ -22,8 +22,10 @@ internal static class QueryFile
     /// <param name="parameters">The values of its parameters.</param>
     /// <param name="folder">Where paths start from, and where data is looked for.</param>
     /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="lines">Whether files are read as lines of text.</param>
     /// <exception cref="CliException">It is no query, or names a file that is no table.</exception>
-    public static async Task<SpecFile> ToSpecAsync(string sql, string name, JsonObject parameters, string folder, CancellationToken cancellationToken)
+    public static async Task<SpecFile> ToSpecAsync(
+        string sql, string name, JsonObject parameters, string folder, CancellationToken cancellationToken, bool lines = false)
     {
         if (QuerySpec.IsShowTables(sql))
         {
@@ -58,15 +60,18 @@ internal static class QueryFile
         string DatasetOf(string table)
         {
             var path = Path.GetFullPath(table, folder);
-            if (table.AsSpan().IndexOfAny('/', '\\', '.') >= 0 && Path.Exists(path))
+            if ((table.AsSpan().IndexOfAny('/', '\\', '.') >= 0 && Path.Exists(path)) || IsGlob(table))
             {
-                files.Add((NameFor(path), LocalDataset.ReadTable(table, folder)));
+                files.Add((NameFor(lines ? path + LineTable.Extension : path), LocalDataset.ReadTable(table, folder, lines)));
                 return files[^1].Dataset;
             }
 
             return table.AsSpan().IndexOfAny('/', '\\') >= 0 || TableFile.Is(table) || table.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase)
                 ? throw MissingFile.Of($"There is no file or folder {table}.", path) : table;
         }
+
+        // A dataset's name may have brackets.
+        bool IsGlob(string table) => table.AsSpan().IndexOfAny("/\\.*?") >= 0 && LocalGlob.Is(table, folder);
     }
 
     /// <summary>The values that are given with <c>--set</c>: JSON where they are, and texts otherwise.</summary>
@@ -100,6 +105,6 @@ internal static class QueryFile
     private static string NameFor(string path)
     {
         var name = new string([.. Path.GetFileName(path).Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-').Take(40)]).Trim('-');
-        return $"{name}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path)).AsSpan(0, 4))}";
+        return $"{(name.Length == 0 ? "files" : name)}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path)).AsSpan(0, 4))}";
     }
 }

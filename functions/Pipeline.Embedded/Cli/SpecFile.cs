@@ -33,16 +33,20 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     /// <param name="environment">Where the path starts from, and standard input.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="parameters">Values for the parameters of its query, before those that it has itself.</param>
+    /// <param name="lines">Whether a query reads files as lines of text.</param>
     /// <exception cref="CliException">There is no such file, it is too large or not well-formed.</exception>
-    public static Task<SpecFile> ReadAsync(string argument, CliEnvironment environment, CancellationToken cancellationToken, JsonObject? parameters = null) =>
-        ReadAsync(argument, QueryFile.Is(argument), environment, parameters ?? [], cancellationToken);
+    public static Task<SpecFile> ReadAsync(
+        string argument, CliEnvironment environment, CancellationToken cancellationToken, JsonObject? parameters = null, bool lines = false) =>
+        ReadAsync(argument, QueryFile.Is(argument), environment, parameters ?? [], lines, cancellationToken);
 
     /// <summary>Reads a query, whatever its file is called.</summary>
-    /// <inheritdoc cref="ReadAsync(string, CliEnvironment, CancellationToken, JsonObject)"/>
-    public static Task<SpecFile> ReadQueryAsync(string argument, CliEnvironment environment, JsonObject parameters, CancellationToken cancellationToken) =>
-        ReadAsync(argument, isQuery: true, environment, parameters, cancellationToken);
+    /// <inheritdoc cref="ReadAsync(string, CliEnvironment, CancellationToken, JsonObject, bool)"/>
+    public static Task<SpecFile> ReadQueryAsync(
+        string argument, CliEnvironment environment, JsonObject parameters, CancellationToken cancellationToken, bool lines = false) =>
+        ReadAsync(argument, isQuery: true, environment, parameters, lines, cancellationToken);
 
-    private static async Task<SpecFile> ReadAsync(string argument, bool isQuery, CliEnvironment environment, JsonObject parameters, CancellationToken cancellationToken)
+    private static async Task<SpecFile> ReadAsync(
+        string argument, bool isQuery, CliEnvironment environment, JsonObject parameters, bool lines, CancellationToken cancellationToken)
     {
         var standardInput = argument == "-";
         var path = Path.GetFullPath(argument, environment.WorkingFolder);
@@ -52,7 +56,7 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
             var json = await ReadBoundedAsync(stream, cancellationToken);
             var folder = standardInput ? environment.WorkingFolder : Path.GetDirectoryName(path)!;
             if (isQuery)
-                return await QueryFile.ToSpecAsync(Encoding.UTF8.GetString(SpecJson.ToUtf8(json).Span), standardInput ? "query" : Path.GetFileNameWithoutExtension(path), parameters, folder, cancellationToken);
+                return await QueryFile.ToSpecAsync(Encoding.UTF8.GetString(SpecJson.ToUtf8(json).Span), standardInput ? "query" : Path.GetFileNameWithoutExtension(path), parameters, folder, cancellationToken, lines);
             if (parameters.Count > 0)
                 json = WithParameters(json, parameters);
             return new SpecFile(json, SpecJson.Parse(json), folder);

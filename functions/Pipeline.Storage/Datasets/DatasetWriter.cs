@@ -84,6 +84,7 @@ public sealed class DatasetWriter(
         await using var file = parquet is null ? received : File.OpenRead(parquet);
         target = DatasetFolders.DataName(target);
         var footer = await FooterReader.ReadAsync(file.Name, name: target, ct);
+        options.OnColumns?.Invoke([.. footer.Columns.Select(column => column.Name)]);
         file.Position = 0;
         if (options.IsHeld || hidden.Count > 0)
         {
@@ -126,6 +127,7 @@ public sealed class DatasetWriter(
         try
         {
             var footer = await catalog.Footers.ReadAsync(written, ct);
+            options.OnColumns?.Invoke([.. footer.Columns.Select(column => column.Name)]);
             if (table is null && !isHeld) await _target.CheckAgainstOthersAsync(dataset, written, footer, ct);
         }
         catch (Exception e) when (e is CorruptParquetException or SchemaMismatchException)

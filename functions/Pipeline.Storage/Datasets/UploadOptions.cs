@@ -9,6 +9,9 @@ internal sealed record UploadOptions(TextOptions Text, bool Waits = false, Actio
     /// <summary>The upload that the file belongs to, 12 hexadecimal digits; null if the client gave none.</summary>
     public string? Id { get; init; }
 
+    /// <summary>Receives the names of the file's columns.</summary>
+    public Action<IReadOnlyList<string>>? OnColumns { get; init; }
+
     /// <summary>Whether the upload will replace all of the dataset.</summary>
     public bool Replaces { get; init; }
 

@@ -14,7 +14,8 @@ internal static class TableFile
     public const string Formats = "Parquet, CSV, TSV, JSON, Excel or Arrow";
 
     /// <summary>Whether a file is such a table, by its name; it may be compressed, <c>.csv.gz</c>.</summary>
-    public static bool Is(string path) => Packed.Is(path, out var inner) ? inner.Length == 0 || Is(inner) : IsText(path) || IsJson(path) || IsArrow(path) || Workbook.Is(path);
+    public static bool Is(string path) => Packed.Is(path, out var inner) ? inner.Length == 0 || Is(inner)
+        : LineTable.Is(path) || IsText(path) || IsJson(path) || IsArrow(path) || Workbook.Is(path);
 
     /// <summary>Writes the table as Parquet.</summary>
     /// <param name="file">The file.</param>
@@ -31,6 +32,7 @@ internal static class TableFile
             if (options.Types.FirstOrDefault(t => t.Value.EndsWith(s_tooDeep, StringComparison.Ordinal)) is { Key: { } column })
                 throw new FormatException($"The type for column '{column}' is {Nesting.TooDeep}. Choose a flatter type.");
             (file, var name) = await Packed.OpenAsync(file, path, folder, ct);
+            if (LineTable.Is(name)) return await LineTable.ConvertAsync(file, options, folder, ct);
             if (IsJson(name))
             {
                 var (table, hint) = await JsonTable.ConvertAsync(file, options, folder, ct);

@@ -76,6 +76,8 @@ public sealed class ImportActivities(
     private async Task<ImportFile> DivideAsync(ObjectInfo file, TextOptions options, CancellationToken ct)
     {
         var whole = new ImportFile(file.Path, file.ETag, file.Length, options, null, 0, 1);
+        if (file.Length > PartBytes && LineTable.IsSplittable(file.Path, options))
+            return whole with { Parts = (int)((file.Length + PartBytes - 1) / PartBytes) };
         if (file.Length <= PartBytes || !TableFile.IsPlainText(file.Path)) return whole;
         var layout = await PlainText.GuessAsync((offset, buffer) => store.ReadRangeAsync(file.Container, file.Path, offset, buffer, file.ETag, ct), file.Length, options, ct);
         if (layout is null) return whole;
@@ -107,10 +109,11 @@ public sealed class ImportActivities(
         ImportFile file, ImportPart part, TypedConversion conversion, IReadOnlyList<string> hidden, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
-        var (from, to) = part.Part < 0 || file.Layout is null ? (0, file.Length) : file.Range(part.Part);
+        var isWhole = part.Part < 0 || file.Parts == 1;
+        var (from, to) = isWhole ? (0, file.Length) : file.Range(part.Part);
         var local = folder.File("part");
         await CopyAsync(file, from, Math.Min(to + Slack, file.Length), local, ct);
-        if (part.Part < 0 || file.Layout is null)
+        if (isWhole)
         {
             var (parquet, facts) = await conversion.ConvertAsync(local, file.Path, file.Options, folder, ct);
             var written = await WriteAsync(await HideAsync(parquet), part.Target(file.Path), ct);
@@ -118,7 +121,11 @@ public sealed class ImportActivities(
         }
 
         var target = folder.File("part.parquet");
-        if (await PlainText.TryConvertPartAsync(local, target, file.Layout, part.Part == 0, to - from, folder, ct) is not var (start, end, rows)) return new ImportReport(IsOdd: true);
+        // The next part's range starts one byte before this one's ends.
+        var converted = file.Layout is null
+            ? await LineTable.TryConvertPartAsync(local, target, part.Part == 0, to == file.Length ? to - from : to - from - 1, ct)
+            : await PlainText.TryConvertPartAsync(local, target, file.Layout, part.Part == 0, to - from, folder, ct);
+        if (converted is not var (start, end, rows)) return new ImportReport(IsOdd: true);
         if (rows > 0)
             await WriteAsync(
                 await HideAsync(await conversion.NarrowAsync(target, file.Path, file.Options, folder, ct)), part.Target(file.Path), ct);

@@ -14,7 +14,7 @@ internal sealed record ImportPlan(string Dataset, bool Replaces, IReadOnlyList<I
 /// <param name="ETag">Its version.</param>
 /// <param name="Length">Its bytes.</param>
 /// <param name="Options">What it does not say.</param>
-/// <param name="Layout">How it is written, where it is read in parts.</param>
+/// <param name="Layout">How it is written, where it is read in parts; null for lines of text.</param>
 /// <param name="FirstRow">Where its first row begins.</param>
 /// <param name="Parts">How many parts it has.</param>
 internal sealed record ImportFile(string Path, string ETag, long Length, TextOptions Options, TextLayout? Layout, long FirstRow, int Parts)

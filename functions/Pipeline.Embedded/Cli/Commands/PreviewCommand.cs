@@ -26,7 +26,8 @@ internal sealed class PreviewCommand : Verb
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
-        var (local, options) = (LocalDataset.ReadTable(parsed.GetRequiredValue(_file), context.Environment.WorkingFolder), _table.Read(parsed));
+        var local = LocalDataset.ReadTable(parsed.GetRequiredValue(_file), context.Environment.WorkingFolder, _table.Lines(parsed));
+        var options = _table.Read(parsed);
         if (local.Files is not [var file]) throw new CliException(CliFault.Usage("preview takes one file. Use 'upload' for folders."));
         await using var app = context.ConnectToData();
         using var content = new Client.FileUpload(file.FullPath, 0, file.Length, _ => { });

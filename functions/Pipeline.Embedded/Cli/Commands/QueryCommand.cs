@@ -52,8 +52,10 @@ internal sealed class QueryCommand : Verb
             return;
         }
 
-        var spec = file is null ? await QueryFile.ToSpecAsync(sql!, "query", parameters, context.Environment.WorkingFolder, context.Interrupted)
-            : await SpecFile.ReadQueryAsync(file, context.Environment, parameters, context.Interrupted);
+        var lines = _table.Lines(parsed);
+        var spec = file is null
+            ? await QueryFile.ToSpecAsync(sql!, "query", parameters, context.Environment.WorkingFolder, context.Interrupted, lines)
+            : await SpecFile.ReadQueryAsync(file, context.Environment, parameters, context.Interrupted, lines);
         await QueryRunner.RunAsync(context, spec with { Text = _table.Read(parsed) }, _output.Read(context, parsed));
     }
 
@@ -66,7 +68,7 @@ internal sealed class QueryCommand : Verb
         {
             // Not each of them has all parameters.
             var own = new JsonObject(parameters.Where(p => sql.Contains($"${p.Key}", StringComparison.OrdinalIgnoreCase)).Select(p => KeyValuePair.Create(p.Key, p.Value?.DeepClone())));
-            var spec = await QueryFile.ToSpecAsync(sql, "query", own, one.Environment.WorkingFolder, one.Interrupted);
+            var spec = await QueryFile.ToSpecAsync(sql, "query", own, one.Environment.WorkingFolder, one.Interrupted, _table.Lines(parsed));
             await QueryRunner.RunAsync(one, app, spec with { Text = _table.Read(parsed) }, _output.Read(one, parsed));
         });
         await (context.Environment.PromptConsole is { } console ? session.PromptAsync(console()) : session.ReadAsync());

@@ -43,7 +43,8 @@ internal sealed class RunCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var file = parsed.GetRequiredValue(_spec);
-        var spec = await SpecFile.ReadAsync(file, context.Environment, context.Interrupted, QueryFile.Parameters(parsed.GetValue(_set)));
+        var spec = await SpecFile.ReadAsync(
+            file, context.Environment, context.Interrupted, QueryFile.Parameters(parsed.GetValue(_set)), _table.Lines(parsed));
         if (spec.IsStream)
             await RunStreamAsync(context, parsed, file, spec);
         else

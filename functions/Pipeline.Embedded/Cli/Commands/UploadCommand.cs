@@ -8,7 +8,7 @@ namespace Pipeline.Embedded.Cli.Commands;
 /// <summary><c>upload PATH DATASET</c>: files become a dataset.</summary>
 internal sealed class UploadCommand : Verb
 {
-    private readonly Argument<string> _path = new("PATH") { Description = "A table file or a folder of them, such as a Delta table; subfolders named key=value become columns. Or a .mtx, .fasta, .txt, .wav or .wasm file, which specs refer to as DATASET/FILE" };
+    private readonly Argument<string> _path = new("PATH") { Description = "A table file, a quoted glob or a folder, such as a Delta table; subfolders named key=value become columns. Or a .mtx, .fasta, .txt, .wav or .wasm file, which specs refer to as DATASET/FILE" };
     private readonly Argument<string> _dataset = new("DATASET")
     {
         Description = "Dataset name; files with the same path are replaced, others are retained",
@@ -39,7 +39,8 @@ internal sealed class UploadCommand : Verb
     {
         var (path, text) = (parsed.GetRequiredValue(_path), _table.Read(parsed));
         // Options for tables say that it is one.
-        var local = text == TextOptions.None ? LocalDataset.Read(path, context.Environment.WorkingFolder) : LocalDataset.ReadTable(path, context.Environment.WorkingFolder);
+        var local = text == TextOptions.None ? LocalDataset.Read(path, context.Environment.WorkingFolder, _table.Lines(parsed))
+            : LocalDataset.ReadTable(path, context.Environment.WorkingFolder, _table.Lines(parsed));
         var name = parsed.GetRequiredValue(_dataset);
         await using var app = await context.ConnectAsync();
         // Before the first real value leaves this machine.
@@ -49,7 +50,7 @@ internal sealed class UploadCommand : Verb
             context.Out.WriteLine(await new DatasetUploader(app.Client).UploadFileAsync(local, name, context));
             if (local.Files.FirstOrDefault(file => file.IsText) is { } plain) context.Note(
                 $"{Shown.Text(plain.Path)} is stored unchanged, for programs. If it is a table, upload it with its separator, "
-                + "such as --separator tab.");
+                + "such as --separator tab. For one row per line, use --lines.");
         }
         else
         {

@@ -16,6 +16,9 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
 
     private const int MostHints = 5;
 
+    /// <summary>The columns of the files that a glob matched before; null if there are none.</summary>
+    public IReadOnlyList<string>? EarlierColumns { get; init; }
+
     /// <summary>Uploads the files, shows how far it is, writes the marker that makes them usable, and tells what in them may not be meant so.</summary>
     /// <exception cref="CliException">A file is too large, cannot be read, or was refused.</exception>
     public Task<DatasetView> UploadAsync(LocalDataset local, string dataset, CliContext context, bool replace = false)
@@ -77,7 +80,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         {
             await SendAsync(local, upload, progress, hints, cancellationToken);
         }
-        catch (Exception e) when (e is CliException or OperationCanceledException && upload.Id is not null && local.Files.Count > 1)
+        catch (Exception e) when (e is CliException or OperationCanceledException && upload.Id is not null && (local.Files.Count > 1 || local.IsGlob))
         {
             // If this fails too, the files stay invisible, and a table's daily cleanup deletes them.
             using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
@@ -110,15 +113,18 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         long bytesDone = 0;
         var total = local.Bytes;
         var gate = new Lock();
+        ConcurrentBag<(string, IReadOnlyList<string>)> columns = EarlierColumns is null ? [] : [("the earlier files", EarlierColumns)];
         await Parallel.ForEachAsync(local.Files.Where(f => !f.IsLog), new ParallelOptions { MaxDegreeOfParallelism = FilesAtOnce, CancellationToken = cancellationToken }, async (file, token) => await OneAsync(file, token));
         // The log of a table comes last, and in its order: no version may name files that are not there yet.
         foreach (var file in local.Files.Where(f => f.IsLog)) await OneAsync(file, cancellationToken);
+        if (local.IsGlob) GlobColumns.Check(local.Source, columns);
 
         async Task OneAsync(LocalDataset.DataFile file, CancellationToken token)
         {
             try
             {
                 var sent = await client.SendFileAsync(upload, file.Path, file.FullPath, bytes => Report(bytes, 0), token);
+                if (sent.Columns is { Count: > 0 } names) columns.Add((file.Path, names));
                 if (sent.Hint is { } hint) hints.Enqueue($"{Shown.Text(file.Path)}: {Shown.Text(hint)}");
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)

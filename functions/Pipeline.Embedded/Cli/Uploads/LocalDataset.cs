@@ -8,10 +8,13 @@ namespace Pipeline.Embedded.Cli.Uploads;
 /// <summary>Parquet files on this machine that are, or are to become, one dataset.</summary>
 /// <param name="Source">Where they are, as it is shown.</param>
 /// <param name="Files">The files, in the order of their paths.</param>
-internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.DataFile> Files)
+internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDataset.DataFile> Files)
 {
     /// <summary>Files of the folder that are no data, by their paths.</summary>
     public IReadOnlyList<string> Others { get; init; } = [];
+
+    /// <summary>Whether the files were selected by a glob.</summary>
+    public bool IsGlob { get; init; }
 
     // Nobody nests partitions deeper; it bounds what a folder that was named by mistake costs.
     private const int MaxDepth = 16;
@@ -28,6 +31,13 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
     /// <param name="Length">Its bytes.</param>
     internal sealed record DataFile(string FullPath, string Path, long Length)
     {
+        /// <summary>A file by its path from a folder.</summary>
+        public static DataFile Of(string root, string full) =>
+            new(full, System.IO.Path.GetRelativePath(root, full).Replace(System.IO.Path.DirectorySeparatorChar, '/'), new FileInfo(full).Length);
+
+        /// <summary>Whether its name, or that of a folder, starts with '_' or '.'.</summary>
+        public bool IsHidden => DatasetFolders.IsHiddenFile($"dataset/{Path}");
+
         /// <summary>The path under which the app has its data.</summary>
         public string StoredPath => DatasetFolders.DataName(Path);
 
@@ -38,40 +48,56 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
         public bool IsText => Path.EndsWith(".txt", StringComparison.OrdinalIgnoreCase) || Path.EndsWith(".txt.gz", StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>Reads what is at a path: a Parquet file, a folder tree of them, or a file that programs read by name.</summary>
+    /// <summary>Reads what is at a path: a table file, a folder tree of them, a glob, or a file that programs read by name.</summary>
     /// <param name="path">A path that the user gave.</param>
     /// <param name="workingFolder">Where it starts from.</param>
-    /// <exception cref="CliException">There is nothing, or no Parquet file.</exception>
-    public static LocalDataset Read(string path, string workingFolder)
+    /// <param name="lines">Whether all files but Parquet are read as lines of text. Logs are anyway, unless there are other data files.</param>
+    /// <exception cref="CliException">There is nothing, or no table file.</exception>
+    public static LocalDataset Read(string path, string workingFolder, bool lines = false)
+    {
+        try
+        {
+            return Open(path, workingFolder, lines) with { IsGlob = LocalGlob.Is(path, workingFolder) };
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(CliFault.InvalidInput($"Cannot read {path}: {e.Message}"), e);
+        }
+    }
+
+    private static LocalDataset Open(string path, string workingFolder, bool lines)
     {
         var full = Path.GetFullPath(path, workingFolder);
         if (File.Exists(full))
         {
-            return IsData(full) || DatasetFolders.IsFileByName(full)
-                ? new LocalDataset(path, [new DataFile(full, Path.GetFileName(full), new FileInfo(full).Length)])
+            var file = new DataFile(full, Path.GetFileName(full), new FileInfo(full).Length);
+            return (lines && !IsParquet(full)) || LogName().IsMatch(full) ? AsLines(path, [file], _ => true)
+                : IsData(full) || DatasetFolders.IsFileByName(full) ? new LocalDataset(path, [file])
                 : throw NoTable(path);
         }
-        if (!Directory.Exists(full))
-            throw MissingFile.Of($"There is no file or folder {path}.", full);
-        var dataset = ReadFolder(path, full);
+        var all = LocalGlob.Is(path, workingFolder) ? LocalGlob.Match(path, workingFolder)
+            : Directory.Exists(full) ? List(full, full)
+            : throw MissingFile.Of($"There is no file or folder {path}.", full);
+        if (lines && AsLines(path, all, file => !IsParquet(file.FullPath)) is { Files.Count: > 0 } text) return text;
+        var dataset = Select(path, all);
         if (dataset.Files.Count == 0 && dataset.Others.Where(DatasetFolders.IsFileByName).ToList() is { Count: > 0 } named)
         {
-            var files = named.Select(name => new FileInfo(Path.Combine(full, name))).Zip(named, (file, name) => new DataFile(file.FullName, name, file.Length));
-            return new LocalDataset(path, [.. files]) { Others = [.. dataset.Others.Except(named)] };
+            return new LocalDataset(path, [.. all.IntersectBy(named, file => file.Path)]) { Others = [.. dataset.Others.Except(named)] };
         }
+        if (dataset.Files.Count == 0 && AsLines(path, all, file => LogName().IsMatch(file.Path)) is { Files.Count: > 0 } logs) return logs;
         return dataset.Files.Count > 0
             ? dataset
             : throw new CliException(CliFault.InvalidInput(
                 $"There is no table file ({TableFile.Formats}) in "
                 + $"{path}{(dataset.Others.Count > 0 ? $", only {Named(dataset.Others)}" : "")}.",
-                "Save the data in one of these formats; folders named key=value become columns."));
+                "Save the data in one of these formats, or read it as text with --lines. Folders named key=value become columns."));
     }
 
     /// <summary>Reads a path where only tables are meant: there, a <c>.txt</c> file is text with separators, as Excel saves it.</summary>
     /// <inheritdoc cref="Read"/>
-    public static LocalDataset ReadTable(string path, string workingFolder)
+    public static LocalDataset ReadTable(string path, string workingFolder, bool lines = false)
     {
-        var local = Read(path, workingFolder);
+        var local = Read(path, workingFolder, lines);
         if (!local.IsFileByName) return local;
         var tables = local.Files.Where(file => file.IsText)
             .Select(file => file with { Path = Regex.Replace(file.Path, @"\.txt(?=$|\.gz$)", ".tsv", RegexOptions.IgnoreCase) }).ToList();
@@ -82,9 +108,10 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
     /// <param name="name">The dataset's name, as the spec has it: it must not lead out of the folder.</param>
     /// <param name="folder">The spec's folder.</param>
     /// <param name="workingFolder">What the source is shown relative to.</param>
-    /// <returns>The dataset, or null if there is none with at least one Parquet file.</returns>
+    /// <returns>The dataset, or null if there is none. A folder with only text files or logs is read as lines.</returns>
     public static LocalDataset? Find(string name, string folder, string workingFolder) =>
-        Nearby(name, ObjectName.CheckSegment, folder).Where(Directory.Exists).Select(full => ReadFolder(Shown(full, workingFolder), full)).FirstOrDefault(local => local.Files.Count > 0);
+        Nearby(name, ObjectName.CheckSegment, folder).Where(Directory.Exists)
+            .Select(full => ReadFolder(Shown(full, workingFolder), full)).FirstOrDefault(local => local.Files.Count > 0);
 
     /// <summary>Whether a folder of this name exists in the <c>data</c> folder beside a spec, or in one above it.</summary>
     public static bool IsNearby(string name, string folder) => Nearby(name, ObjectName.CheckSegment, folder).Any(Directory.Exists);
@@ -101,7 +128,8 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
 
     private static CliException NoTable(string path) =>
         new(CliFault.InvalidInput(
-            $"{path} does not have a {TableFile.Formats} extension.", "Save it in one of these formats; tab-separated files end in .tsv."));
+            $"{path} does not have a {TableFile.Formats} extension.",
+            "Save it in one of these formats; tab-separated files end in .tsv. To read it as text, use --lines."));
 
     // Where it may be, nearest first; nowhere if the name is none: the app says what is wrong with it.
     private static IEnumerable<string> Nearby(string name, Action<string> check, string folder)
@@ -120,21 +148,37 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
 
     private static LocalDataset ReadFolder(string shown, string folder)
     {
+        var all = List(folder, folder);
+        return Select(shown, all) is { Files.Count: > 0 } tables ? tables
+            : AsLines(shown, all, file => file.IsText || LogName().IsMatch(file.Path));
+    }
+
+    // The app recognizes a file of lines by its extension, which is added to the file's own.
+    private static LocalDataset AsLines(string shown, List<DataFile> all, Func<DataFile, bool> isText)
+    {
+        var visible = all.Where(file => all.Count == 1 || !file.IsHidden).ToLookup(isText);
+        var files = visible[true].Select(file => LineTable.Is(file.Path) ? file : file with { Path = file.Path + LineTable.Extension });
+        return new LocalDataset(shown, [.. files]) { Others = [.. visible[false].Select(file => file.Path)] };
+    }
+
+    /// <summary>The files in a folder and its subfolders, in the order of their paths from <paramref name="root"/>.</summary>
+    public static List<DataFile> List(string root, string folder)
+    {
         var files = new FileSystemEnumerable<DataFile>(
             folder,
-            (ref FileSystemEntry entry) =>
-            {
-                var full = entry.ToFullPath();
-                return new DataFile(full, Path.GetRelativePath(folder, full).Replace(Path.DirectorySeparatorChar, '/'), new FileInfo(full).Length);
-            },
+            (ref FileSystemEntry entry) => DataFile.Of(root, entry.ToFullPath()),
             new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = MaxDepth, IgnoreInaccessible = false, AttributesToSkip = FileAttributes.Hidden | FileAttributes.System })
         {
             ShouldIncludePredicate = (ref FileSystemEntry entry) => !entry.IsDirectory,
             // A link to a folder may lead out of the tree, or round in a circle.
             ShouldRecursePredicate = (ref FileSystemEntry entry) => !entry.Attributes.HasFlag(FileAttributes.ReparsePoint),
         };
-        var all = files.OrderBy(f => f.Path, StringComparer.Ordinal).ToList();
-        var visible = all.Where(f => !DatasetFolders.IsHiddenFile($"dataset/{f.Path}")).ToLookup(f => IsData(f.FullPath) || (f.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{f.Path}")));
+        return [.. files.OrderBy(f => f.Path, StringComparer.Ordinal)];
+    }
+
+    private static LocalDataset Select(string shown, List<DataFile> all)
+    {
+        var visible = all.Where(f => !f.IsHidden).ToLookup(f => IsData(f.FullPath) || (f.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{f.Path}")));
         if (!visible[true].Any() && visible[false].Where(f => ImageFolder.IsImage(f.Path)).ToList() is { Count: > 0 } images)
             return new LocalDataset(shown, [ImageFolder.Pack(images)]) { Others = [.. visible[false].Except(images).Select(f => f.Path)] };
         // A Delta table comes with its log, which tells which files count.
@@ -148,10 +192,12 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
     public static string Named(IReadOnlyList<string> paths) =>
         string.Join(", ", paths.Take(5)) + (paths.Count > 5 ? string.Create(CultureInfo.InvariantCulture, $" and {paths.Count - 5} more") : "");
 
+    private static bool IsData(string path) => TableFile.Is(path) || IsParquet(path);
+
     // By its first bytes where the name does not say it: Hive and Athena leave the extension out.
-    private static bool IsData(string path)
+    private static bool IsParquet(string path)
     {
-        if (path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase) || TableFile.Is(path)) return true;
+        if (path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase)) return true;
         try
         {
             using var file = File.OpenRead(path);
@@ -169,4 +215,8 @@ internal sealed record LocalDataset(string Source, IReadOnlyList<LocalDataset.Da
         var relative = Path.GetRelativePath(workingFolder, full);
         return relative.StartsWith("..", StringComparison.Ordinal) ? full : relative;
     }
+
+    // Also after rotation: app.log.1, app.log-20261201.gz.
+    [GeneratedRegex(@"\.log([.-][0-9-]+)?(\.gz|\.zst)?$", RegexOptions.IgnoreCase)]
+    private static partial Regex LogName();
 }

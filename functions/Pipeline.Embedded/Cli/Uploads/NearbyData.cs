@@ -24,11 +24,36 @@ internal static class NearbyData
             // What is nowhere to be found, the app reports together with all else that is wrong with the spec.
             if ((spec.LocalTables.FirstOrDefault(t => t.Dataset == name).Local ?? LocalDataset.Find(name, spec.Folder, context.Environment.WorkingFolder)) is not { } local)
                 continue;
+            if (local.IsGlob)
+            {
+                await SyncAsync(context, client, spec.Text, local, present.GetValueOrDefault(name), name);
+                continue;
+            }
             // What is said of a file now was not said when it was uploaded.
             if (spec.Text != TextOptions.None || present.GetValueOrDefault(name) is not { } there || (!there.Closed && WasCutShort(there, local)))
                 await new DatasetUploader(client, spec.Text).UploadAsync(local, name, context);
             else if (there.Closed && await ChangedAsync(client, name, local, context.Interrupted) is { Files.Count: > 0 } changed)
                 await new DatasetUploader(client, spec.Text).UploadAsync(changed, name, context);
+        }
+    }
+
+    // The dataset of a glob has exactly the files that match now. New ones are added; after any other change, all are replaced.
+    private static async Task SyncAsync(
+        CliContext context, PipelineClient client, TextOptions text, LocalDataset local, DatasetView? there, string name)
+    {
+        if (local.Others.Count > 0)
+            context.Note($"Skipped files of {local.Source} that are not tables: {LocalDataset.Named(local.Others)}.");
+        var stored = there is { Closed: true } && text == TextOptions.None ? await StoredAsync(client, name, context.Interrupted) : [];
+        var changed = local.Files.Where(file => IsChanged(file, stored)).ToList();
+        if (stored.Count == 0 || local.Files.Count - changed.Count < stored.Count)
+        {
+            await new DatasetUploader(client, text).UploadAsync(local, name, context, replace: true);
+        }
+        else if (changed.Count > 0)
+        {
+            var dataset = await client.GetDatasetAsync(name, context.Interrupted);
+            var uploader = new DatasetUploader(client) { EarlierColumns = [.. dataset.Columns!.Select(c => c.Name).Except(dataset.PartitionColumns)] };
+            await uploader.UploadAsync(local with { Files = changed }, name, context);
         }
     }
 
@@ -39,14 +64,20 @@ internal static class NearbyData
     // What was written since it was uploaded. A dataset that has none of the folder's files came from somewhere else.
     private static async Task<LocalDataset> ChangedAsync(PipelineClient client, string name, LocalDataset local, CancellationToken cancellationToken)
     {
-        var there = (await client.GetDatasetFilesAsync(name, cancellationToken))
-            .SelectMany(f => f.Sources ?? [new DatasetFileSource(f.Path, f.Bytes, f.ModifiedAt)]).DistinctBy(f => f.Path)
-            .ToDictionary(f => f.Path, StringComparer.Ordinal);
+        var there = await StoredAsync(client, name, cancellationToken);
         if (!local.Files.Any(f => there.ContainsKey(f.StoredPath)))
             return local with { Files = [] };
-        var changed = local.Files.Where(f => !f.IsLog && (!there.TryGetValue(f.StoredPath, out var known)
-            || (!TableFile.Is(f.Path) && known.Bytes != f.Length)
-            || known.ModifiedAt.AddMilliseconds(1) <= File.GetLastWriteTimeUtc(f.FullPath))).ToList();
+        var changed = local.Files.Where(f => !f.IsLog && IsChanged(f, there)).ToList();
         return local with { Files = changed.Count == 0 || !local.Files.Any(f => f.IsLog) ? changed : local.Files };
     }
+
+    private static async Task<Dictionary<string, DatasetFileSource>> StoredAsync(PipelineClient client, string name, CancellationToken ct) =>
+        (await client.GetDatasetFilesAsync(name, ct))
+            .SelectMany(f => f.Sources ?? [new DatasetFileSource(f.Path, f.Bytes, f.ModifiedAt)]).DistinctBy(f => f.Path)
+            .ToDictionary(f => f.Path, StringComparer.Ordinal);
+
+    private static bool IsChanged(LocalDataset.DataFile file, Dictionary<string, DatasetFileSource> stored) =>
+        !stored.TryGetValue(file.StoredPath, out var known)
+        || (!TableFile.Is(file.Path) && known.Bytes != file.Length)
+        || known.ModifiedAt.AddMilliseconds(1) <= File.GetLastWriteTimeUtc(file.FullPath);
 }

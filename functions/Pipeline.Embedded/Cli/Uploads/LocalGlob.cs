@@ -1,0 +1,87 @@
+using System.Text.RegularExpressions;
+using Pipeline.Storage;
+
+namespace Pipeline.Embedded.Cli.Uploads;
+
+/// <summary>Paths with wildcards: <c>*</c>, <c>?</c> and <c>[a-z]</c> within a name, and <c>**</c> for any number of folders.</summary>
+internal static partial class LocalGlob
+{
+    /// <summary>Whether a path is a glob. A file that really has such a name is not.</summary>
+    public static bool Is(string path, string workingFolder) =>
+        Wildcard().IsMatch(path) && !Path.Exists(Path.GetFullPath(path, workingFolder));
+
+    /// <summary>The files that match, and those in folders that match, by their paths from the last folder before a wildcard.</summary>
+    /// <exception cref="CliException">There are none, or the glob is invalid.</exception>
+    public static List<LocalDataset.DataFile> Match(string glob, string workingFolder)
+    {
+        char[] separators = ['/', Path.DirectorySeparatorChar];
+        var start = glob.LastIndexOfAny(separators, Wildcard().Match(glob).Index) + 1;
+        var root = Path.GetFullPath(start == 0 ? "." : glob[..start], workingFolder);
+        if (!Directory.Exists(root))
+            throw MissingFile.Of($"No file matches {glob}: there is no folder {glob[..start]}.", Path.TrimEndingDirectorySeparator(root));
+
+        List<string> matches = [root];
+        foreach (var segment in glob[start..].Split(separators, StringSplitOptions.RemoveEmptyEntries))
+        {
+            var folders = matches.Where(Directory.Exists);
+            var name = NameOf(segment, glob);
+            matches = [.. (segment == "**" ? folders.SelectMany(WithSubfolders)
+                : folders.SelectMany(Directory.EnumerateFileSystemEntries).Where(path => name.IsMatch(Path.GetFileName(path)))).Distinct()];
+        }
+
+        var files = matches.SelectMany(path => File.Exists(path) ? [LocalDataset.DataFile.Of(root, path)] : LocalDataset.List(root, path))
+            .DistinctBy(file => file.Path).OrderBy(file => file.Path, StringComparer.Ordinal).ToList();
+        files.RemoveAll(file => file.IsHidden);
+        RejectDeltaTables(glob, root, files);
+        return files.Count > 0 ? files : throw new CliException(CliFault.NotFound($"No file matches {glob}.", Hint(root)));
+    }
+
+    // A table's folder also holds the files of its earlier versions.
+    private static void RejectDeltaTables(string glob, string root, List<LocalDataset.DataFile> files)
+    {
+        foreach (var first in files.Select(file => Path.GetDirectoryName(file.FullPath)).Distinct())
+        {
+            for (var folder = first; folder?.Length >= root.TrimEnd(Path.DirectorySeparatorChar).Length; folder = Path.GetDirectoryName(folder))
+            {
+                if (Directory.Exists(Path.Combine(folder, DeltaPath.Log)))
+                    throw new CliException(CliFault.InvalidInput(
+                        $"{glob} matches files of the Delta table {folder}.", "Name the table's folder, without wildcards."));
+            }
+        }
+    }
+
+    private static string Hint(string root) =>
+        Directory.EnumerateFileSystemEntries(root).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal).ToList()
+            is { Count: > 0 } names ? $"The folder has {LocalDataset.Named(names)}." : "The folder is empty.";
+
+    // Links to folders are not followed, as they may form a cycle.
+    private static IEnumerable<string> WithSubfolders(string folder) => Directory.EnumerateDirectories(folder, "*", new EnumerationOptions
+    {
+        RecurseSubdirectories = true,
+        IgnoreInaccessible = false,
+        AttributesToSkip = FileAttributes.Hidden | FileAttributes.System | FileAttributes.ReparsePoint,
+    }).Prepend(folder);
+
+    private static Regex NameOf(string segment, string glob)
+    {
+        var pattern = string.Concat(Wildcard().Split(segment).Select((part, i) => i % 2 == 0 ? Regex.Escape(part) : part switch
+        {
+            "*" => ".*",
+            "?" => ".",
+            ['[', '!', _, _, ..] => $"[^{part[2..].Replace(@"\", @"\\", StringComparison.Ordinal)}",
+            _ => part.Replace(@"\", @"\\", StringComparison.Ordinal),
+        }));
+        try
+        {
+            var casing = OperatingSystem.IsWindows() ? RegexOptions.IgnoreCase : RegexOptions.None;
+            return new Regex($@"\A{pattern}\z", RegexOptions.NonBacktracking | RegexOptions.Singleline | casing);
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            throw new CliException(CliFault.InvalidInput($"{glob} is not a valid glob.", "Write ranges in ascending order: [0-9]."), e);
+        }
+    }
+
+    [GeneratedRegex(@"(\*|\?|\[[^\]/]+\])")]
+    private static partial Regex Wildcard();
+}
