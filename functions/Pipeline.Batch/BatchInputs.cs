@@ -133,6 +133,22 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
         input.Session.AddTable(new TableSchema(name, ParquetCarrier.WithStoredNames(columns)), [.. local.Select(path => new ParquetFile(path))]);
     }
 
+    /// <summary>Upserts the files of a result into a database.</summary>
+    internal Task UpsertResultAsync(BatchPlan plan, DatabaseSink sink, IReadOnlyList<string> files, CancellationToken cancellationToken)
+    {
+        return fetcher.Databases!.UpsertAsync(sink, plan.Written(), LocalAsync(), cancellationToken);
+
+        // One at a time: the result may be larger than the disk.
+        async IAsyncEnumerable<string> LocalAsync()
+        {
+            foreach (var file in files)
+            {
+                using var folder = TaskFolder.Create();
+                yield return await FetchAsync(plan.Container(), file, folder, cancellationToken);
+            }
+        }
+    }
+
     /// <summary>Makes sure, once a task has read, that every file was all the time as it was planned on.</summary>
     /// <exception cref="ConditionFailedException">One was replaced; the message names it.</exception>
     public async Task EnsureUnchangedAsync(TaskInput input, CancellationToken cancellationToken)
@@ -189,13 +205,14 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
         await ParallelAsync(files.Count, async i =>
         {
             var slice = new ParquetSlice(DatasetFolders.Container, files[i].Path, files[i].ETag, stored, files[i].RowGroups) { Deletes = files[i].Deletes };
-            var fetched = await fetcher.FetchAsync(slice, input.Folder, cancellationToken);
+            var fetched = await fetcher.FetchAsync(slice with { Part = (part.Number, part.Of) }, input.Folder, cancellationToken);
             input.Slices.Enqueue((slice, fetched));
             input.Count(files[i], fetched);
             local[i] = fetched.ToFile(table.PartitionColumns, files[i].Partition);
             if (files[i].Number is { } number)
                 local[i] = local[i] with { Spans = await SpansAsync(number, files[i], fetched, read, cancellationToken) };
         }, cancellationToken);
+        if (files is [var first, ..] && IDatabases.IsRange(first.ETag)) part = TaskPart.Whole; // The database has picked the rows.
         var partitionColumns = table.PartitionColumns.Where(p => read.Exists(c => string.Equals(c.Name, p, StringComparison.OrdinalIgnoreCase)));
         input.Session.AddTable(new TableSchema(table.Name, read) { PartitionColumns = [.. partitionColumns] }, part.Cut([.. local.Zip(files, (l, f) => (l, f.Rows))]));
     }

@@ -43,6 +43,9 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
                 .. read.Tables.Select(t => t.Value.Name).Union(read.Statement is MergeStatement ? [read.Output!.Dataset] : []).Select(DataUse.Dataset),
                 .. read.Score is { } score ? [DataUse.Model(score.Model)] : Array.Empty<string>(),
             ],
-            read.Output is { } output ? [DataUse.Dataset(output.Dataset)] : []);
+            read.Output is { } output ? [DataUse.Dataset(output.Dataset)] : [])
+        {
+            LeavesBy = read.Sink is { } sink ? [$"{sink}"] : [],
+        };
     }
 }

@@ -36,6 +36,10 @@ public sealed record BatchPlan(
     [JsonInclude]
     internal OutputRead? OutputRead { get; init; }
 
+    /// <summary>The database table that the final task upserts the result into; null for none.</summary>
+    [JsonInclude]
+    internal DatabaseSink? Sink { get; init; }
+
     /// <summary>The statement that the query was lowered from; null for a SELECT.</summary>
     [JsonInclude]
     internal PlannedStatement? Statement { get; init; }

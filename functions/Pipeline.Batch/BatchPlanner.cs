@@ -47,6 +47,9 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
                 query is not null && (spec.Score is null) == (score is null) ? [.. query.Result, .. score?.Columns ?? []] : null;
             if (spec.Statement is null) await publisher.CheckAsync(output, columns, jobId, faults, cancellationToken);
         }
+        if (spec.Sink is { } sink && query is not null && (spec.Score is null) == (score is null))
+            await BatchSink.CheckAsync(
+                datasets.Databases, sink, [.. query.Result, .. score?.Columns ?? []], jobId, faults, cancellationToken);
         if (faults.Count > 0)
             throw new SpecException([.. faults.Select(spec.Place).Select(InStatement)]);
         return await PlanAsync(spec, tables, query!, score, cancellationToken) with
@@ -112,6 +115,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             score)
         {
             Threads = stages.Count == 0 && tables.Any(t => t.IsLocal) ? Shares(spec, tables).ParallelTasks : 1,
+            Sink = spec.Sink,
             OutputRead = OutputRead.Of(spec, tables, query.Reads),
         };
     }

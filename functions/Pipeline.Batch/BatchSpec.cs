@@ -29,6 +29,8 @@ public sealed record BatchSpec(
             "Values for the query's parameters: 'day' sets $day. Strings such as 2026-12-01 are treated as dates.");
         public static readonly SpecField<SpecReader?> Score = ScoreSpec.Declare(Table, "A model that scores each row of the result.");
         public static readonly SpecField<SpecReader?> Output = Table.Section("output", BatchOutputSpec.Fields.Table, "A dataset to write in addition to the job's result.");
+        public static readonly SpecField<SpecReader?> Sink = Table.Section(
+            "sink", DatabaseSinkSpec.Fields, "A PostgreSQL table to upsert the result into.");
         public static readonly SpecField<SpecReader?> Options = Table.Section("options", BatchOptions.Fields.Table, "Execution options.");
     }
 
@@ -37,6 +39,9 @@ public sealed record BatchSpec(
 
     /// <summary>The statement that <see cref="Query"/> is; null for a SELECT. <see cref="Output"/> is its target.</summary>
     internal WriteStatement? Statement { get; init; }
+
+    /// <summary>The database table that the result is upserted into; null for none.</summary>
+    internal DatabaseSink? Sink { get; init; }
 
     /// <summary>The job's name.</summary>
     internal string Name { get; init; } = "";
@@ -69,7 +74,7 @@ public sealed record BatchSpec(
             var named = table.Key.Length is >= 1 and <= 100 && !table.Key.Any(char.IsControl);
             if (!named)
                 faults.Add(new SpecFault(TablePointer(table.Key), "A table name must have 1 to 100 characters and no control characters."));
-            if (CheckDataset(table.Value.Name, TablePointer(table.Key), faults) && named)
+            if ((ConnectedName.Is(table.Value.Name) || CheckDataset(table.Value.Name, TablePointer(table.Key), faults)) && named)
                 valid.Add(table);
         }
         if (tables.GroupBy(t => t.Key, StringComparer.OrdinalIgnoreCase).FirstOrDefault(g => g.Count() > 1) is { } twice)
@@ -86,8 +91,9 @@ public sealed record BatchSpec(
         var score = ScoreSpec.Read(reader.Read(Fields.Score));
         var output = reader.Read(Fields.Output) is { } outputReader ? BatchOutputSpec.Read(outputReader, faults) : null;
         var options = reader.Read(Fields.Options) is { } optionsReader ? BatchOptions.Read(optionsReader) : BatchOptions.Default;
+        var sink = BatchSink.Read(reader.Read(Fields.Sink));
         reader.End();
-        var read = new BatchSpec(valid, query ?? "", score, output, options) { Parameters = parameters, Name = spec.Name };
+        var read = new BatchSpec(valid, query ?? "", score, output, options) { Parameters = parameters, Name = spec.Name, Sink = sink };
         return IncrementalTables.Check(WithStatement(read, faults), faults);
     }
 
@@ -109,6 +115,8 @@ public sealed record BatchSpec(
             faults.Add(new SpecFault("/output", $"The statement writes to '{statement.Target}'. Remove 'output', or write a SELECT."));
         if (spec.Score is not null)
             faults.Add(new SpecFault("/score", "Only the rows of a SELECT can be scored. Write them to a dataset with 'output'."));
+        if (spec.Sink is not null)
+            faults.Add(new SpecFault("/sink", "Only the rows of a SELECT can go to a sink. Use a second job."));
         var (name, target) = spec.Tables.FirstOrDefault(table => NameScope.Same(table.Key, statement.Target));
         if (target is { IsPast: true } or { Checkpoint: not null })
             faults.Add(new SpecFault(TablePointer(name), "A statement writes to the latest version of its target. Give only the dataset's name."));
@@ -128,7 +136,8 @@ public sealed record BatchSpec(
         }
         catch (InvalidObjectNameException e)
         {
-            faults.Add(new SpecFault(pointer, e.Message));
+            faults.Add(new SpecFault(pointer, !ConnectedName.Is(dataset) ? e.Message
+                : $"{e.Message} Only a batch job's tables can be behind a connection. To write to PostgreSQL, use 'sink'."));
             return false;
         }
     }

@@ -91,6 +91,9 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         var (rows, bytes) = await inputs.MeasureAsync(plan.Container(), files, cancellationToken);
         var columns = await ResultSchemas.OffloadAsync(
             store, run.JobId, [.. plan.Written().Select(c => new ResultColumn(c.Name, c.Type))], cancellationToken);
+        // First, as a retry repeats it harmlessly, while a dataset's commit ends the job.
+        if (plan.Sink is { } sink)
+            await inputs.UpsertResultAsync(plan, sink, files, cancellationToken);
         if (plan.Output is { } output)
             await publisher.PublishAsync(plan, run, output, files, cancellationToken);
         if (plan.LeavesFiles)

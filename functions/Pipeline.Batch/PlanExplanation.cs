@@ -97,6 +97,7 @@ internal static class PlanExplanation
         string[] output = plan.Output is not { } o ? []
             : o.Mode == BatchOutputSpec.Change ? [$"rewrites the files of dataset {o.Dataset} whose rows change, in more tasks if they are large"]
             : [$"writes dataset {o.Dataset}{(o.PartitionBy.Count == 0 ? "" : $", partitioned by {string.Join(", ", o.PartitionBy)}")} ({o.Mode})"];
+        if (plan.Sink is { } sink) output = [$"upserts into {sink}", .. output];
         return new PlanStage("final", plan.Stages is [.., { IsOutput: true } or { Sorts: true }] ? [plan.Stages[^1].Title] : StagesAmong(plan, plan.FinalInputs), 1, read.Sum(f => f.Bytes), read.Sum(f => f.Rows), read.Sum(f => f.RowGroups.Count), [.. details, .. plan.StatesAreResult ? [] : Scores(plan), .. output]);
     }
 

@@ -41,7 +41,7 @@ public sealed record TaskInput(DuckDbSession Session, TaskFolder Folder)
 
     internal void Count(BatchFile file, LocalSlice local)
     {
-        Interlocked.Add(ref _rowsRead, file.Rows);
+        Interlocked.Add(ref _rowsRead, local.RowsFetched ?? file.Rows);
         Interlocked.Add(ref _bytesRead, local.IsInPlace ? file.Bytes : local.BytesFetched);
     }
 }

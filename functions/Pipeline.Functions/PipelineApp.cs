@@ -49,6 +49,7 @@ public static class PipelineApp
         services.AddUploads(configuration);
         services.AddBatch();
         services.AddStreams(configuration);
+        Postgres.PostgresDatabases.Register(services, configuration);
         services.AddSimulation();
         services.AddTraining();
         services.AddGrid(configuration);

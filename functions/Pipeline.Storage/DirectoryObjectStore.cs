@@ -37,6 +37,9 @@ public sealed class DirectoryObjectStore : IObjectStore
     /// <summary>The directory, as a full path.</summary>
     public string Root { get; }
 
+    /// <summary>Whether the directory itself is the container, whatever that is called. Such a store is only read.</summary>
+    internal bool IsOneContainer { get; init; }
+
     /// <summary>Makes a temporary file's stream; tests put a full disk here.</summary>
     internal Func<string, Stream> CreateFile { get; init; } =
         file => new FileStream(file, FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0);
@@ -175,7 +178,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     private IEnumerable<ObjectInfo> List(string container, string prefix, CancellationToken ct)
     {
         EnsureThere(container, prefix);
-        using var files = DirectoryListing.Files(Path.Combine(Root, container), prefix, ct).GetEnumerator();
+        using var files = DirectoryListing.Files(FolderOf(container), prefix, ct).GetEnumerator();
         while (true)
         {
             try
@@ -221,8 +224,10 @@ public sealed class DirectoryObjectStore : IObjectStore
     {
         ObjectName.CheckContainer(container);
         ObjectName.CheckPath(path);
-        return Path.Combine(Root, container, path.Replace('/', Path.DirectorySeparatorChar));
+        return Path.Combine(FolderOf(container), path.Replace('/', Path.DirectorySeparatorChar));
     }
+
+    private string FolderOf(string container) => IsOneContainer ? Root : Path.Combine(Root, container);
 
     private ObjectInfo Commit(string temporary, string container, string path, string file, WriteCondition condition)
     {

@@ -16,7 +16,9 @@ public static class StorageServices
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configuration);
         services.TryAddSingleton(TimeProvider.System);
-        services.TryAddSingleton<IObjectStore>(provider => new PatientStore(ObjectStoreFactory.Create(configuration, provider.GetRequiredService<TimeProvider>()), provider.GetRequiredService<TimeProvider>()));
+        services.TryAddSingleton<IObjectStore>(provider => new PatientStore(
+            new ConnectedStore(ObjectStoreFactory.Create(configuration, provider.GetRequiredService<TimeProvider>()), configuration),
+            provider.GetRequiredService<TimeProvider>()));
         services.TryAddSingleton<IDataPolicy, NoDataPolicy>();
         services.TryAddSingleton<FooterReader>();
         services.TryAddSingleton(TableRetention.Read(configuration));
@@ -24,9 +26,18 @@ public static class StorageServices
         services.TryAddSingleton(provider => new PseudonymKeys(provider.GetRequiredService<IObjectStore>(), configuration, provider.GetRequiredService<TimeProvider>()));
         services.TryAddSingleton<DatasetPseudonyms>();
         services.TryAddSingleton<PseudonymRewriter>();
-        services.TryAddSingleton<DatasetCatalog>();
+        services.TryAddSingleton(provider => new DatasetCatalog(
+            provider.GetRequiredService<IObjectStore>(), provider.GetRequiredService<DatasetListing>(),
+                provider.GetRequiredService<FooterReader>())
+        {
+            Databases = provider.GetService<IDatabases>(),
+        });
         services.TryAddSingleton<TableCommitter>();
-        services.TryAddSingleton<ParquetFetcher>();
+        services.TryAddSingleton(provider => new ParquetFetcher(
+            provider.GetRequiredService<IObjectStore>(), provider.GetRequiredService<FooterReader>())
+        {
+            Databases = provider.GetService<IDatabases>(),
+        });
         services.TryAddSingleton<DatasetWriter>();
         services.TryAddSingleton<DatasetCompactor>();
         services.TryAddSingleton<DatasetRetention>();

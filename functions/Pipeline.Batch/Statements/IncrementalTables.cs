@@ -27,6 +27,12 @@ internal static class IncrementalTables
     public static async Task<OpenTable> OpenAsync(
         DatasetCatalog datasets, BatchSpec spec, string name, DatasetVersion dataset, CancellationToken ct)
     {
+        if (ConnectedName.Parse(dataset.Name) is { } connected)
+        {
+            await datasets.FindAsync(dataset, ct); // Rejects all but a Delta table.
+            dataset = dataset with { Name = ConnectedStore.MountOf(connected) };
+        }
+
         if (await datasets.Log.FindAsync(dataset.Name, ct) is not { HasSchema: true } source)
         {
             await datasets.FindAsync(dataset.Name, ct);

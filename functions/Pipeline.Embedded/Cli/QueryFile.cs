@@ -60,6 +60,7 @@ internal static class QueryFile
         string DatasetOf(string table)
         {
             var path = Path.GetFullPath(table, folder);
+            if (ConnectedName.Is(table) && !Path.Exists(path)) return table;
             if ((table.AsSpan().IndexOfAny('/', '\\', '.') >= 0 && Path.Exists(path)) || IsGlob(table))
             {
                 files.Add((NameFor(lines ? path + LineTable.Extension : path), LocalDataset.ReadTable(table, folder, lines)));
@@ -104,7 +105,10 @@ internal static class QueryFile
     // The same for the same file, and another for one of that name elsewhere.
     private static string NameFor(string path)
     {
-        var name = new string([.. Path.GetFileName(path).Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-').Take(40)]).Trim('-');
-        return $"{(name.Length == 0 ? "files" : name)}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path)).AsSpan(0, 4))}";
+        var shown = Path.GetFileName(path) is ['*', ..] glob
+            ? Path.GetFileName(Path.GetDirectoryName(path)) + glob[1..] : Path.GetFileName(path);
+        var name = new string([.. shown.Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-').Take(40)]).Trim('-');
+        if (name.Length == 0) name = "files";
+        return $"{name}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path)).AsSpan(0, 4))}";
     }
 }

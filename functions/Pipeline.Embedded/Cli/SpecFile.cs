@@ -36,7 +36,8 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     /// <param name="lines">Whether a query reads files as lines of text.</param>
     /// <exception cref="CliException">There is no such file, it is too large or not well-formed.</exception>
     public static Task<SpecFile> ReadAsync(
-        string argument, CliEnvironment environment, CancellationToken cancellationToken, JsonObject? parameters = null, bool lines = false) =>
+        string argument, CliEnvironment environment, CancellationToken cancellationToken, JsonObject? parameters = null,
+            bool lines = false) =>
         ReadAsync(argument, QueryFile.Is(argument), environment, parameters ?? [], lines, cancellationToken);
 
     /// <summary>Reads a query, whatever its file is called.</summary>
@@ -56,7 +57,8 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
             var json = await ReadBoundedAsync(stream, cancellationToken);
             var folder = standardInput ? environment.WorkingFolder : Path.GetDirectoryName(path)!;
             if (isQuery)
-                return await QueryFile.ToSpecAsync(Encoding.UTF8.GetString(SpecJson.ToUtf8(json).Span), standardInput ? "query" : Path.GetFileNameWithoutExtension(path), parameters, folder, cancellationToken, lines);
+                return await QueryFile.ToSpecAsync(Encoding.UTF8.GetString(SpecJson.ToUtf8(json).Span),
+                    standardInput ? "query" : Path.GetFileNameWithoutExtension(path), parameters, folder, cancellationToken, lines);
             if (parameters.Count > 0)
                 json = WithParameters(json, parameters);
             return new SpecFile(json, SpecJson.Parse(json), folder);

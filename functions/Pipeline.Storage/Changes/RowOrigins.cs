@@ -48,5 +48,5 @@ internal static class RowOrigins
     // A converted file is stored as NAME.csv.parquet.
     private static string AsUploaded(string name) =>
         name.EndsWith(DatasetFolders.Extension, StringComparison.Ordinal) && name[..^DatasetFolders.Extension.Length] is var inner
-            && (TableFile.Is(inner) || DatasetFolders.IsFileByName(inner)) ? inner : name;
+            && (TableFile.Is(inner) || DatasetFolders.IsFileByName(inner)) ? LineTable.SourceName(inner) : name;
 }

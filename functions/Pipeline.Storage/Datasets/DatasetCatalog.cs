@@ -87,16 +87,28 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     /// <exception cref="DatasetNotFoundException">There is no such dataset, or it has no Parquet files.</exception>
     /// <exception cref="CorruptParquetException">A file is no whole Parquet file.</exception>
     /// <exception cref="SchemaMismatchException">The files disagree on their columns or partition folders.</exception>
-    public Task<DatasetSnapshot> FindAsync(string name, CancellationToken ct) => FindAsync(new DatasetVersion(name), ct);
+    public async Task<DatasetSnapshot> FindAsync(string name, CancellationToken ct)
+    {
+        ObjectName.CheckSegment(name);
+        return await FindAsync(new DatasetVersion(name), ct);
+    }
 
-    /// <summary>Finds a dataset as it is, or as it was.</summary>
+    /// <summary>Finds a dataset as it is or as it was, or a table behind a connection: <c>lake:sales/orders</c>.</summary>
     /// <inheritdoc cref="FindAsync(string, CancellationToken)" path="/exception"/>
     /// <exception cref="StorageException">The dataset has no such version any more.</exception>
     public async Task<DatasetSnapshot> FindAsync(DatasetVersion dataset, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(dataset);
+        if (ConnectedName.Parse(dataset.Name) is { } connected)
+            return await new ConnectedTables(this, listing.Log).FindAsync(connected, dataset, ct);
+        ObjectName.CheckSegment(dataset.Name);
+        return await FindMountedAsync(dataset, ct);
+    }
+
+    /// <summary>Finds a dataset or a mounted table, whose name has been checked.</summary>
+    internal async Task<DatasetSnapshot> FindMountedAsync(DatasetVersion dataset, CancellationToken ct)
+    {
         var name = dataset.Name;
-        ObjectName.CheckSegment(name);
         var latest = await listing.Log.FindLastAsync(name, ct);
         if (latest?.IsDeleted == true) throw await NotFoundAsync(name, [], ct);
         if (dataset.IsPast)
@@ -121,6 +133,9 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             }
         }
     }
+
+    /// <summary>The databases; null without a connector.</summary>
+    internal IDatabases? Databases { get; init; }
 
     /// <summary>The store that has the datasets.</summary>
     internal IObjectStore Store => store;

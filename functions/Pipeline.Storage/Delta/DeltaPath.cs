@@ -48,7 +48,7 @@ internal static partial class DeltaPath
         if (path.Contains("://", StringComparison.Ordinal) || path.StartsWith('/') || path.StartsWith("file:", StringComparison.OrdinalIgnoreCase))
             throw new DeltaException(dataset, $"it refers to '{path}', a file outside its folder, as a shallow clone does", "Copy the table with a deep clone, and upload that.");
         var target = $"{dataset}/{Uri.UnescapeDataString(path)}";
-        ObjectName.CheckPath(target);
+        ObjectName.CheckPath(ConnectedName.Is(dataset) ? target[(dataset.Length + 1)..] : target);
         return target;
     }
 

@@ -10,6 +10,9 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
 {
     private const int ParallelRequests = 8;
 
+    /// <summary>The databases; null without a connector.</summary>
+    internal IDatabases? Databases { get; init; }
+
     /// <summary>Makes a slice readable.</summary>
     /// <param name="slice">What is read.</param>
     /// <param name="folder">Where a local file goes.</param>
@@ -21,6 +24,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
     {
         ArgumentNullException.ThrowIfNull(slice);
         ArgumentNullException.ThrowIfNull(folder);
+        if (Databases is not null && IDatabases.IsRange(slice.ETag)) return await Databases.FetchAsync(slice, folder, ct);
         var file = await CurrentAsync(slice, ct);
         var footer = await footers.ReadAsync(file, ct);
         var rowGroups = slice.RowGroups.Distinct().Order().ToList();

@@ -11,6 +11,9 @@ public sealed record ParquetSlice(
 {
     /// <summary>The rows that are deleted; null for none.</summary>
     public DeletionVector? Deletes { get; init; }
+
+    /// <summary>The share of a database range that is read. Its rows have no stable positions by which a task could pick them.</summary>
+    internal (int Number, int Of) Part { get; init; } = (0, 1);
 }
 
 /// <summary>

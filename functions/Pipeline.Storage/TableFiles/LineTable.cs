@@ -20,6 +20,10 @@ internal static class LineTable
     /// <summary>Whether a file is read as lines, by its name.</summary>
     public static bool Is(string path) => path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>A file's name without this extension, if it follows another.</summary>
+    public static string SourceName(string path) =>
+        Is(path) && Path.HasExtension(path[..^Extension.Length]) ? path[..^Extension.Length] : path;
+
     /// <summary>Whether parts of a file can be converted independently, as far as its name and options show.</summary>
     public static bool IsSplittable(string path, TextOptions options) =>
         Is(path) && !Packed.Is(path[..^Extension.Length], out _) && options.Encoding?.ToUpperInvariant() is null or "UTF-8";

@@ -142,9 +142,9 @@ internal sealed class Newcomer : IAsyncDisposable
             : await http.PutAsync(new Uri("api/streams/documented", UriKind.Relative), body);
         if (answer.IsSuccessStatusCode)
             return null;
-        // A newcomer's app has no Kafka cluster or schema registry.
+        // A newcomer's app has no Kafka cluster, schema registry or other connection.
         var problem = await answer.Content.ReadAsStringAsync();
-        return spec.TryGetProperty("kafka", out _) && JsonElement.Parse(problem).TryGetProperty("errors", out var errors)
+        return JsonElement.Parse(problem).TryGetProperty("errors", out var errors)
             && errors.EnumerateArray().All(error =>
                 error.GetProperty("detail").GetString()!.EndsWith("to define it.", StringComparison.Ordinal))
                 ? null

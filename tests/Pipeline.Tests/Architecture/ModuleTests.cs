@@ -39,6 +39,7 @@ public class ModuleTests
     [Theory]
     [InlineData("TorchSharp", "Pipeline.Training")]
     [InlineData("Confluent.Kafka", "Pipeline.Streams.Kafka")]
+    [InlineData("Npgsql", "Pipeline.Postgres")]
     [InlineData("Wasmtime.Dotnet", "Pipeline.Volunteer")]
     public void NativeLibrary_IsUsedBy_OneProject(string library, string project) =>
         Assert.Equal([project], s_libraries.Where(user => AssemblyReferences(user).Contains(library)));

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Batch;
 using Pipeline.Jobs;
+using Pipeline.Postgres;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
 
@@ -15,10 +16,13 @@ internal sealed class BatchBed : IDisposable
 
     /// <param name="models">What scores rows.</param>
     /// <param name="over">Puts a layer over the store.</param>
-    public BatchBed(IRowScorers? models = null, Func<IObjectStore, IObjectStore>? over = null)
+    /// <param name="settings">More settings, such as connections.</param>
+    public BatchBed(IRowScorers? models = null, Func<IObjectStore, IObjectStore>? over = null, Dictionary<string, string?>? settings = null)
     {
-        var configuration = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?> { [ObjectStoreFactory.StoreRootKey] = Folder.Path }).Build();
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection(
+            new Dictionary<string, string?>(settings ?? []) { [ObjectStoreFactory.StoreRootKey] = Folder.Path }).Build();
         var services = new ServiceCollection().AddSingleton(TimeProvider.System);
+        PostgresDatabases.Register(services, configuration);
         if (over is not null)
             services.AddSingleton(over(ObjectStoreFactory.Create(configuration)));
         _services = services.AddPipelineStorage(configuration).AddJobs().AddBatch()

@@ -34,6 +34,7 @@ internal sealed class QueryCommand : Verb
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
     [
         ("query \"select region, sum(amount) from 'sales.csv' group by region\"", "aggregate a CSV file"),
+        ("query \"select count(*) from 'days/*.csv'\"", "query all files that match a glob"),
         ("query \"from flights where day = \\$day\" --set day=2026-12-01", "show rows of a dataset"),
         ("query \"select symbol, price from stream('trades') where price > 100 limit 5\"", "show a hub's events as they arrive"),
         ("query", "open a prompt with history and completion"),

@@ -29,6 +29,8 @@ internal static class KnownSettings
         // The names below are free: regions, connections, and those of host.json.
         ["PipelineReleaseKeys"] = [],
         ["PipelineRegionApps"] = [],
+        ["PipelineConnections"] = [],
+        ["PipelinePostgres"] = [],
         ["PipelineKafka"] = [],
         ["PipelineSchemaRegistry"] = [],
         ["AzureWebJobs"] = [],

@@ -80,7 +80,8 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         {
             await SendAsync(local, upload, progress, hints, cancellationToken);
         }
-        catch (Exception e) when (e is CliException or OperationCanceledException && upload.Id is not null && (local.Files.Count > 1 || local.IsGlob))
+        catch (Exception e) when (e is CliException or OperationCanceledException && upload.Id is not null
+            && (local.Files.Count > 1 || local.IsGlob))
         {
             // If this fails too, the files stay invisible, and a table's daily cleanup deletes them.
             using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));

@@ -33,7 +33,8 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     {
         /// <summary>A file by its path from a folder.</summary>
         public static DataFile Of(string root, string full) =>
-            new(full, System.IO.Path.GetRelativePath(root, full).Replace(System.IO.Path.DirectorySeparatorChar, '/'), new FileInfo(full).Length);
+            new(full, System.IO.Path.GetRelativePath(root, full).Replace(System.IO.Path.DirectorySeparatorChar, '/'),
+                new FileInfo(full).Length);
 
         /// <summary>Whether its name, or that of a folder, starts with '_' or '.'.</summary>
         public bool IsHidden => DatasetFolders.IsHiddenFile($"dataset/{Path}");
@@ -51,7 +52,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     /// <summary>Reads what is at a path: a table file, a folder tree of them, a glob, or a file that programs read by name.</summary>
     /// <param name="path">A path that the user gave.</param>
     /// <param name="workingFolder">Where it starts from.</param>
-    /// <param name="lines">Whether all files but Parquet are read as lines of text. Logs are anyway, unless there are other data files.</param>
+    /// <param name="lines">Whether all files but Parquet are read as lines of text, and not only logs.</param>
     /// <exception cref="CliException">There is nothing, or no table file.</exception>
     public static LocalDataset Read(string path, string workingFolder, bool lines = false)
     {
@@ -178,7 +179,8 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
 
     private static LocalDataset Select(string shown, List<DataFile> all)
     {
-        var visible = all.Where(f => !f.IsHidden).ToLookup(f => IsData(f.FullPath) || (f.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{f.Path}")));
+        var visible = all.Where(f => !f.IsHidden).ToLookup(
+            f => IsData(f.FullPath) || (f.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{f.Path}")));
         if (!visible[true].Any() && visible[false].Where(f => ImageFolder.IsImage(f.Path)).ToList() is { Count: > 0 } images)
             return new LocalDataset(shown, [ImageFolder.Pack(images)]) { Others = [.. visible[false].Except(images).Select(f => f.Path)] };
         // A Delta table comes with its log, which tells which files count.

@@ -41,7 +41,8 @@ internal static partial class LocalGlob
     {
         foreach (var first in files.Select(file => Path.GetDirectoryName(file.FullPath)).Distinct())
         {
-            for (var folder = first; folder?.Length >= root.TrimEnd(Path.DirectorySeparatorChar).Length; folder = Path.GetDirectoryName(folder))
+            for (var folder = first; folder?.Length >= root.TrimEnd(Path.DirectorySeparatorChar).Length;
+                folder = Path.GetDirectoryName(folder))
             {
                 if (Directory.Exists(Path.Combine(folder, DeltaPath.Log)))
                     throw new CliException(CliFault.InvalidInput(

@@ -52,8 +52,8 @@ internal static class NearbyData
         else if (changed.Count > 0)
         {
             var dataset = await client.GetDatasetAsync(name, context.Interrupted);
-            var uploader = new DatasetUploader(client) { EarlierColumns = [.. dataset.Columns!.Select(c => c.Name).Except(dataset.PartitionColumns)] };
-            await uploader.UploadAsync(local with { Files = changed }, name, context);
+            var columns = dataset.Columns!.Select(column => column.Name).Except(dataset.PartitionColumns).ToList();
+            await new DatasetUploader(client) { EarlierColumns = columns }.UploadAsync(local with { Files = changed }, name, context);
         }
     }
 
@@ -71,7 +71,8 @@ internal static class NearbyData
         return local with { Files = changed.Count == 0 || !local.Files.Any(f => f.IsLog) ? changed : local.Files };
     }
 
-    private static async Task<Dictionary<string, DatasetFileSource>> StoredAsync(PipelineClient client, string name, CancellationToken ct) =>
+    private static async Task<Dictionary<string, DatasetFileSource>> StoredAsync(
+        PipelineClient client, string name, CancellationToken ct) =>
         (await client.GetDatasetFilesAsync(name, ct))
             .SelectMany(f => f.Sources ?? [new DatasetFileSource(f.Path, f.Bytes, f.ModifiedAt)]).DistinctBy(f => f.Path)
             .ToDictionary(f => f.Path, StringComparer.Ordinal);

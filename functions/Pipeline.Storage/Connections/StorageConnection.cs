@@ -1,0 +1,57 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Configuration;
+
+namespace Pipeline.Storage;
+
+/// <summary>A container or directory that an operator has made readable, in the settings <c>PipelineConnections__NAME</c>.</summary>
+/// <param name="Store">Its store.</param>
+/// <param name="Container">Its container.</param>
+/// <param name="Prefix">The folder that it is limited to, with a trailing slash; empty for the whole container.</param>
+internal sealed record StorageConnection(IObjectStore Store, string Container, string Prefix)
+{
+    /// <summary>The section of the settings.</summary>
+    public const string Section = "PipelineConnections";
+
+    /// <summary>Reads a connection's settings, without connecting.</summary>
+    /// <exception cref="InvalidObjectNameException">There is no such connection, or its settings are invalid.</exception>
+    public static StorageConnection Read(IConfiguration configuration, string name)
+    {
+        var (settings, shown) = (configuration.GetSection(Section).GetSection(name), $"{Section}__{name}");
+        if (!settings.Exists())
+        {
+            var known = new[] { Section, IDatabases.Section }.SelectMany(s => configuration.GetSection(s).GetChildren()).Select(s => s.Key);
+            throw new InvalidObjectNameException($"There is no connection '{name}'.{NearestName.Hint(name, known)} "
+                + $"Set {shown}__container (Blob storage) or {IDatabases.Section}__{name} (PostgreSQL) to define it.");
+        }
+
+        try
+        {
+            var prefix = Part("path")?.Trim('/') is { Length: > 0 } path ? $"{path}/" : "";
+            ObjectName.CheckPrefix(prefix);
+            if (Part("directory") is { Length: > 0 } directory)
+            {
+                return Directory.Exists(directory)
+                    ? new StorageConnection(new DirectoryObjectStore(directory) { IsOneContainer = true }, DatasetFolders.Container, prefix)
+                    : throw new StorageException($"The folder in {shown}__directory does not exist.");
+            }
+
+            var container = Part("container") ?? throw new StorageException($"Set {shown}__container or {shown}__directory.");
+            ObjectName.CheckContainer(container);
+            var account = StorageAccountSettings.Read(configuration, settings.Path) is { } own ? own with { Name = shown }
+                : StorageAccountSettings.Read(configuration, ObjectStoreFactory.DataAccount)
+                    ?? StorageAccountSettings.Read(configuration, ObjectStoreFactory.HostAccount)
+                    ?? throw new StorageException($"Set {shown} to a connection string, or set {shown}__accountName.");
+            return new StorageConnection(CreateBlobStore(account), container, prefix);
+        }
+        catch (StorageException e)
+        {
+            throw new InvalidObjectNameException($"The settings of connection '{name}' are invalid. {e.Message}");
+        }
+
+        string? Part(string key) => settings[key];
+    }
+
+    // The Azure libraries load only where they are used.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static BlobObjectStore CreateBlobStore(StorageAccountSettings account) => new(account.CreateClient());
+}
