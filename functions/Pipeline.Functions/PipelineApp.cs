@@ -54,6 +54,7 @@ public static class PipelineApp
         services.AddTraining();
         services.AddGrid(configuration);
         services.AddGovernance(configuration);
+        services.AddWorkflows();
         services.AddApiDocs(PipelineModules.Assemblies);
         services.AddUsers();
     }

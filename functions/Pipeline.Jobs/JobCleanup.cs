@@ -20,11 +20,15 @@ public sealed class JobCleanup(IObjectStore store, IEnumerable<IJobRemains> rema
         await context.CallActivityAsync(nameof(RemoveJobFiles), jobId, options);
     }
 
-    /// <summary>Removes a job's working state and result. Its spec with its policy, and the mark of cancellation, stay.</summary>
+    /// <summary>Removes a job's working state and result. Its spec and policy, the cancellation mark and a workflow's graph stay.</summary>
     [Function(nameof(RemoveJobFiles))]
     public async Task RemoveJobFiles([ActivityTrigger] string jobId, CancellationToken cancellationToken)
     {
-        var keep = new[] { JobFiles.Spec(jobId), JobFiles.Policy(jobId), JobFiles.Cancelled(jobId) };
+        string[] keep =
+        [
+            JobFiles.Spec(jobId), JobFiles.Policy(jobId), JobFiles.Cancelled(jobId),
+            WorkflowFiles.Shape(jobId), WorkflowFiles.Resumed(jobId),
+        ];
         foreach (var room in remains)
             await room.RemoveAsync(jobId, cancellationToken);
         foreach (var (container, folder) in JobFiles.Folders(jobId))

@@ -24,6 +24,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     // Serves the requests that wait for a job to change.
     private JobWait Wait => LazyInitializer.EnsureInitialized(ref field, () => new JobWait(Topology, time));
 
+    /// <summary>Handles the steps of workflows.</summary>
+    internal WorkflowService Workflows => new(this, store, time);
+
     /// <summary>Checks a spec and starts its job.</summary>
     /// <param name="client">The task hub.</param>
     /// <param name="json">The spec, JSON in UTF-8.</param>
@@ -33,20 +36,21 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <exception cref="SpecException">The spec is not valid.</exception>
     /// <exception cref="DataPolicyException">A rule forbids what it does with data.</exception>
     /// <exception cref="ConflictException">There is a job with that id.</exception>
-    public async Task<(string Id, string Kind)> SubmitAsync(DurableTaskClient client, ReadOnlyMemory<byte> json, string? id, CancellationToken cancellationToken, DateTimeOffset? at = null)
+    public Task<(string Id, string Kind)> SubmitAsync(
+        DurableTaskClient client, ReadOnlyMemory<byte> json, string? id, CancellationToken cancellationToken, DateTimeOffset? at = null) =>
+        SubmitAsync(client, json, id, at, null, cancellationToken);
+
+    /// <summary>The same for a job that may be a workflow that continues earlier ones.</summary>
+    internal async Task<(string Id, string Kind)> SubmitAsync(
+        DurableTaskClient client, ReadOnlyMemory<byte> json, string? id, DateTimeOffset? at, Resumption? resumed,
+        CancellationToken cancellationToken)
     {
         if (id is not null && JobId.Fault(id) is { } fault)
             throw new SpecException("", fault, ProblemTypes.InvalidRequest);
         (var spec, json) = Read(json, at);
         id ??= spec.Id ?? JobId.New(time.GetUtcNow());
         await RefuseExistingAsync(client, id, cancellationToken);
-        var use = await EnsureAllowedAsync(spec, DataFlow.OfJob(id), cancellationToken);
-        await _kinds[spec.Kind].ValidateAsync(spec, cancellationToken);
-
-        // The spec is the claim on the id. A claim without an orchestration is what a host leaves that died right here: the sender
-        // was not answered and sends again, which must succeed, but only with the same spec.
-        if (!await specs.AddAsync(id, spec, json, use, cancellationToken))
-            throw Exists(id);
+        await AdmitAsync(id, spec, json, resumed, cancellationToken);
         await RefuseExistingAsync(client, id, cancellationToken);
         var input = new JobInput(id, spec.Name, time.GetUtcNow(), spec.Kind)
         {
@@ -56,6 +60,26 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             _kinds[spec.Kind].Orchestrator, input, new StartOrchestrationOptions(id), cancellationToken);
         return (id, spec.Kind);
     }
+
+    /// <summary>Checks a spec against the policies and the data, and stores it under its job's id.</summary>
+    internal async Task AdmitAsync(
+        string id, JobSpec spec, ReadOnlyMemory<byte> json, Resumption? resumed, CancellationToken cancellationToken)
+    {
+        if (resumed is not null)
+            spec.Keep(resumed);
+        var use = await EnsureAllowedAsync(spec, DataFlow.OfJob(id), cancellationToken);
+        await _kinds[spec.Kind].ValidateAsync(spec, cancellationToken);
+
+        // The spec is the claim on the id. A claim without an orchestration is what a host leaves that died right here: the sender
+        // was not answered and sends again, which must succeed, but only with the same spec.
+        if (!await specs.AddAsync(id, spec, json, use, cancellationToken))
+            throw Exists(id);
+        if (resumed is not null)
+            await WorkflowFiles.WriteAsync(store, WorkflowFiles.Resumed(id), resumed, cancellationToken);
+    }
+
+    /// <summary>The kind of a spec that was read here.</summary>
+    internal IJobKind KindOf(JobSpec spec) => _kinds[spec.Kind];
 
     /// <summary>Tells how a job would run.</summary>
     /// <exception cref="SpecException">The spec is not valid.</exception>
@@ -104,13 +128,18 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         return _kinds[spec.Kind].Use(spec, by);
     }
 
-    /// <summary>Starts a job anew: another one with the same spec.</summary>
+    /// <summary>Starts a job anew: another one with the same spec. A workflow that did not complete keeps the steps that did.</summary>
     /// <exception cref="NotFoundException">There is no job <paramref name="id"/>.</exception>
     /// <exception cref="SpecException">The spec is no longer valid, for instance because a dataset is gone.</exception>
     public async Task<(string Id, string Kind)> RestartAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
     {
-        await GetAsync(client, id, cancellationToken);
-        return await SubmitAsync(client, await GetSpecAsync(id, cancellationToken), JobId.New(time.GetUtcNow()), cancellationToken);
+        var (job, json) = (await GetAsync(client, id, cancellationToken), await GetSpecAsync(id, cancellationToken));
+        if (await new Backfills(this).RestartAsync(client, job, json, cancellationToken) is { } backfill)
+            return (backfill, job.Kind);
+        Resumption? resumed = null;
+        if (job is { Kind: WorkflowSpec.Kind, Status: JobStatus.Failed or JobStatus.Canceled })
+            await Workflows.CollectAsync(client, id, resumed = new Resumption([], []), cancellationToken);
+        return await SubmitAsync(client, json, JobId.New(time.GetUtcNow()), null, resumed, cancellationToken);
     }
 
     /// <summary>The spec of a job as it was accepted, JSON in UTF-8.</summary>
@@ -181,17 +210,27 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     public async Task CancelAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
     {
         var job = await GetAsync(client, id, cancellationToken);
+        var isWorkflow = job.Kind == WorkflowSpec.Kind;
         if (job.Status == JobStatus.Canceled)
+        {
+            // An earlier request may have ended before it reached the steps.
+            if (isWorkflow)
+                await Workflows.CancelStepsAsync(client, id, cancellationToken);
             return;
+        }
         if (job.Status is JobStatus.Completed or JobStatus.Failed)
             throw Ended(job);
         // The mark ends the tasks and, by their answers, the orchestrations that look after them: not every task hub terminates those, too.
         await JobCancellation.MarkAsync(store, id, time.GetUtcNow(), cancellationToken);
-        if (await EndAsync(client, id, cancellationToken) is { Status: JobStatus.Completed or JobStatus.Failed } ended)
+        if (await EndAsync(client, id, recursive: !isWorkflow, cancellationToken)
+            is { Status: JobStatus.Completed or JobStatus.Failed } ended)
         {
             await store.DeleteAsync(JobFiles.Container, JobFiles.Cancelled(id), cancellationToken);
             throw Ended(ended);
         }
+        // Each step is cancelled as a job, so that its tasks stop and its files are cleaned up.
+        if (isWorkflow)
+            await Workflows.CancelStepsAsync(client, id, cancellationToken);
         await client.StartOnceAsync(nameof(JobCleanup), OrchestrationId.Of("cleanup", id), id, cancellationToken);
     }
 
@@ -208,22 +247,30 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         if (await client.GetInstanceAsync(cleanup, getInputsAndOutputs: false, cancellationToken) is { IsCompleted: false }
             && !await PatientlyAsync(token => client.WaitForInstanceCompletionAsync(cleanup, token), cancellationToken))
             throw new ConflictException($"Job '{id}' was just cancelled, and its tasks are still stopping. Delete it in a minute.");
-        foreach (var (container, folder) in JobFiles.Folders(id))
-        {
-            await foreach (var file in store.ListAsync(container, folder, cancellationToken))
-                await store.DeleteAsync(container, file.Path, cancellationToken);
-        }
+        if (job.Kind == WorkflowSpec.Kind)
+            await Workflows.DeleteStepsAsync(client, id, cancellationToken);
+        await DeleteFilesAsync(id, cancellationToken);
 
         // Last: as long as the job is listed, one can ask again.
         await client.PurgeInstanceAsync(id, new PurgeInstanceOptions(Recursive: true), cancellationToken);
     }
 
+    /// <summary>Deletes a job's spec, working files and result.</summary>
+    internal async Task DeleteFilesAsync(string id, CancellationToken cancellationToken)
+    {
+        foreach (var (container, folder) in JobFiles.Folders(id))
+        {
+            await foreach (var file in store.ListAsync(container, folder, cancellationToken))
+                await store.DeleteAsync(container, file.Path, cancellationToken);
+        }
+    }
+
     // Terminates the orchestration, and gives the job as it has ended; it may have by itself in the meantime.
-    private async Task<JobView?> EndAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
+    private async Task<JobView?> EndAsync(DurableTaskClient client, string id, bool recursive, CancellationToken cancellationToken)
     {
         try
         {
-            await client.TerminateInstanceAsync(id, new TerminateInstanceOptions("cancelled", Recursive: true), cancellationToken);
+            await client.TerminateInstanceAsync(id, new TerminateInstanceOptions("cancelled", recursive), cancellationToken);
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {

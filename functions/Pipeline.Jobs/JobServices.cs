@@ -29,4 +29,9 @@ public static class JobServices
         .AddSingleton<JobResultReader>()
         .AddSingleton<JobFileRetention>()
         .AddTransient<InboxFunctions>();
+
+    /// <summary>Adds the job kind whose steps are jobs of the other kinds.</summary>
+    internal static IServiceCollection AddWorkflows(this IServiceCollection services) => services
+        .AddSingleton<IJobKind>(provider => ActivatorUtilities.CreateInstance<WorkflowJobKind>(
+            provider, new Lazy<JobService>(provider.GetRequiredService<JobService>)));
 }

@@ -11,4 +11,8 @@ public sealed record JobState(JobProgress Progress, JobError? Error = null, JobT
     /// <summary>The run whose tasks report <see cref="LiveProgress"/>; null if they do not.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? LiveRun { get; init; }
+
+    /// <summary>The states of a workflow's steps: see <see cref="StepState"/>.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Steps { get; init; }
 }

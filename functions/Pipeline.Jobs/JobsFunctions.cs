@@ -39,7 +39,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         return Accepted(request, client, id, kind);
     }
 
-    /// <summary>Starts a new job with the same spec as an existing one: 202.</summary>
+    /// <summary>Starts a new job with the same spec as an existing one: 202. A workflow continues at its failed steps.</summary>
     [Function("RestartJob")]
     [RequiresRole(Role.Submitter)]
     [NotAudited(AuditedByUse)]

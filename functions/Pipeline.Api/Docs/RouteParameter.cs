@@ -25,6 +25,7 @@ internal sealed partial record RouteParameter(string Name, string About, JsonObj
         ["streams/{name}"] = "The stream.",
         ["hubs/{name}"] = "The event hub.",
         ["schedules/{name}"] = "The schedule.",
+        ["subscriptions/{name}"] = "The subscription.",
         ["users/{name}"] = "The user.",
         ["releases/{name}"] = "The release.",
         ["hosts/{id}"] = "The volunteer's host.",

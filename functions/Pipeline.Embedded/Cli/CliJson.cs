@@ -22,6 +22,8 @@ namespace Pipeline.Embedded.Cli;
 [JsonSerializable(typeof(JobView))]
 [JsonSerializable(typeof(JobPlan))]
 [JsonSerializable(typeof(ScheduleList))]
+[JsonSerializable(typeof(SubscriptionList))]
+[JsonSerializable(typeof(WorkflowSteps))]
 [JsonSerializable(typeof(ClusterView))]
 [JsonSerializable(typeof(MemberTaskList))]
 [JsonSerializable(typeof(AuditPage))]

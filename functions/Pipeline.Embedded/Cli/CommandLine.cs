@@ -24,7 +24,9 @@ internal sealed class CommandLine
         Verb[] verbs =
         [
             new ServeCommand(_globals), new RunCommand(), new QueryCommand(), new PlanCommand(), new SubmitCommand(), new JobsCommand(), new JobCommand(),
-            new ResultCommand(), new CancelCommand(), new RestartCommand(), new SchedulesCommand(), new DatasetsCommand(), new UploadCommand(), new PreviewCommand(), new GenerateCommand(),
+            new ResultCommand(), new CancelCommand(), new RestartCommand(), new SchedulesCommand(),
+            new BackfillCommand(), new SubscriptionsCommand(),
+            new DatasetsCommand(), new UploadCommand(), new PreviewCommand(), new GenerateCommand(),
             new StreamCommand(), new SendCommand(), new HubsCommand(), new VolunteerCommand(), new NewCommand(), new UsersCommand(),
             new AuditCommand(),
             new SubjectCommand(), new PseudonymCommand(), new ReleaseCommand(), new ClusterCommand(), new DoctorCommand(),

@@ -47,6 +47,8 @@ internal static class JobRunner
     {
         var job = await context.Progress.ShowAsync(new ProgressStep("Job", Shown.Text(id), null), progress =>
             app.Client.Watcher(context.Time, app.InProcess).WatchAsync(id, seen => progress.Report(ProgressStep.Of(seen)), context.Interrupted));
+        if (job.Status != JobStatus.Completed)
+            await WorkflowText.NoteAsync(context, app.Client, job);
         return job.Status == JobStatus.Completed ? job : throw new CliException(CliFault.JobFailed(job));
     }
 

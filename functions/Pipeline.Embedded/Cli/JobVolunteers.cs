@@ -17,6 +17,8 @@ internal sealed class JobVolunteers(CliContext context, AppConnection app, int c
     /// <exception cref="CliException">No others can come: the app ends with this process.</exception>
     public static void Check(CliContext context, AppConnection app, SpecFile spec, int? volunteers)
     {
+        foreach (var step in spec.Steps.DistinctBy(step => step.Document.TryGetProperty("minQuorum", out var min) ? $"{min}" : step.Kind))
+            Check(context, app, step, volunteers);
         if (spec.Kind is not "grid" || (volunteers is null && !app.InProcess))
             return;
         var (count, quorum) = (volunteers ?? 0, UnitPolicy.UsualQuorum);

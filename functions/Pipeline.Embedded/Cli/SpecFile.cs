@@ -19,6 +19,9 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     /// <summary>What the files that it reads do not say by themselves.</summary>
     public TextOptions Text { get; init; } = TextOptions.None;
 
+    /// <summary>The specs of a workflow's jobs; empty for other kinds.</summary>
+    public IReadOnlyList<SpecFile> Steps { get; init; } = [];
+
     /// <summary>Whether it was made of a query alone.</summary>
     public bool IsQuery { get; init; }
 
@@ -61,7 +64,7 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
                     standardInput ? "query" : Path.GetFileNameWithoutExtension(path), parameters, folder, cancellationToken, lines);
             if (parameters.Count > 0)
                 json = WithParameters(json, parameters);
-            return new SpecFile(json, SpecJson.Parse(json), folder);
+            return await WorkflowFile.ResolveAsync(new SpecFile(json, SpecJson.Parse(json), folder), cancellationToken);
         }
         catch (SpecException e)
         {
@@ -81,7 +84,8 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     public bool IsStream => Kind is "stream" || (Kind is null && (Member(Document, "hub") ?? Member(Document, "topic")) is not null);
 
     /// <summary>Whether it trains a model or asks one.</summary>
-    public bool UsesModel => Kind is "training" || (Member(Document, "model") ?? Member(Document, "score")) is not null;
+    public bool UsesModel => Kind is "training" || (Member(Document, "model") ?? Member(Document, "score")) is not null
+        || Steps.Any(step => step.UsesModel);
 
     /// <summary>Whether its job runs by itself, again and again.</summary>
     public bool HasSchedule => JobSchedule.IsIn(Document);
@@ -149,7 +153,7 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     private static JsonElement? Member(JsonElement? parent, string name) =>
         parent is { ValueKind: JsonValueKind.Object } found && found.TryGetProperty(name, out var value) ? value : null;
 
-    private static FileStream Open(string argument, string path)
+    internal static FileStream Open(string argument, string path)
     {
         if (File.Exists(path))
             return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1, FileOptions.Asynchronous);
@@ -159,7 +163,7 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     }
 
     // One byte more than allowed is enough to know that it is too large; the rest, however long, stays unread.
-    private static async Task<ReadOnlyMemory<byte>> ReadBoundedAsync(Stream stream, CancellationToken cancellationToken)
+    internal static async Task<ReadOnlyMemory<byte>> ReadBoundedAsync(Stream stream, CancellationToken cancellationToken)
     {
         var buffer = new byte[16 * 1024];
         var length = 0;

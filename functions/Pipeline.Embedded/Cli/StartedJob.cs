@@ -10,7 +10,9 @@ internal static class StartedJob
     {
         if (wait)
         {
-            JobText.Answer(context, await JobRunner.WaitAsync(context, app, accepted.Id));
+            var ended = await JobRunner.WaitAsync(context, app, accepted.Id);
+            JobText.Answer(context, ended);
+            await WorkflowText.ShowAsync(context, app.Client, ended);
             return;
         }
         context.Answer(

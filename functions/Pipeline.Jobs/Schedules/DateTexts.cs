@@ -18,13 +18,24 @@ internal sealed partial class DateTexts(DateTimeOffset moment, TimeZoneInfo zone
 
     /// <summary>Replaces them in a spec.</summary>
     /// <returns>Whether there were any.</returns>
-    public bool Resolve(JsonObject spec)
+    public bool Resolve(JsonObject spec) => Resolve(spec, "");
+
+    private bool Resolve(JsonObject spec, string pointer)
     {
-        var changed = spec["parameters"] is { } parameters && ResolveIn(parameters, "/parameters");
-        if (spec["output"] is JsonObject output && output["dataset"] is JsonValue dataset && Dated(dataset, "/output/dataset") is { } name)
+        var changed = spec["parameters"] is { } parameters && ResolveIn(parameters, $"{pointer}/parameters");
+        if (spec["output"] is JsonObject output && output["dataset"] is JsonValue dataset
+            && Dated(dataset, $"{pointer}/output/dataset") is { } name)
         {
             output["dataset"] = name;
             changed = true;
+        }
+        // All steps of a workflow get its dates, however late they start.
+        foreach (var (step, value) in spec["steps"] as JsonObject ?? [])
+        {
+            if (value is not JsonObject job)
+                continue;
+            var at = $"{pointer}/steps/{SpecReader.Escape(step)}";
+            changed |= Resolve(job, at) | (job["forEach"] is { } lists && ResolveIn(lists, $"{at}/forEach"));
         }
         return changed;
     }
@@ -58,7 +69,10 @@ internal sealed partial class DateTexts(DateTimeOffset moment, TimeZoneInfo zone
     private string? Dated(JsonValue value, string pointer)
     {
         if (value.GetValueKind() != JsonValueKind.String || value.GetValue<string>() is not { } text || !text.Contains('{', StringComparison.Ordinal)) return null;
-        var dated = Placeholder().Replace(text, match => Date(match, pointer));
+        // In a step, ${today} refers to a parameter.
+        var isStep = pointer.StartsWith("/steps/", StringComparison.Ordinal);
+        var dated = Placeholder()
+            .Replace(text, match => isStep && text.AsSpan(0, match.Index) is [.., '$'] ? match.Value : Date(match, pointer));
         return dated == text ? null : dated;
     }
 

@@ -10,7 +10,7 @@ namespace Pipeline.Jobs;
 public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, ScheduleStore store, TimeProvider time, ILogger<ScheduleService> logger)
 {
     // The id of a job has the schedule's name and the time.
-    private const string TimeFormat = "yyyyMMdd'T'HHmm'Z'";
+    internal const string TimeFormat = "yyyyMMdd'T'HHmm'Z'";
     private const int MaxNameLength = JobId.MaxLength - 15;
 
     // A time that is older has been missed. Jobs that are on time do not wait for those before.

@@ -137,6 +137,9 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     /// <summary>The databases; null without a connector.</summary>
     internal IDatabases? Databases { get; init; }
 
+    /// <summary>Datasets that the current flow expects to be missing. Their errors suggest no other name, which takes a listing.</summary>
+    internal static AsyncLocal<IReadOnlyCollection<string>?> ExpectedMissing { get; } = new();
+
     /// <summary>The store that has the datasets.</summary>
     internal IObjectStore Store => store;
 
@@ -228,6 +231,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             return new DatasetNotFoundException(
                 $"Dataset '{name}' has no Parquet files; it has {others.Count} other files, such as '{others[0]}'. " +
                 $"Data files must end with {DatasetFolders.Extension}.{(others.Exists(o => o.EndsWith(".txt", StringComparison.OrdinalIgnoreCase)) ? " Upload delimited text as .csv or .tsv." : "")}");
+        if (ExpectedMissing.Value?.Contains(name) == true) return new DatasetNotFoundException($"There is no dataset '{name}'.");
         var known = (await ListAsync(ct)).Select(d => d.Name).ToList();
         var hint = known.Count == 0 ? " There are no datasets yet: upload one." : NearestName.Hint(name, known);
         return new DatasetNotFoundException($"There is no dataset '{name}'.{hint}");

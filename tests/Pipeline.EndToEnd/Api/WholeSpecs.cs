@@ -11,6 +11,15 @@ internal static class WholeSpecs
               "output": { "dataset": "out", "partitionBy": ["a"], "compression": "zstd", "mode": "append" },
               "options": { "taskSize": "1MB", "parallelTasks": 4, "memoryPerTask": 536870912, "taskTimeoutSeconds": 60 } }
             """),
+        ("workflow", """
+            { "kind": "workflow", "name": "w", "parameters": { "n": 1 }, "parallelSteps": 2, "retries": 1, "retryDelay": "5s",
+              "steps": { "a": { "query": "select $n, $m", "forEach": { "m": [1, 2] }, "retries": 2, "retryDelay": "1m" },
+                         "b": { "kind": "check", "query": "select 1", "after": ["a"] } } }
+            """),
+        ("workflow", """
+            { "kind": "workflow", "name": "w", "backfill": { "from": "2026-01-01", "to": "2026-01-02",
+              "job": { "kind": "batch", "name": "b", "query": "select $day", "parameters": { "day": "{today}" } } } }
+            """),
         ("scoring", """{ "kind": "scoring", "name": "s", "model": "m", "version": 2, "dataset": "d", "output": { "dataset": "o" } }"""),
         ("scoring", """{ "kind": "scoring", "name": "s", "model": "m", "dataset": "d", "output": "o" }"""),
         ("training", """

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.EndToEnd.Cli;
 using Pipeline.EndToEnd.Faults;
+using Pipeline.EndToEnd.Fixtures;
 using Pipeline.EndToEnd.Governance.Releases;
 using Pipeline.EndToEnd.Streams;
 using Pipeline.Governance;
@@ -123,6 +124,22 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
         var job = await cluster.RunAndCompareAsync(
             "people", """{ "kind": "batch", "name": "p", "tables": { "p": "people" }, "query": "from p" }""");
         Assert.Equal(45, job.Output!.Rows);
+    }
+
+    [SkippableFact]
+    public async Task Workflow_CompletesOrIsCancelledWithItsSteps()
+    {
+        var cluster = await fixture.GetAsync();
+
+        await cluster.Front.Http.EnsureSubmittedAsync("chain", """
+            { "kind": "workflow", "name": "chain", "steps": {
+              "write": { "query": "select 7 as n", "output": { "dataset": "seven" } },
+              "check": { "kind": "check", "tables": { "t": "seven" }, "query": "from t where n <> 7" } } }
+            """, cluster.Token);
+
+        await WorkflowScenario.CancelAsync(cluster.Front.Http, cluster.Token);
+
+        Assert.Equal(2, (await cluster.CompletedAsync("chain")).Output!.Rows);
     }
 
     [SkippableFact]

@@ -32,6 +32,33 @@ public sealed class JobsViewTests(DashboardSite site)
     }
 
     [SkippableFact]
+    public async Task Workflow_WithAFailedCheck_ShowsEachStepAndLinksItsJob()
+    {
+        var app = await site.AppAsync();
+        var id = await app.SubmitAsync("""
+            { "kind": "workflow", "name": "nightly", "steps": {
+              "load": { "query": "select 1" },
+              "no-duplicates": { "kind": "check", "query": "select 7 as id", "after": ["load"] },
+              "export": { "forEach": { "n": [1, 2, 3] }, "query": "select $n", "after": ["load"] },
+              "publish": { "query": "select 2", "after": ["load", "no-duplicates", "export"] } } }
+            """);
+        await app.EndAsync(id);
+        await using (var tab = await site.OpenAsync($"/jobs/{id}"))
+        {
+            await DashboardPage.SeesAsync(tab.Page.Locator(".dag .node.bad .count", new PageLocatorOptions { HasText = "check · failed" }));
+            Assert.Equal(
+                ["batch · completed", "check · failed", "batch · completed · 3/3", "batch · skipped"],
+                await tab.Page.Locator(".dag .count").AllTextContentsAsync());
+            await tab.LooksRightAsync("workflow");
+
+            await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "no-duplicates" }).ClickAsync();
+            await tab.SeesAsync("1 rows · 1 columns");
+        }
+        // Other tests list the app's jobs.
+        (await app.Http.DeleteAsync(new Uri($"api/jobs/{id}?purge=1", UriKind.Relative))).EnsureSuccessStatusCode();
+    }
+
+    [SkippableFact]
     public async Task Schedules_OfTheApp_ArePausedAndDeletedThere()
     {
         var app = await site.AppAsync();

@@ -34,6 +34,29 @@ public sealed class ResidencyJobTests(RegionalApps apps) : IClassFixture<Regiona
     }
 
     [Fact]
+    public async Task Workflow_WithAGovernedInput_BindsOnlyWhatIsMadeOfIt()
+    {
+        const string Workflow = """
+            { "kind": "workflow", "name": "ids", "steps": {
+              "ids": { "tables": { "p": "patients" }, "query": "select id from p", "output": { "dataset": "ids" } },
+              "few": { "tables": { "i": "ids" }, "query": "from i limit 3", "output": { "dataset": "few-ids" } },
+              "free": { "query": "select 1 as n", "output": { "dataset": "free", "mode": "append" } } } }
+            """;
+        var app = await apps.InAsync("West Europe");
+        await app.RunAsync("""{ "kind": "batch", "name": "free", "query": "select 0 as n", "output": { "dataset": "free" } }""");
+
+        await app.RunAsync(Workflow);
+
+        Assert.Equal(["northeurope", "westeurope"], await RegionsAsync(app, "few-ids"));
+        using var none = await app.Http.GetAsync("api/datasets/free/policy");
+        Assert.Equal(HttpStatusCode.NotFound, none.StatusCode);
+        var mixed = Workflow.Replace("\"dataset\": \"ids\"", "\"dataset\": \"free\"", StringComparison.Ordinal);
+        Assert.Contains("residency/inherit", (await app.RefusedAsync(mixed)).Detail, StringComparison.Ordinal);
+        var abroad = await apps.InAsync("East US");
+        Assert.Contains("residency/read", (await abroad.RefusedAsync(Workflow)).Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Simulation_OfAMatrixWithAPolicy_ItsResultCarriesThePolicyOn()
     {
         var app = await apps.InAsync("West Europe");

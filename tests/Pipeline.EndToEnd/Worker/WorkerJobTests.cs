@@ -34,6 +34,14 @@ public sealed class WorkerJobTests(OfficialWorker worker) : IClassFixture<Offici
     }
 
     [Fact]
+    public async Task Workflow_FailsResumesAndIsCancelled()
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(5));
+        await WorkflowScenario.BackfillAsync(App.Http, timeout.Token);
+        await WorkflowScenario.CancelAsync(App.Http, timeout.Token);
+    }
+
+    [Fact]
     public async Task Training_OneEpoch_MakesAModel()
     {
         using var data = new TestData();

@@ -9,7 +9,8 @@ public sealed class SpecSchemaTests(AppSchemas app) : IClassFixture<AppSchemas>
 {
     [Fact]
     public void Kinds_AreThoseThatTheAppTakes() =>
-        Assert.Equal(["batch", "grid", "import", "scoring", "simulation", "stream", "subject", "totals", "training"], app.All.Keys.Order());
+        Assert.Equal(["batch", "grid", "import", "scoring", "simulation", "stream", "subject", "totals", "training", "workflow"],
+            app.All.Keys.Order());
 
     [Fact]
     public void Fields_OfAllKinds_SayWhatTheyMean()

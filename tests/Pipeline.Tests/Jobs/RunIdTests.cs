@@ -29,6 +29,7 @@ public sealed class RunIdTests
         [ImportOrchestrator.Name] = (context, input) => ImportOrchestrator.RunAsync(context, Read<JobInput>(input)),
         [TotalsOrchestrator.Name] = (context, input) => TotalsOrchestrator.RunAsync(context, Read<JobInput>(input)),
         [SubjectOrchestrator.Name] = (context, input) => SubjectOrchestrator.RunAsync(context, Read<JobInput>(input)),
+        [WorkflowOrchestrator.Name] = (context, input) => WorkflowOrchestrator.RunAsync(context, Read<JobInput>(input)),
         [GridOrchestrator.Name] = (context, input) => GridOrchestrator.RunAsync(context, Read<GridInput>(input)),
         [SimulationOrchestrator.Name] = (context, input) => SimulationOrchestrator.RunAsync(context, Read<SimulationInput>(input)),
         [TrainingOrchestrator.Name] = (context, input) => TrainingOrchestrator.RunAsync(context, Read<TrainingInput>(input)),

@@ -13,7 +13,7 @@ internal sealed class JobCommand : Verb
     };
 
     public JobCommand()
-        : base("job", "Show a job: its status, output and error")
+        : base("job", "Show a job: its status, output and error, and the steps of a workflow")
     {
         Arguments.Add(_id);
         Options.Add(_watch);
@@ -27,5 +27,6 @@ internal sealed class JobCommand : Verb
             ? await JobRunner.WaitAsync(context, app, id)
             : await app.Client.GetJobAsync(id, context.Interrupted);
         JobText.Answer(context, job);
+        await WorkflowText.ShowAsync(context, app.Client, job);
     }
 }

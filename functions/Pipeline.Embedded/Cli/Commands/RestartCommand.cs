@@ -9,7 +9,7 @@ internal sealed class RestartCommand : Verb
     private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the job ends; the exit code reflects the outcome" };
 
     public RestartCommand()
-        : base("restart", "Run a job again, as a new job with the same spec")
+        : base("restart", "Run a job again, as a new job with the same spec; a workflow continues at its failed steps")
     {
         Arguments.Add(_id);
         Options.Add(_wait);

@@ -55,7 +55,7 @@ internal sealed class RunCommand : Verb
     {
         if ((parsed.GetValue(_events) is not null ? _events : _made.Given(parsed)) is { } given)
             throw new CliException(CliFault.Usage($"{given.Name} only applies to streams, but this spec is a job."));
-        if (parsed.GetValue(_volunteers) is not null && spec.Kind is not "grid")
+        if (parsed.GetValue(_volunteers) is not null && spec.Kind is not "grid" && !spec.Steps.Any(step => step.Kind is "grid"))
             throw new CliException(CliFault.Usage("--volunteers only applies to grid jobs, but this spec is another kind of job."));
         var target = _output.Read(context, parsed);
         if (spec.IsQuery)

@@ -135,7 +135,7 @@ internal static class JobText
         {
             facts.Add(Shown.Count(supersteps, "superstep"));
         }
-        else
+        else if (job.Kind != WorkflowSpec.Kind)
         {
             if ((Figure(job, "tasks") ?? job.Progress?.TasksDone) is { } tasks)
                 facts.Add(Shown.Count(tasks, "task"));

@@ -15,7 +15,7 @@ internal static class PlanText
         if (plan.Summary.Length > 0)
             terminal.Write(new Text(Shown.Text(plan.Summary) + "\n"));
         terminal.WriteLine("");
-        terminal.Write(StageTree(plan));
+        terminal.Write(plan.Kind == WorkflowSpec.Kind ? WorkflowText.Graph(plan) : StageTree(plan));
         if (plan.Tables.Count > 0)
         {
             terminal.WriteLine("");

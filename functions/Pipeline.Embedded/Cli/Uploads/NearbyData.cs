@@ -10,6 +10,8 @@ internal static class NearbyData
     /// files there that it names.</summary>
     public static async Task UploadMissingAsync(CliContext context, PipelineClient client, SpecFile spec)
     {
+        foreach (var step in WorkflowFile.WithDistinctInputs(spec.Steps))
+            await UploadMissingAsync(context, client, step);
         foreach (var path in spec.Files())
         {
             if (LocalDataset.FindFile(path, spec.Folder, context.Environment.WorkingFolder) is { } file)

@@ -85,6 +85,15 @@ run '{ "kind": "grid", "id": "grid", "name": "gene-search", "project": "genomes"
         "scoring": { "matrix": "dna", "match": 2, "mismatch": -3, "gapOpen": 5, "gapExtend": 2 },
         "reads": { "count": 60, "length": 120, "seed": 7, "substitutions": 0.03, "insertions": 0.01, "deletions": 0.01 } } }' --volunteers 2
 
+# A step that completes, one that fails and is retried, and one that is skipped; then a workflow that completes.
+run '{ "kind": "workflow", "id": "workflow-failed", "name": "failed", "retries": 1, "retryDelay": "1s", "steps": {
+    "copy": { "query": "select 1 as n", "output": { "dataset": "ones" } },
+    "fail": { "tables": { "ones": "ones" }, "query": "select cast(n || '"'x'"' as integer) as n from ones" },
+    "last": { "query": "select 2 as n", "after": ["fail"] } } }'
+run '{ "kind": "workflow", "id": "workflow", "name": "completed", "steps": {
+    "each": { "forEach": { "n": [1, 2] }, "query": "select $n as n" },
+    "check": { "kind": "check", "query": "select 1 as n where false", "after": ["each"] } } }'
+
 # A text that someone copies into a dataset becomes rows.
 mkdir -p root/store/datasets/copied
 printf 'name,size\nwren,10\nrook,45\n' > root/store/datasets/copied/birds.csv

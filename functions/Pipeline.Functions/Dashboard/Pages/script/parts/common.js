@@ -4,7 +4,7 @@ import { h, icon } from "../dom.js";
 import { Gone } from "../api.js";
 
 const tones = { Pending: "warn", Running: "busy", Suspended: "warn", Completed: "good", Failed: "bad", Canceled: "", Paused: "warn",
-  Up: "good", Draining: "warn", Down: "bad", Interrupted: "warn" };
+  Up: "good", Draining: "warn", Down: "bad", Interrupted: "warn", Retrying: "warn", Reused: "good" };
 
 export const hasEnded = status => status === "Completed" || status === "Failed" || status === "Canceled";
 

@@ -12,7 +12,7 @@ import { elapsed, share, tone } from "./jobs.js";
 
 const TOP = 1000;
 // Panels of kinds of jobs, which other views show, too.
-const panels = { training: "../parts/curves.js", simulation: "../parts/player.js" };
+const panels = { training: "../parts/curves.js", simulation: "../parts/player.js", workflow: "../parts/steps.js" };
 
 export default async (root, context, { id }) => {
   const address = `api/jobs/${path(id)}`;
@@ -48,7 +48,8 @@ export default async (root, context, { id }) => {
       [compact(of.rowsRead), compact(of.rowsWritten), bytes(of.bytesRead), bytes(of.bytesWritten), bytes(of.bytesSpilled), duration(of.milliseconds), duration(of.slowestMilliseconds)].map(value => h("td", { class: "num" }, value)))));
 
   const figures = job => facts(
-    job.progress?.tasksTotal > 0 && ["Tasks", `${compact(job.progress.tasksDone)} / ${compact(job.progress.tasksTotal)}`],
+    job.progress?.tasksTotal > 0
+    && [job.kind === "workflow" ? "Steps" : "Tasks", `${compact(job.progress.tasksDone)} / ${compact(job.progress.tasksTotal)}`],
     ["Duration", duration(elapsed(job))],
     job.progress?.stage && !hasEnded(job.status) && ["Stage", job.progress.stage, job.progress.stages > 0 ? `${job.progress.stageNumber} of ${job.progress.stages}` : null],
     job.progress?.rowsRead > 0 && ["Rows read", compact(job.progress.rowsRead)],
@@ -80,10 +81,11 @@ export default async (root, context, { id }) => {
           const started = await ask(`${address}/restart`, { method: "POST" });
           toast("Job restarted.");
           location.hash = `#/jobs/${path(started.id)}`;
-        }) }, "Run again"),
+        }) }, job.kind === "workflow" && job.status !== "Completed" ? "Continue" : "Run again"),
         hasEnded(job.status) && h("button", { class: "danger", type: "button", onclick: act(async () => {
           if (!await confirm("Delete this job?",
-            "Its result and spec will be deleted too. Datasets and models that it created are retained.", "Delete job")) return;
+            `Its result and spec will be deleted too${job.kind === "workflow" ? ", and so will the jobs of its steps" : ""}. `
+            + "Datasets and models that it created are retained.", "Delete job")) return;
           await ask(`${address}?purge=1`, { method: "DELETE" });
           toast("Job deleted.");
           location.hash = "#/jobs";
@@ -137,7 +139,8 @@ export default async (root, context, { id }) => {
         const spec = await ask(`${address}/spec`, { as: "text" });
         known.spec = pretty(spec);
         // A plan made afterwards may be refused, as when the dataset that the job wrote is there now: then it shows none.
-        if (!job.tasks) known.plan = await ask("api/jobs/plan", { method: "POST", json: spec }).catch(() => null);
+        if (!job.tasks && job.kind !== "workflow") known.plan = await ask("api/jobs/plan", { method: "POST", json: spec })
+          .catch(() => null);
       }
     } catch (error) {
       if (error.name === "AbortError") throw error;

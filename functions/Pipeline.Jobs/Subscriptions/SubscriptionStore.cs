@@ -1,0 +1,144 @@
+using System.Text;
+using Pipeline.Storage;
+
+namespace Pipeline.Jobs;
+
+/// <summary>
+/// Subscriptions: specs in <c>jobs/subscriptions/</c> that run when a dataset that they read changes. The blobs are the only state, so
+/// it makes no difference whether the API or a user put them there.
+/// </summary>
+internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
+{
+    private const string Folder = "subscriptions/";
+    private const string Extension = ".json";
+
+    /// <summary>All subscriptions, by name.</summary>
+    public async Task<List<Subscription>> ListAsync(CancellationToken cancellationToken)
+    {
+        var all = new List<Subscription>();
+        await foreach (var blob in store.ListAsync(JobFiles.Container, Folder, cancellationToken))
+        {
+            if (!blob.Path.EndsWith(Extension, StringComparison.Ordinal))
+                continue;
+            // A blob that is too large is not read, but is rejected for its size like any other spec.
+            var json = blob.Length > SpecJson.MaxBytes ? Encoding.UTF8.GetBytes(new string(' ', SpecJson.MaxBytes + 1))
+                : await store.TryReadAllAsync(blob.Container, blob.Path, cancellationToken);
+            if (json is not null)
+                all.Add(Read(blob.Path[Folder.Length..^Extension.Length], json, blob.ETag));
+        }
+        return all;
+    }
+
+    /// <summary>Validates a spec, and creates or replaces its subscription.</summary>
+    /// <exception cref="SpecException">It is not valid, has nothing to trigger it, or would trigger itself.</exception>
+    /// <exception cref="DataPolicyException">A rule forbids what it does with data.</exception>
+    public async Task<(SubscriptionView View, bool IsNew)> PutAsync(
+        string name, ReadOnlyMemory<byte> json, CancellationToken cancellationToken)
+    {
+        if (JobId.Fault(name) is { } fault)
+            throw new SpecException("", $"'{SpecValue.Shorten(name)}' cannot name a subscription. {fault}", ProblemTypes.InvalidRequest);
+        await jobs.CheckAsync(json, $"subscription {name}", cancellationToken);
+        var (added, all) = (Read(name, json, ""), await ListAsync(cancellationToken));
+        var isNew = all.RemoveAll(other => other.Name == name) == 0;
+        if (added.FaultAmong([added, .. all]) is { } loop)
+            throw new SpecException([loop]);
+        await store.WriteAsync(JobFiles.Container, added.Path, new MemoryStream(json.ToArray()), WriteCondition.None, cancellationToken);
+        return (await ViewAsync(added, [], cancellationToken), isNew);
+    }
+
+    /// <summary>Deletes a subscription and its receipts. Its jobs are retained.</summary>
+    /// <exception cref="NotFoundException">There is none of that name.</exception>
+    public async Task DeleteAsync(string name, CancellationToken cancellationToken)
+    {
+        var found = (await ListAsync(cancellationToken)).Find(one => one.Name == name)
+            ?? throw new NotFoundException("subscription", name, "/api/subscriptions");
+        await store.DeleteAsync(JobFiles.Container, found.Path, cancellationToken);
+        await foreach (var receipt in ReceiptsOf(found, cancellationToken))
+            await store.DeleteAsync(JobFiles.Container, receipt.Path, cancellationToken);
+    }
+
+    /// <summary>A subscription with its last receipt.</summary>
+    public async Task<SubscriptionView> ViewAsync(Subscription one, IReadOnlyList<Subscription> all, CancellationToken cancellationToken)
+    {
+        var newest = await ReceiptsOf(one, cancellationToken).MaxByAsync(blob => blob.LastModified, cancellationToken: cancellationToken);
+        var last = newest is null ? null : await WorkflowFiles.FindAsync<JobReceipt>(store, newest.Path, cancellationToken);
+        var errors = one.Faults.Count > 0 ? one.Faults : one.FaultAmong(all) is { } loop ? [loop] : last?.Errors ?? [];
+        return new SubscriptionView(
+            one.Name, one.Kind, one.Triggers, last?.At, last?.JobId, errors.Count > 0 ? new SpecException(errors).Message : null);
+    }
+
+    private IAsyncEnumerable<ObjectInfo> ReceiptsOf(Subscription one, CancellationToken cancellationToken)
+    {
+        var folder = $"receipts/{Folder}{one.Name}/";
+        return store.ListAsync(JobFiles.Container, folder, cancellationToken).Where(blob => blob.Path.IndexOf('/', folder.Length) < 0);
+    }
+
+    private Subscription Read(string name, ReadOnlyMemory<byte> json, string etag)
+    {
+        var subscription = new Subscription(name, $"{Folder}{name}{Extension}", etag, json);
+        try
+        {
+            var (spec, _) = jobs.Read(json);
+            var use = jobs.KindOf(spec).Use(spec, subscription.Path);
+            if (spec.Kind == WorkflowSpec.Kind)
+                use = WorkflowGraph.Of(spec, jobs).Use(use.By);
+            // Changes to a table behind a connection are not seen.
+            var reads = use.InputDatasets.Where(dataset => !ConnectedName.Is(dataset)).Distinct();
+            return subscription with { Kind = spec.Kind, Reads = [.. reads], Writes = [.. use.OutputDatasets] };
+        }
+        catch (SpecException e)
+        {
+            return subscription with { Faults = e.Faults };
+        }
+    }
+}
+
+/// <summary>A stored subscription.</summary>
+internal sealed record Subscription(string Name, string Path, string ETag, ReadOnlyMemory<byte> Json)
+{
+    public string? Kind { get; init; }
+
+    public IReadOnlyList<string> Reads { get; init; } = [];
+
+    public IReadOnlyList<string> Writes { get; init; } = [];
+
+    /// <summary>Why the spec cannot be read.</summary>
+    public IReadOnlyList<SpecFault> Faults { get; init; } = [];
+
+    /// <summary>The datasets whose changes start it. Its own outputs are not among them.</summary>
+    public IReadOnlyList<string> Triggers => [.. Reads.Except(Writes)];
+
+    /// <summary>Why it must not run: it has no trigger, or its output leads back to one through other subscriptions.</summary>
+    public SpecFault? FaultAmong(IReadOnlyList<Subscription> all)
+    {
+        if (Reads.Count == 0)
+            return new SpecFault("", "The spec reads no dataset, so nothing would trigger it. Give it a schedule instead.");
+        if (Triggers.Count == 0)
+            return new SpecFault(Kind == WorkflowSpec.Kind ? "/steps" : "/output/dataset",
+                $"A subscription that reads and writes the dataset '{Reads[0]}' would trigger itself endlessly. Write to another dataset.");
+        var (seen, open) = (new HashSet<string> { Name }, new Queue<(Subscription Last, string Path)>([(this, Name)]));
+        while (open.TryDequeue(out var next))
+        {
+            if (Triggers.Intersect(next.Last.Writes).FirstOrDefault() is { } dataset)
+                return new SpecFault("", $"The subscriptions {next.Path} would trigger each other endlessly: the last one writes "
+                    + $"'{dataset}', which the first one reads. Combine them into one workflow.");
+            foreach (var other in all.Where(other => other.Triggers.Intersect(next.Last.Writes).Any() && seen.Add(other.Name)))
+                open.Enqueue((other, $"{next.Path}, {other.Name}"));
+        }
+        return null;
+    }
+}
+
+/// <summary>A subscription: a spec that runs whenever one of its inputs changes.</summary>
+/// <param name="Name">The subscription's name.</param>
+/// <param name="Kind">The kind of its jobs; null if its spec cannot be read.</param>
+/// <param name="Datasets">The datasets that trigger it: those that the spec reads and does not write.</param>
+/// <param name="LastTime">When it was last triggered; null if never.</param>
+/// <param name="LastJobId">The job that this started; null if none.</param>
+/// <param name="Error">Why it cannot run, or was rejected last time; null otherwise.</param>
+public sealed record SubscriptionView(
+    string Name, string? Kind, IReadOnlyList<string> Datasets, DateTimeOffset? LastTime, string? LastJobId, string? Error);
+
+/// <summary>All subscriptions, sorted by name (<c>GET /api/subscriptions</c>).</summary>
+/// <param name="Subscriptions">The subscriptions.</param>
+public sealed record SubscriptionList(IReadOnlyList<SubscriptionView> Subscriptions);

@@ -1,0 +1,207 @@
+using Microsoft.Azure.Functions.Worker;
+using Microsoft.DurableTask;
+
+namespace Pipeline.Jobs;
+
+/// <summary>
+/// Runs a workflow. An activity admits each step as a submission would; the step's job then runs as a sub-orchestration under its job
+/// id, which makes it an ordinary job. When a step fails, those that depend on it are skipped, and the others still run.
+/// </summary>
+public sealed class WorkflowOrchestrator
+{
+    /// <summary>The orchestrator's function name.</summary>
+    public const string Name = "WorkflowJob";
+
+    // The custom status also holds the states of the steps, and JSON may need six characters for one.
+    private const int MaxMessageLength = 700;
+
+    private readonly TaskOrchestrationContext _context;
+    private readonly JobInput _job;
+    private readonly JobRun _run;
+    private readonly WorkflowShape _shape;
+    private readonly StepState[] _states;
+    private readonly long[] _rows;
+    private readonly long[] _milliseconds;
+    private JobError? _error;
+
+    private WorkflowOrchestrator(TaskOrchestrationContext context, JobInput job, JobRun run, WorkflowShape shape)
+    {
+        (_context, _job, _run, _shape) = (context, job, run, shape);
+        _states = [.. shape.Steps.Select(step => new StepState(step.ReusedJob is null ? StepStatus.Waiting : StepStatus.Reused, 0))];
+        (_rows, _milliseconds) = (new long[_states.Length], new long[_states.Length]);
+    }
+
+    /// <summary>Runs the workflow.</summary>
+    [Function(Name)]
+    public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
+    {
+        var run = context.StartRun(job);
+        var workflow = new WorkflowOrchestrator(context, job, run with { StartedAt = null }, await PlanAsync(context, run));
+        await workflow.RunStepsAsync();
+        return await workflow.FinishAsync();
+    }
+
+    private static async Task<WorkflowShape> PlanAsync(TaskOrchestrationContext context, JobRun run)
+    {
+        var (steps, progress) = (new List<StepShape>(), new JobProgress("planning"));
+        try
+        {
+            var page = await context.CallActivityAsync<StepPage>(nameof(WorkflowActivities.PlanWorkflow), run, JobOrchestration.Retries);
+            for (steps.AddRange(page.Steps); steps.Count < page.Total; steps.AddRange(page.Steps))
+            {
+                page = await context.CallActivityAsync<StepPage>(
+                    nameof(WorkflowActivities.ReadStepPage), new StepAttempt(run, steps.Count, 0), JobOrchestration.Retries);
+            }
+            return page.Error is { } error ? throw context.Fail(progress, error) : new WorkflowShape(steps, page.ParallelSteps);
+        }
+        catch (TaskFailedException e)
+        {
+            throw context.Fail(progress, JobOrchestration.ErrorOf(e, "plan"));
+        }
+    }
+
+    private async Task RunStepsAsync()
+    {
+        var steps = _shape.Steps;
+        var dependents = steps.SelectMany((step, i) => step.DependsOn.Select(other => (other, i)))
+            .ToLookup(edge => edge.other, edge => edge.i);
+        var open = steps.Select(step => step.DependsOn.Count(other => steps[other].ReusedJob is null)).ToArray();
+        var ready = new SortedSet<int>(Enumerable.Range(0, steps.Count).Where(i => open[i] == 0 && steps[i].ReusedJob is null));
+        var (running, visited) = (new List<Task<int>>(), new HashSet<int>());
+        Show();
+        while (ready.Count + running.Count > 0)
+        {
+            for (; ready.Count > 0 && running.Count < _shape.ParallelSteps; ready.Remove(ready.Min))
+                running.Add(RunStepAsync(ready.Min));
+            var ended = await Task.WhenAny(running);
+            running.Remove(ended);
+            var index = await ended;
+            if (_states[index].Status == StepStatus.Completed)
+                ready.UnionWith(dependents[index].Where(i => --open[i] == 0 && _states[i].Status == StepStatus.Waiting));
+            else
+                Skip(index);
+            Show();
+        }
+
+        void Skip(int failed)
+        {
+            if (!visited.Add(failed))
+                return;
+            // In a backfill, dates that are reused may lie between those that are not.
+            foreach (var i in dependents[failed].Where(i => _states[i].Status is StepStatus.Waiting or StepStatus.Reused))
+            {
+                if (_states[i].Status == StepStatus.Waiting)
+                    _states[i] = new StepState(StepStatus.Skipped, 0);
+                ready.Remove(i);
+                Skip(i);
+            }
+        }
+    }
+
+    private async Task<int> RunStepAsync(int index)
+    {
+        var step = _shape.Steps[index];
+        for (var attempt = 1; ; attempt++)
+        {
+            _states[index] = new StepState(StepStatus.Running, attempt);
+            Show();
+            var error = await AttemptAsync(index, attempt);
+            var status = error is null ? StepStatus.Completed : error.IsCancellation ? StepStatus.Canceled
+                : attempt > step.Retries ? StepStatus.Failed : StepStatus.Retrying;
+            _states[index] = new StepState(status, attempt);
+            if (status != StepStatus.Retrying)
+            {
+                _error ??= error is null ? null : ErrorOf(step, error);
+                return index;
+            }
+            Show();
+            await _context.CreateTimer(step.RetryDelay, CancellationToken.None);
+        }
+    }
+
+    private async Task<JobError?> AttemptAsync(int index, int attempt)
+    {
+        var step = _shape.Steps[index];
+        var id = WorkflowFiles.JobIdOf(_job.Id, step.Name, attempt);
+        StepAdmission admitted;
+        try
+        {
+            admitted = await _context.CallActivityAsync<StepAdmission>(
+                nameof(WorkflowActivities.AdmitStep), new StepAttempt(_run, index, attempt), JobOrchestration.Retries);
+        }
+        catch (TaskFailedException e)
+        {
+            return JobOrchestration.ErrorOf(e, step.Name, "");
+        }
+        if (admitted.Error is not null)
+            return admitted.Error with { Advice = "" };
+
+        var started = _context.CurrentUtcDateTime;
+        try
+        {
+            var input = new JobInput(id, admitted.Name, started, admitted.Kind) { RunSeed = _job.RunSeed };
+            var output = await _context.CallSubOrchestratorAsync<JobOutput>(
+                admitted.Orchestrator, input, new SubOrchestrationOptions(instanceId: id));
+            (_rows[index], _milliseconds[index]) = (output.Rows, (long)(_context.CurrentUtcDateTime - started).TotalMilliseconds);
+            return step.Kind == WorkflowSpec.Check && output.Rows > 0
+                ? new JobError(CheckFailure(output.Rows), Advice: $"See the result of job {id}. ") : null;
+        }
+        catch (TaskFailedException e)
+        {
+            return new JobError(
+                IsCancellation(e.FailureDetails) ? JobError.Cancelled : e.FailureDetails.ErrorMessage, Advice: $"See job {id}. ");
+        }
+    }
+
+    internal static string CheckFailure(long rows) =>
+        FormattableString.Invariant($"The check returned {rows:N0} {(rows == 1 ? "row" : "rows")}.");
+
+    // Task hubs report a terminated sub-orchestration without details, or with the reason that was given.
+    private static bool IsCancellation(TaskFailureDetails? failure) => failure?.ErrorMessage is not { Length: > 0 } message
+        || message.EndsWith(JobError.Cancelled, StringComparison.Ordinal)
+        || (failure.ErrorType != typeof(JobFailedException).FullName && (message.Contains("cancelled", StringComparison.Ordinal)
+            || message.Contains("terminated", StringComparison.OrdinalIgnoreCase)));
+
+    private JobError ErrorOf(StepShape step, JobError error) => new(
+        error.IsCancellation ? $"Step '{step.Name}' was cancelled."
+        : $"Step '{step.Name}' failed: {Shorten(error.Message, MaxMessageLength)}",
+        step.Name, Advice: $"{error.Advice}Restart job {_job.Id} to continue at this step.");
+
+    private async Task<JobOutput> FinishAsync()
+    {
+        if (_error is null)
+        {
+            try
+            {
+                var results = new WorkflowEnd(_run, [.. _states.Select(state => state.Attempts)], _rows, _milliseconds);
+                var end = await _context.CallActivityAsync<WorkflowOutcome>(
+                    nameof(WorkflowActivities.WriteWorkflowResult), results, JobOrchestration.Retries);
+                if (end.Output is { } output)
+                    return output;
+                _error = end.Error;
+            }
+            catch (TaskFailedException e)
+            {
+                _error = JobOrchestration.ErrorOf(e, "result");
+            }
+        }
+        _error = _error! with { Message = Shorten(_error.Message, MaxMessageLength + 100) };
+        Show(_error);
+        throw new JobFailedException(_error with { Task = null });
+    }
+
+    private void Show(JobError? error = null)
+    {
+        var done = _states.Count(state => state.Status is StepStatus.Completed or StepStatus.Reused);
+        var running = _shape.Steps.Where((_, i) => _states[i].Status is StepStatus.Running or StepStatus.Retrying)
+            .Select(step => step.Name);
+        var stage = Shorten(string.Join(", ", running), 60);
+        var progress = new JobProgress(
+            stage.Length > 0 ? stage : _error is null ? "done" : "stopped", TasksDone: done, TasksTotal: _states.Length,
+            Note: FormattableString.Invariant($"{done} of {_states.Length} {(_states.Length == 1 ? "step" : "steps")} completed"));
+        _context.SetCustomStatus(new JobState(progress, error) { Steps = StepState.Write(_states) });
+    }
+
+    private static string Shorten(string text, int max) =>
+        text.Length <= max ? text : text[..(char.IsHighSurrogate(text[max - 1]) ? max - 1 : max)] + "…";
+}
