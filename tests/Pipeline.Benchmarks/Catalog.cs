@@ -10,6 +10,7 @@ using Pipeline.Benchmarks.Queries;
 using Pipeline.Benchmarks.Simulation;
 using Pipeline.Benchmarks.Streams;
 using Pipeline.Benchmarks.Training;
+using Pipeline.Benchmarks.Workflows;
 
 namespace Pipeline.Benchmarks;
 
@@ -20,7 +21,7 @@ internal static class Catalog
     [
         new DurableBenchmark(), new BatchBenchmark(), new TpchBenchmark(), new StreamsBenchmark(), new TrainingBenchmark(),
         new SimulationBenchmark(), new GridBenchmark(), new DashboardBenchmark(), new SubjectsBenchmark(), new ClusterBenchmark(),
-        new FlinkBenchmark(), new SuiteBenchmark(), new FlexBenchmark(),
+        new FlinkBenchmark(), new SuiteBenchmark(), new FlexBenchmark(), new WorkflowBenchmark(),
         new MergeBenchmark(), new IncrementalBenchmark(), new FunctionBenchmark(),
     ];
 

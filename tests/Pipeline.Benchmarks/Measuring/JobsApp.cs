@@ -59,12 +59,18 @@ internal sealed class JobsApp : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs a job from its submission to its rows.</summary>
-    public async Task<(string Id, JobResult Result)> RunAsync(string spec, CancellationToken cancellationToken)
+    /// <summary>Starts a job and returns its id.</summary>
+    public async Task<string> SubmitAsync(string spec, CancellationToken cancellationToken)
     {
         using var submitted = await _http.PostAsync(Relative("api/jobs"), new StringContent(spec, Encoding.UTF8, "application/json"), cancellationToken);
         await CheckAsync(submitted, cancellationToken);
-        var id = (await submitted.Content.ReadFromJsonAsync<JobAccepted>(Responses.Json, cancellationToken))!.Id;
+        return (await submitted.Content.ReadFromJsonAsync<JobAccepted>(Responses.Json, cancellationToken))!.Id;
+    }
+
+    /// <summary>Runs a job from its submission to its rows.</summary>
+    public async Task<(string Id, JobResult Result)> RunAsync(string spec, CancellationToken cancellationToken)
+    {
+        var id = await SubmitAsync(spec, cancellationToken);
         await WaitAsync(id, cancellationToken);
         using var result = await _http.GetAsync(Relative($"api/jobs/{id}/result"), cancellationToken);
         await CheckAsync(result, cancellationToken);
