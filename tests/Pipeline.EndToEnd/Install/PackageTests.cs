@@ -45,7 +45,7 @@ public sealed class PackageTests(Packages packages) : IClassFixture<Packages>
             // Skips the Functions host's extensions, which only a deployment needs.
             "-p:_FunctionsBuildEnabled=false");
 
-        Assert.Matches(@"Failed:\s+0, Passed:\s+2,", (await RunAsync("dotnet", app, "test", "--no-build")).Out);
+        Assert.Matches(@"Failed:\s+0, Passed:\s+3,", (await RunAsync("dotnet", app, "test", "--no-build")).Out);
         var job = await RunAsync("dotnet", app, "run", "--no-build", "--project", "src/Heat.Local", "--", "run", "jobs/rod.json", "--output", "csv");
         Assert.Contains("total", job.Out, StringComparison.Ordinal);
         // The OpenAPI document needs the modules' XML documentation.
