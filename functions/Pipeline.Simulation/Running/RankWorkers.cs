@@ -25,7 +25,9 @@ internal static class RankWorkers
         // Another simulation on this host may have the threads just now.
         if (s_workers == 1 || !s_use.TryEnter())
         {
-            Parallel.For(0, ranks, work);
+            var pooled = new Round(ranks, work);
+            Parallel.For(0, s_workers, pooled.Work);
+            pooled.Wait();
             return;
         }
         try
