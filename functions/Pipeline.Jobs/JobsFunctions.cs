@@ -162,12 +162,28 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     {
         var job = await jobs.GetAsync(client, id, cancellationToken);
         var named = (job.Output?.Artifacts ?? []).Where(artifact => !artifact.EndsWith('/')).ToList();
-        if (named.Find(artifact => artifact.EndsWith($"/{file}", StringComparison.Ordinal)) is not { } found)
+        var found = named.Find(artifact => artifact.EndsWith($"/{file}", StringComparison.Ordinal))
+            ?? await FindInFoldersAsync(job.Output?.Artifacts ?? [], file, cancellationToken);
+        if (found is null)
             throw new NotFoundException($"Job '{id}' has no file '{file}'.{NearestName.Hint(file, named.Select(artifact => artifact[(artifact.LastIndexOf('/') + 1)..]))}");
         var slash = found.IndexOf('/', StringComparison.Ordinal);
         // Nothing but pictures is shown: another file that looks like a page must not become one.
         var type = file.EndsWith(".png", StringComparison.Ordinal) ? "image/png" : "application/octet-stream";
         return new FileStreamResult(await store.OpenReadAsync(found[..slash], found[(slash + 1)..], cancellationToken), type);
+    }
+
+    // An artifact that ends with a slash stands for the files in that folder.
+    private async Task<string?> FindInFoldersAsync(IEnumerable<string> artifacts, string file, CancellationToken cancellationToken)
+    {
+        foreach (var parts in artifacts.Where(artifact => artifact.EndsWith('/')).Select(folder => folder.Split('/', 2)))
+        {
+            await foreach (var blob in store.ListAsync(parts[0], parts[1], cancellationToken))
+            {
+                if (blob.Path == parts[1] + file)
+                    return $"{parts[0]}/{blob.Path}";
+            }
+        }
+        return null;
     }
 
     /// <summary>Cancels a job: 202. With <c>purge=1</c>, deletes a finished job and its result.</summary>

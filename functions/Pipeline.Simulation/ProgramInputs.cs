@@ -17,6 +17,18 @@ public sealed class ProgramInputs(IObjectStore store, IReadOnlyDictionary<string
     /// <summary>The versions of the files that were opened, by path.</summary>
     internal IReadOnlyDictionary<string, string> Opened => _opened;
 
+    /// <summary>The store, for inputs that are not single files. Pin what is read from it.</summary>
+    internal IObjectStore Store => store;
+
+    /// <summary>Records the version of an input.</summary>
+    /// <exception cref="StorageException">The run began with another version.</exception>
+    internal void Pin(string name, string version)
+    {
+        if (versions is not null && versions.GetValueOrDefault(name) != version)
+            throw new StorageException($"'{name}' has changed since the job started. Submit the job again.");
+        _opened[name] = version;
+    }
+
     /// <summary>Opens a file.</summary>
     /// <returns>Null where there is none.</returns>
     /// <exception cref="StorageException">It cannot be a file's name, the file is too large, or it has changed since the run began.</exception>

@@ -19,4 +19,10 @@ public sealed record ProgramPlan(Func<SimulationProgram> Create, long Supersteps
 
     /// <summary>How images of the program are drawn; null where there are none.</summary>
     public FrameStyle? Frame { get; init; }
+
+    /// <summary>The units of fields and axes by their names, as UDUNITS strings such as <c>m s-1</c>, for NetCDF output.</summary>
+    public IReadOnlyDictionary<string, string> Units { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The vector of the final state that is the program's result; null if the diagnostics are.</summary>
+    internal string? Solution { get; init; }
 }

@@ -33,7 +33,8 @@ public sealed class SimulationJobKind(SimulationEngine engine) : IJobKind
             read.Checkpoints.Supersteps is { } every
                 ? $"a checkpoint every {every:N0} supersteps"
                 : $"a checkpoint about every {engine.CheckpointSeconds(read):0.#} s",
-            $"{outputs:N0} outputs: metrics{(read.Outputs.Fields ? ", fields as Parquet" : "")}{(read.Outputs.Images ? ", images and an animation" : "")}",
+            $"{outputs:N0} outputs: metrics{(read.Outputs.Fields ? ", fields as Parquet" : "")}"
+                + $"{(read.Outputs.NetCdf ? ", fields as NetCDF" : "")}{(read.Outputs.Images ? ", images and an animation" : "")}",
         ]);
         return new JobPlan(spec.Kind, spec.Name, $"{read.Program}: {read.Ranks:N0} ranks run {supersteps:N0} supersteps on {read.Hosts:N0} {(read.Hosts == 1 ? "host" : "hosts")}.", [stage], [], read.Plan.Notes);
     }
@@ -45,14 +46,24 @@ public sealed class SimulationJobKind(SimulationEngine engine) : IJobKind
         // A parameter may name a file in a dataset's folder; one that names none is for the program to say.
         if (spec.Document.TryGetProperty("parameters", out var parameters) && parameters.ValueKind == JsonValueKind.Object)
         {
-            inputs.AddRange(parameters.EnumerateObject()
-                .Where(parameter => parameter.Value.ValueKind == JsonValueKind.String && parameter.Value.GetString()!.IndexOf('/', StringComparison.Ordinal) > 0)
-                .Select(parameter => DataUse.Dataset(parameter.Value.GetString()!.Split('/')[0])));
+            foreach (var value in parameters.EnumerateObject().Select(parameter => parameter.Value))
+            {
+                var file = value.ValueKind == JsonValueKind.String ? value.GetString() : Member(value, "file");
+                if (file?.Split('/') is [[_, ..] folder, _, ..])
+                    inputs.Add(DataUse.Dataset(folder));
+                if (Member(value, "dataset") is { } dataset)
+                    inputs.Add(DataUse.Dataset(dataset));
+            }
         }
         if (spec.Document.TryGetProperty("from", out var from) && from.ValueKind == JsonValueKind.String)
             inputs.Add(DataUse.Result(from.GetString()!));
         return new DataUse(by, inputs, []);
     }
+
+    private static string? Member(JsonElement parent, string name) =>
+        parent.ValueKind == JsonValueKind.Object && parent.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String
+            ? value.GetString()
+            : null;
 
     private async Task<SimulationSpec> CheckAsync(JobSpec spec, CancellationToken cancellationToken)
     {

@@ -47,10 +47,13 @@ internal sealed class ConjugateGradientDefinition : ProgramDefinition
         if (run.Ranks > matrix.Size)
             run.Root.Fault("ranks", $"Cannot split {matrix.Size} rows across {run.Ranks} ranks. Use at most {matrix.Size} ranks.");
         var iterations = most ?? Math.Min(10L * matrix.Size, MaxIterations);
-        return new ProgramPlan(() => new ConjugateGradientProgram(matrix, right, tolerance, preconditioner == "jacobi"), 2 * iterations + 1,
+        return new ProgramPlan(
+            () => new ConjugateGradientProgram(matrix, right, tolerance, preconditioner == "jacobi", iterations),
+            Math.Min(2 * (iterations + ConjugateGradientProgram.MaxChecks) + 1, int.MaxValue),
             [$"{matrix.Size:N0} rows, {matrix.Values.Length:N0} elements, at most {iterations:N0} iterations of two supersteps"])
         {
             TimeUnit = "iterations",
+            Solution = "x",
             Columns = new FieldAxis("index", 0, 1),
         };
     }

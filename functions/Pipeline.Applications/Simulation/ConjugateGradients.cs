@@ -66,6 +66,24 @@ internal sealed class ConjugateGradients(SparseMatrix matrix, bool precondition,
         (_rho, _square, _stepping, Iteration) = (0, -1, false, 0);
     }
 
+    /// <summary>Sends the rank's part of the solution, for <see cref="Restart"/>.</summary>
+    public void SendSolution(ICommunicator communicator) => communicator.AllGather<double>(_solution, Gathered);
+
+    /// <summary>Restarts from the current solution with its true residual.</summary>
+    public void Restart(ICommunicator communicator, ReadOnlySpan<double> right)
+    {
+        for (var (rank, place) = (0, 0); rank < communicator.Size; rank++)
+        {
+            var part = communicator.ResultOf<double>(rank, Gathered);
+            part.CopyTo(_direction.AsSpan(place));
+            place += part.Length;
+        }
+        Multiply();
+        TensorPrimitives.Subtract(right.Slice(_first, _residual.Length), _product, _residual);
+        Step(0);
+        (_rho, _stepping) = (0, false);
+    }
+
     /// <summary>Sends what the next superstep needs; for ranks that restored their state too.</summary>
     public void Send(ICommunicator communicator)
     {

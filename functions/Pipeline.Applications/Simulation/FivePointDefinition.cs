@@ -11,27 +11,88 @@ internal abstract class FivePointDefinition : ProgramDefinition
     /// <summary>The fields of the parameters, with those of its own.</summary>
     protected abstract GridFields Grid { get; }
 
-    public override Task<ProgramPlan?> PlanAsync(SpecReader parameters, RunShape run, ProgramInputs inputs, CancellationToken cancellationToken)
+    /// <summary>Whether opposite edges are joined.</summary>
+    protected abstract bool Periodic { get; }
+
+    public override async Task<ProgramPlan?> PlanAsync(
+        SpecReader parameters, RunShape run, ProgramInputs inputs, CancellationToken cancellationToken)
     {
-        var (cells, amplitude) = (parameters.Read(Grid.Cells), parameters.Read(Grid.Amplitude));
-        var problem = Read(parameters, cells) with { Amplitude = amplitude, InnerSteps = run.InnerSteps };
+        var initial = await Grid.Initial.ReadAsync(parameters, inputs, cancellationToken);
+        var source = await Grid.Source.ReadAsync(parameters, inputs, cancellationToken);
+        var grid = ReadGrid(parameters, initial, source);
+        var problem = Read(parameters, grid) with
+        {
+            Amplitude = parameters.Read(Grid.Amplitude),
+            InnerSteps = run.InnerSteps,
+            Initial = initial,
+            Source = source,
+        };
         var largest = problem.LargestTimeStep;
         var timeStep = parameters.Read(Grid.TimeStep) ?? 0.9 * largest;
         if (timeStep > largest)
             parameters.Fault("timeStep", string.Create(CultureInfo.InvariantCulture, $"A time step of {timeStep:g6} s is unstable: waves would grow without bound. The stability limit is {largest:g6} s."));
-        GridChecks.Check(run, cells, cells, problem.InnerSteps, problem.Periodic);
+        GridChecks.Check(run, grid.Rows, grid.Columns, problem.InnerSteps, Periodic);
         problem = problem with { TimeStep = timeStep };
-        return Task.FromResult<ProgramPlan?>(new ProgramPlan(() => new FivePointProgram(problem), run.Supersteps(),
-            [string.Create(CultureInfo.InvariantCulture, $"{cells} × {cells} cells, time step {timeStep:g6} s, stability limit {largest:g6} s")])
+        var field = initial ?? source;
+        return new ProgramPlan(() => new FivePointProgram(problem), run.Supersteps(), [.. Notes(problem)])
         {
-            Rows = new FieldAxis("y", problem.Coordinate(0), problem.Spacing),
-            Columns = new FieldAxis("x", problem.Coordinate(0), problem.Spacing),
-            Frame = new FrameStyle("u", MapProjection.Plane),
-        });
+            Rows = grid.Y,
+            Columns = grid.X,
+            Frame = new FrameStyle("u", MapProjection.Plane) { ScalesEachFrame = !problem.IsWave },
+            Units = new Dictionary<string, string>
+            {
+                ["u"] = initial?.Units ?? "1",
+                ["y"] = parameters.Has("spacing") ? "m" : field?.Y.Units ?? "1",
+                ["x"] = parameters.Has("spacing") ? "m" : field?.X.Units ?? "1",
+            },
+        };
     }
 
     /// <summary>Reads the parameters of its own.</summary>
-    protected abstract FivePointProblem Read(SpecReader parameters, int cells);
+    protected abstract FivePointProblem Read(SpecReader parameters, PlaneGrid grid);
+
+    private static IEnumerable<string> Notes(FivePointProblem problem)
+    {
+        var (grid, limit) = (problem.Grid, problem.LargestTimeStep);
+        yield return string.Create(CultureInfo.InvariantCulture,
+            $"{grid.Rows} × {grid.Columns} cells, time step {problem.TimeStep:g6} s, stability limit {limit:g6} s");
+        if (!problem.IsWave && problem.Peclet > 2)
+        {
+            yield return string.Create(CultureInfo.InvariantCulture,
+                $"The cell Péclet number is {problem.Peclet:g3}; above 2, sharp gradients oscillate. Use a finer grid.");
+        }
+    }
+
+    private PlaneGrid ReadGrid(SpecReader parameters, FieldData? initial, FieldData? source)
+    {
+        var (cells, spacing) = (parameters.Read(Grid.Cells), parameters.Read(Grid.Spacing));
+        var hasFields = parameters.Has("initial") || parameters.Has("source");
+        string[] unused = hasFields ? ["cells", "amplitude"] : ["spacing"];
+        foreach (var name in unused.Where(parameters.Has))
+            parameters.Fault(name, $"'{name}' applies only {(hasFields ? "without" : "with")} 'initial' or 'source'. Remove it.");
+        var (grid, other) = (GridOf(initial, "initial"), GridOf(source, "source"));
+        if (grid is null || other is null)
+            return grid ?? other ?? PlaneGrid.Of(cells, cells, Periodic);
+        if ((grid.Rows, grid.Columns) != (other.Rows, other.Columns))
+            parameters.Fault("source", $"It has {other.Rows} × {other.Columns} cells; 'initial' has {grid.Rows} × {grid.Columns}.");
+        else if (initial!.X.Coordinates is not null && source!.X.Coordinates is not null && !grid.Matches(other))
+            parameters.Fault("source", "Its coordinates differ from those of 'initial'. Interpolate both to the same grid.");
+        // Without coordinates of its own, the initial field lies on the grid of the source.
+        return initial!.X.Coordinates is null ? other : grid;
+
+        PlaneGrid? GridOf(FieldData? field, string name)
+        {
+            try
+            {
+                return field is null ? null : PlaneGrid.Of(field, Periodic, spacing);
+            }
+            catch (FormatException e)
+            {
+                parameters.Fault(name, e.Message);
+                return null;
+            }
+        }
+    }
 
     /// <summary>The fields that both have.</summary>
     protected sealed class GridFields(SpecTable table)
@@ -43,5 +104,12 @@ internal abstract class FivePointDefinition : ProgramDefinition
         public SpecField<double> Amplitude { get; } = table.Number("amplitude", -1e300, 1e300, 1, "The initial amplitude.");
 
         public SpecField<double?> TimeStep { get; } = table.Number("timeStep", 1e-300, 1e300, "Time step in seconds; 90% of the stability limit by default.");
+
+        public FieldParameter Initial { get; } = new(table, "initial", "The initial field, which also sets the grid.");
+
+        public FieldParameter Source { get; } = new(table, "source", "What is added to each cell per second.");
+
+        public SpecField<double?> Spacing { get; } =
+            table.Number("spacing", 1e-12, 1e12, "The distance between the cells of 'initial' and 'source' in metres.");
     }
 }

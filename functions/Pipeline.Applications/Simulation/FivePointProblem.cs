@@ -1,26 +1,41 @@
 namespace Pipeline.Simulation.Programs;
 
-/// <summary>A quantity on the unit square that is carried along and spreads, with its exact solution: one sine wave each way.</summary>
-/// <param name="Cells">Cells along each side.</param>
-/// <param name="Periodic">Whether opposite edges are one; otherwise they are kept at zero.</param>
-/// <param name="VelocityX">To the right, in sides a second.</param>
+/// <summary>Advection and diffusion on a rectangle. Without a user's fields it is one sine wave each way on the unit square.</summary>
+/// <param name="Grid">The cells.</param>
+/// <param name="VelocityX">To the right, in length units per second.</param>
 /// <param name="VelocityY">Upwards.</param>
-/// <param name="Diffusivity">In sides² a second.</param>
-/// <param name="Amplitude">Of the wave at the start.</param>
-/// <param name="TimeStep">In seconds.</param>
-/// <param name="InnerSteps">Time steps within a superstep.</param>
-internal sealed record FivePointProblem(int Cells, bool Periodic, double VelocityX, double VelocityY, double Diffusivity, double Amplitude, double TimeStep, int InnerSteps)
+/// <param name="Diffusivity">In length units² per second.</param>
+internal sealed record FivePointProblem(PlaneGrid Grid, double VelocityX, double VelocityY, double Diffusivity)
 {
-    /// <summary>From one cell to the next. Between walls, which are at zero and one, cells lie inside.</summary>
-    public double Spacing => Periodic ? 1.0 / Cells : 1.0 / (Cells + 1);
+    /// <summary>The amplitude of the wave at the start.</summary>
+    public double Amplitude { get; init; }
+
+    /// <summary>In seconds.</summary>
+    public double TimeStep { get; init; }
+
+    /// <summary>Time steps within a superstep.</summary>
+    public int InnerSteps { get; init; }
+
+    /// <summary>The value beyond the edges of a grid that is not periodic.</summary>
+    public double Boundary { get; init; }
+
+    /// <summary>The user's initial field.</summary>
+    public FieldData? Initial { get; init; }
+
+    /// <summary>What is added to each cell per second.</summary>
+    public FieldData? Source { get; init; }
+
+    /// <summary>Whether <see cref="Exact"/> is the solution.</summary>
+    public bool IsWave => Initial is null && Source is null;
 
     public FivePointWeights Weights
     {
         get
         {
-            var spread = Diffusivity * TimeStep / (Spacing * Spacing);
-            var (x, y) = (VelocityX * TimeStep / (2 * Spacing), VelocityY * TimeStep / (2 * Spacing));
-            return new FivePointWeights(1 - 4 * spread, spread + x, spread - x, spread + y, spread - y);
+            var (dx, dy) = (Grid.X.Spacing, Grid.Y.Spacing);
+            var (spreadX, spreadY) = (Diffusivity * TimeStep / (dx * dx), Diffusivity * TimeStep / (dy * dy));
+            var (x, y) = (VelocityX * TimeStep / (2 * dx), VelocityY * TimeStep / (2 * dy));
+            return new FivePointWeights(1 - 2 * (spreadX + spreadY), spreadX + x, spreadX - x, spreadY + y, spreadY - y);
         }
     }
 
@@ -29,18 +44,25 @@ internal sealed record FivePointProblem(int Cells, bool Periodic, double Velocit
     {
         get
         {
-            var spreading = Spacing * Spacing / (4 * Diffusivity);
+            var (dx, dy) = (Grid.X.Spacing, Grid.Y.Spacing);
+            var spreading = dx * dx / (2 * (1 + dx * dx / (dy * dy)) * Diffusivity);
             var speed = VelocityX * VelocityX + VelocityY * VelocityY;
             return speed == 0 ? spreading : Math.Min(spreading, 2 * Diffusivity / speed);
         }
     }
 
-    public double Coordinate(int index) => Periodic ? index * Spacing : (index + 1) * Spacing;
+    /// <summary>The cell Péclet number. Above 2, central differences oscillate at sharp gradients.</summary>
+    public double Peclet => Math.Max(Math.Abs(VelocityX) * Grid.X.Spacing, Math.Abs(VelocityY) * Grid.Y.Spacing) / Diffusivity;
+
+    public double Start(int row, int column) => IsWave ? Exact(row, column, 0) : Initial?[row, column] ?? Boundary;
 
     public double Exact(int row, int column, double time)
     {
-        var k = Periodic ? 2 * Math.PI : Math.PI;
-        return Amplitude * Math.Exp(-2 * k * k * Diffusivity * time)
+        var k = Grid.Periodic ? 2 * Math.PI : Math.PI;
+        var wave = Amplitude * Math.Exp(-2 * k * k * Diffusivity * time)
             * Math.Sin(k * (Coordinate(column) - VelocityX * time)) * Math.Sin(k * (Coordinate(row) - VelocityY * time));
+        return Boundary == 0 ? wave : wave + Boundary;
     }
+
+    private double Coordinate(int index) => (Grid.Periodic ? index : index + 1) * Grid.X.Spacing;
 }

@@ -1,32 +1,37 @@
 using System.Numerics;
+using System.Numerics.Tensors;
 using Pipeline.Simulation.Grids;
 using Pipeline.Simulation.Output;
 using Pipeline.Simulation.Ranks;
 
 namespace Pipeline.Simulation.Programs;
 
-/// <summary>Advection and diffusion of a quantity on the unit square by central differences and forward steps: every new value is a
+/// <summary>Advection and diffusion of a quantity on a rectangle by central differences and forward steps: every new value is a
 /// weighted sum of a cell and its four neighbours.</summary>
 internal sealed class FivePointProgram(FivePointProblem problem) : SimulationProgram
 {
     private HaloField _field = null!;
     private CartesianTopology _topology = null!;
     private double[] _next = [];
+    private double[]? _added;
     private double _time;
 
     public override double Time => _time;
 
     public override void Initialise(ICommunicator communicator)
     {
-        _topology = CartesianTopology.Balanced(communicator.Size, problem.Cells, problem.Cells, problem.Periodic, problem.Periodic);
-        _field = new HaloField(_topology, _topology.Share(communicator.Rank, problem.Cells, problem.Cells), problem.InnerSteps);
-        _next = new double[_field.Data.Length];
+        var grid = problem.Grid;
+        _topology = CartesianTopology.Balanced(communicator.Size, grid.Rows, grid.Columns, grid.Periodic, grid.Periodic);
+        _field = new HaloField(_topology, _topology.Share(communicator.Rank, grid.Rows, grid.Columns), problem.InnerSteps);
+        Array.Fill(_field.Data, problem.Boundary);
+        _next = [.. _field.Data];
+        _added = problem.Source is { } source ? AddedPerStep(source) : null;
         var window = _field.Window;
         for (var row = 0; row < window.Height; row++)
         {
             var line = _field.Row(row);
             for (var column = 0; column < window.Width; column++)
-                line[column] = problem.Exact(window.Top + row, window.Left + column, 0);
+                line[column] = problem.Start(window.Top + row, window.Left + column);
         }
     }
 
@@ -40,14 +45,16 @@ internal sealed class FivePointProgram(FivePointProblem problem) : SimulationPro
         var window = _field.Window;
         for (var margin = problem.InnerSteps - 1; margin >= 0; margin--)
         {
-            // Inner steps compute a part of the border too, each a ring less. What lies beyond a wall stays zero.
-            var (top, bottom) = Range(margin, window.Top, window.Height, problem.Cells);
-            var (left, right) = Range(margin, window.Left, window.Width, problem.Cells);
-            var stride = _field.Stride;
+            // Inner steps compute a part of the border too, each a ring less. What lies beyond a wall stays constant.
+            var (top, bottom) = Range(margin, window.Top, window.Height, problem.Grid.Rows);
+            var (left, right) = Range(margin, window.Left, window.Width, problem.Grid.Columns);
+            var (stride, weights) = (_field.Stride, problem.Weights);
             for (var row = top; row < bottom; row++)
             {
                 var at = (row + _field.Halo) * stride + _field.Halo + left;
-                Weigh(_field.Data, _next, at, right - left, stride, problem.Weights);
+                Weigh(_field.Data, _next, at, right - left, stride, weights);
+                if (_added is not null)
+                    TensorPrimitives.Add(_next.AsSpan(at, right - left), _added.AsSpan(at, right - left), _next.AsSpan(at, right - left));
             }
             (_field.Data, _next) = (_next, _field.Data);
             _time += problem.TimeStep;
@@ -65,24 +72,45 @@ internal sealed class FivePointProgram(FivePointProblem problem) : SimulationPro
     public override void Diagnose(Diagnostics diagnostics)
     {
         var (window, sum, square, worst) = (_field.Window, 0.0, 0.0, 0.0);
+        var (min, max) = (double.MaxValue, double.MinValue);
         for (var row = 0; row < window.Height; row++)
         {
             var line = _field.Row(row);
             for (var column = 0; column < window.Width; column++)
             {
-                var error = Math.Abs(line[column] - problem.Exact(window.Top + row, window.Left + column, _time));
+                var error = problem.IsWave ? Math.Abs(line[column] - problem.Exact(window.Top + row, window.Left + column, _time)) : 0;
                 sum += line[column];
                 square += error * error;
-                worst = Math.Max(worst, error);
+                (worst, min, max) = (Math.Max(worst, error), Math.Min(min, line[column]), Math.Max(max, line[column]));
             }
         }
-        var area = problem.Spacing * problem.Spacing;
+        var area = problem.Grid.X.Spacing * problem.Grid.Y.Spacing;
         diagnostics.Sum("total", sum * area);
-        diagnostics.Sum("squaredError", square * area);
-        diagnostics.Max("maxError", worst);
+        if (problem.IsWave)
+        {
+            diagnostics.Sum("squaredError", square * area);
+            diagnostics.Max("maxError", worst);
+        }
+        else
+        {
+            diagnostics.Min("min", min);
+            diagnostics.Max("max", max);
+        }
     }
 
-    private (int From, int To) Range(int margin, int start, int length, int cells) => problem.Periodic
+    // Laid out like the field, halo included, because inner steps compute there too.
+    private double[] AddedPerStep(FieldData source)
+    {
+        var (added, window, grid) = (new double[_field.Data.Length], _field.Window, problem.Grid);
+        for (var i = 0; i < added.Length; i++)
+        {
+            var (row, column) = (window.Top + i / _field.Stride - _field.Halo, window.Left + i % _field.Stride - _field.Halo);
+            added[i] = problem.TimeStep * source[(row + grid.Rows) % grid.Rows, (column + grid.Columns) % grid.Columns];
+        }
+        return added;
+    }
+
+    private (int From, int To) Range(int margin, int start, int length, int cells) => problem.Grid.Periodic
         ? (-margin, length + margin)
         : (Math.Max(-margin, -start), Math.Min(length + margin, cells - start));
 

@@ -108,10 +108,18 @@ internal static class MatrixMarket
                 throw new FormatException($"The matrix is not positive definite: element ({row + 1}, {row + 1}) of its diagonal is {matrix.At(row, row).ToString(CultureInfo.InvariantCulture)}. Conjugate gradients need a symmetric positive definite one.");
             for (var i = matrix.Starts[row]; i < matrix.Starts[row + 1]; i++)
             {
-                if (matrix.At(matrix.Columns[i], row) != matrix.Values[i])
+                if (!IsSymmetric(matrix, row, matrix.Columns[i], matrix.Values[i]))
                     throw new FormatException($"The matrix is not symmetric: element ({row + 1}, {matrix.Columns[i] + 1}) differs from ({matrix.Columns[i] + 1}, {row + 1}). Conjugate gradients need a symmetric positive definite one.");
             }
         }
+    }
+
+    // Allows for the rounding of single precision, and for cancellation in an element that should be zero.
+    private static bool IsSymmetric(SparseMatrix matrix, int row, int column, double value)
+    {
+        var difference = Math.Abs(matrix.At(column, row) - value);
+        return difference <= 1e-6 * Math.Abs(value)
+            || difference <= 1e-14 * Math.Sqrt(matrix.At(row, row)) * Math.Sqrt(Math.Abs(matrix.At(column, column)));
     }
 
     private static string[] Header(TextReader reader, ref int number)

@@ -27,7 +27,7 @@ internal sealed class ShallowWaterKernel
     private readonly double[][] _first;
     private readonly double[][] _second;
 
-    public ShallowWaterKernel(Sphere sphere, WilliamsonCase flow, Window window, int halo)
+    public ShallowWaterKernel(Sphere sphere, IShallowWaterFlow flow, Window window, int halo)
     {
         (_sphere, _window, _halo, _stride) = (sphere, window, halo, window.Width + 2 * halo);
         var cells = (window.Height + 2 * halo) * _stride;

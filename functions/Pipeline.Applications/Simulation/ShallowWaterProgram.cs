@@ -6,7 +6,7 @@ namespace Pipeline.Simulation.Programs;
 
 /// <summary>The shallow-water equations on the sphere. Depth is in the middle of cells, the wind on their western and southern edges
 /// (Arakawa's C grid); no flow crosses a pole. Steps are of Runge and Kutta's kind with three stages, so a step looks three cells far.</summary>
-internal sealed class ShallowWaterProgram(Sphere sphere, WilliamsonCase flow, double timeStep, int innerSteps) : SimulationProgram
+internal sealed class ShallowWaterProgram(Sphere sphere, IShallowWaterFlow flow, double timeStep, int innerSteps) : SimulationProgram
 {
     /// <summary>How far one time step looks, in cells.</summary>
     public const int Reach = 3;
@@ -38,7 +38,7 @@ internal sealed class ShallowWaterProgram(Sphere sphere, WilliamsonCase flow, do
                 var longitude = sphere.Longitude(window.Left + column);
                 _depth.Row(row)[column] = flow.Surface(longitude, latitude) - flow.Ground(longitude, latitude);
                 _east.Row(row)[column] = flow.Eastward(longitude - half, latitude);
-                _north.Row(row)[column] = window.Top + row == 0 ? 0 : flow.Northward(longitude);
+                _north.Row(row)[column] = window.Top + row == 0 ? 0 : flow.Northward(longitude, sphere.EdgeLatitude(window.Top + row));
             }
         }
     }
@@ -107,7 +107,7 @@ internal sealed class ShallowWaterProgram(Sphere sphere, WilliamsonCase flow, do
         diagnostics.Sum("mass", mass);
         diagnostics.Sum("energy", energy);
         diagnostics.Max("fastest", fastest);
-        if (flow.Number != 2)
+        if (!flow.IsSteady)
             return;
         // Steady: what differs from the start is error. Squares, because squares can be summed.
         diagnostics.Sum("squaredError", error);

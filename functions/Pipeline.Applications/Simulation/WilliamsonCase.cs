@@ -4,7 +4,7 @@ namespace Pipeline.Simulation.Programs;
 /// flow against a mountain.</summary>
 /// <param name="Number">2 or 5.</param>
 /// <param name="Tilt">The axis against the earth's, in radians; for case 2.</param>
-internal sealed record WilliamsonCase(int Number, double Tilt)
+internal sealed record WilliamsonCase(int Number, double Tilt) : IShallowWaterFlow
 {
     private const double MountainLatitude = Math.PI / 6;
     private const double MountainLongitude = 3 * Math.PI / 2;
@@ -17,10 +17,12 @@ internal sealed record WilliamsonCase(int Number, double Tilt)
     /// <summary>The height of the free surface at the flow's equator, in metres.</summary>
     public double Level => Number == 2 ? 2.94e4 / Sphere.Gravity : 5960;
 
+    public bool IsSteady => Number == 2;
+
     public double Eastward(double longitude, double latitude) =>
         Speed * (Math.Cos(latitude) * Math.Cos(Tilt) + Math.Sin(latitude) * Math.Cos(longitude) * Math.Sin(Tilt));
 
-    public double Northward(double longitude) => -Speed * Math.Sin(longitude) * Math.Sin(Tilt);
+    public double Northward(double longitude, double latitude) => -Speed * Math.Sin(longitude) * Math.Sin(Tilt);
 
     /// <summary>The free surface at the start; in case 2 for ever.</summary>
     public double Surface(double longitude, double latitude)

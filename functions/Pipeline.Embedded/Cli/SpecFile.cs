@@ -126,6 +126,8 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
         Add(Member(Member(Member(Document, "data"), "validation"), "dataset"));
         Add(Member(Document, "input"));
         Add(Member(Member(Document, "input"), "dataset"));
+        foreach (var parameter in SimulationParameters())
+            Add(Member(parameter, "dataset"));
         return [.. names.Distinct(StringComparer.Ordinal)];
 
         void Add(JsonElement? name)
@@ -137,7 +139,8 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
 
     /// <summary>The files that programs read by name and that the spec names: its input and parameters. Each is <c>folder/…/file</c>.</summary>
     public IReadOnlyList<string> Files() =>
-        [.. new[] { Member(Member(Document, "input"), "file"), Member(Member(Document, "parameters"), "module"), Member(Member(Document, "parameters"), "reference"), Member(Member(Document, "parameters"), "matrix"), Member(Member(Document, "parameters"), "right") }
+        [.. new[] { Member(Member(Document, "input"), "file"), Parameter("module"), Parameter("reference") }
+            .Concat(SimulationParameters().Select(parameter => (JsonElement?)(Member(parameter, "file") ?? parameter)))
             .Where(name => name is { ValueKind: JsonValueKind.String }).Select(name => name!.Value.GetString()!).Where(name => name.Contains('/', StringComparison.Ordinal))];
 
     private static byte[] WithParameters(ReadOnlyMemory<byte> json, JsonObject parameters)
@@ -149,6 +152,13 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
         spec["parameters"] = all;
         return Encoding.UTF8.GetBytes(spec.ToJsonString());
     }
+
+    private JsonElement? Parameter(string name) => Member(Member(Document, "parameters"), name);
+
+    // The parameters of the built-in programs that name files or datasets.
+    private IEnumerable<JsonElement> SimulationParameters() => Kind is "simulation"
+        ? ((string[])["matrix", "right", "initial", "source", "topography", "height", "u", "v"]).Select(Parameter).OfType<JsonElement>()
+        : [];
 
     private static JsonElement? Member(JsonElement? parent, string name) =>
         parent is { ValueKind: JsonValueKind.Object } found && found.TryGetProperty(name, out var value) ? value : null;

@@ -3,7 +3,7 @@ using SkiaSharp;
 
 namespace Pipeline.Simulation.Imaging;
 
-/// <summary>Paints a field: its cells in the colours of their values, and a bar of all colours below.</summary>
+/// <summary>Paints a field: its cells in the colours of their values, and a colour scale below.</summary>
 internal static class FramePainter
 {
     private const int Width = 720;
@@ -20,10 +20,11 @@ internal static class FramePainter
     /// <param name="columns">Its columns.</param>
     /// <param name="projection">How cells are laid out.</param>
     /// <param name="range">The values of the first and last colour.</param>
-    public static byte[] Paint(double[] values, int rows, int columns, MapProjection projection, ColourRange range)
+    /// <param name="caption">The text below the scale.</param>
+    public static byte[] Paint(double[] values, int rows, int columns, MapProjection projection, ColourRange range, string caption = "")
     {
         var height = projection == MapProjection.Mollweide ? Width / 2 : Math.Clamp((int)((long)Width * rows / columns), 1, 2 * Width);
-        var total = height + Margin + BarHeight;
+        var total = height + Margin + BarHeight + ScaleLabels.Height;
         var pixels = new int[Width * total];
         Array.Fill(pixels, -1);
         for (var y = 0; y < height; y++)
@@ -37,12 +38,12 @@ internal static class FramePainter
                     pixels[y * Width + x] = Colour(range.Place(values[cell]));
             }
         }
-        for (var y = height + Margin; y < total; y++)
+        for (var y = height + Margin; y < total - ScaleLabels.Height; y++)
         {
             for (var x = 0; x < Width; x++)
                 pixels[y * Width + x] = Colour(x / (Width - 1.0));
         }
-        return Encode(pixels, total);
+        return Encode(pixels, total, range, caption);
     }
 
     private static int? Cell(MapProjection projection, double up, double right, int rows, int columns)
@@ -61,10 +62,11 @@ internal static class FramePainter
         return row * columns + Math.Min(columns - 1, (int)((turn < 0 ? turn + 1 : turn) * columns));
     }
 
-    private static byte[] Encode(int[] pixels, int height)
+    private static byte[] Encode(int[] pixels, int height, ColourRange range, string caption)
     {
         using var bitmap = new SKBitmap(new SKImageInfo(Width, height, SKColorType.Rgba8888, SKAlphaType.Opaque));
         Marshal.Copy(pixels, 0, bitmap.GetPixels(), pixels.Length);
+        ScaleLabels.Draw(bitmap, range, caption);
         using var image = SKImage.FromBitmap(bitmap);
         using var data = image.Encode(SKEncodedImageFormat.Png, 100);
         return data.ToArray();

@@ -5,4 +5,8 @@ namespace Pipeline.Simulation.Imaging;
 /// <param name="Projection">From the field's rows and columns to the picture.</param>
 /// <param name="Low">The value of the first colour; null takes the least of the first frame.</param>
 /// <param name="High">The value of the last colour; null takes the greatest of the first frame.</param>
-public sealed record FrameStyle(string Field, MapProjection Projection, double? Low = null, double? High = null);
+public sealed record FrameStyle(string Field, MapProjection Projection, double? Low = null, double? High = null)
+{
+    /// <summary>Whether each frame has its own colour range, for fields that outgrow that of the first.</summary>
+    internal bool ScalesEachFrame { get; init; }
+}

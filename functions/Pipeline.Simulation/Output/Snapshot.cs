@@ -85,6 +85,8 @@ internal sealed class Snapshot
     {
         public bool IsRestoring => true;
 
+        public bool HasValue(string name) => snapshot.Values.Exists(v => v.Name == name);
+
         public void Array<T>(string name, Window window, Span<T> data, int stride = 0) where T : unmanaged
         {
             var found = 0L;

@@ -96,7 +96,8 @@ internal sealed class LegRunner(IObjectStore store, CheckpointStore checkpoints,
     }
 
     private Task ShowAsync(SimulationSpec spec, LegTask leg, RankGroup group, CancellationToken cancellationToken) => store.WriteAsync(
-        SimulationFiles.Output(leg.JobId, leg.Run, group.Superstep, leg.Host), SnapshotFormat.Write(group.Show(spec.Outputs.Fields || spec.Outputs.Images)), cancellationToken);
+        SimulationFiles.Output(leg.JobId, leg.Run, group.Superstep, leg.Host), SnapshotFormat.Write(group.Show(spec.Outputs.NeedsFields)),
+        cancellationToken);
 
     // Looking at every value after every superstep would cost as much as some programs' computing. So one looks at a leg's end, and
     // only if something is wrong the supersteps since the checkpoint are computed once more to find the first.

@@ -81,6 +81,8 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
         var snapshot = Snapshot.Join(parts);
         if (spec.Outputs.Fields)
             await WriteFieldsAsync(spec, task, snapshot, cancellationToken);
+        if (spec.Outputs.NetCdf)
+            await new NetCdfOutput(store, task.JobId, task.Run).AddAsync(spec, snapshot, cancellationToken);
         if (spec.Outputs.Images && spec.Plan.Frame is { } style)
             await WriteFrameAsync(spec, task, snapshot, style, cancellationToken);
         var figures = Diagnostics.Combine([.. snapshot.Figures.Values]);
@@ -105,12 +107,16 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
             throw new InvalidDataException($"The program outputs no field '{style.Field}' to draw.");
         // All frames share the colours of the first, unless the program says better.
         var path = SimulationFiles.ColourRange(task.JobId, task.Run);
-        if (await store.TryReadAsync(path, cancellationToken) is not { } json)
+        if (style.ScalesEachFrame || await store.TryReadAsync(path, cancellationToken) is not { } json)
         {
             json = JsonSerializer.SerializeToUtf8Bytes(ColourRange.Of(field.Data, style), StoredJson.Options);
             await store.WriteAsync(path, json, cancellationToken);
         }
-        var image = FramePainter.Paint(field.Data, field.Whole.Rows, field.Whole.Columns, style.Projection, JsonSerializer.Deserialize<ColourRange>(json, StoredJson.Options)!);
+        var range = JsonSerializer.Deserialize<ColourRange>(json, StoredJson.Options)!;
+        var unit = spec.Plan.Units.GetValueOrDefault(style.Field, "1");
+        var caption = string.Create(CultureInfo.InvariantCulture,
+            $"{style.Field}{(unit == "1" ? "" : $" ({unit})")} at {snapshot.Time:g6} {spec.Plan.TimeUnit}");
+        var image = FramePainter.Paint(field.Data, field.Whole.Rows, field.Whole.Columns, style.Projection, range, caption);
         var every = spec.Outputs.Every;
         var number = snapshot.Superstep == task.Start ? 0 : (snapshot.Superstep + every - 1) / every - task.Start / every;
         await store.WriteAsync(JobFiles.Results, SimulationFiles.Frame(task.JobId, task.Run, number), new MemoryStream(image), WriteCondition.None, cancellationToken);
@@ -144,14 +150,38 @@ internal sealed class Publisher(IObjectStore store, CheckpointStore checkpoints)
             artifacts.Add($"{JobFiles.Results}/{SimulationFiles.Frames(job, run)}");
         }
         if (spec.Outputs.Fields)
+        {
             artifacts.Add($"{JobFiles.Results}/{SimulationFiles.Field(job, run, task.To)}");
+            artifacts.Add($"{JobFiles.Results}/{SimulationFiles.Fields(job, run)}");
+        }
+        if (spec.Outputs.NetCdf)
+        {
+            await new NetCdfOutput(store, job, run).FinishAsync([.. rows.Select(row => row.Step)], cancellationToken);
+            artifacts.Add($"{JobFiles.Results}/{SimulationFiles.NetCdf(job, run)}");
+        }
+        var names = rows.Count == 0 ? [] : rows[0].Names;
+        List<ResultColumn> columns = [new("step", "BIGINT"), new("time", "DOUBLE"), .. names.Select(n => new ResultColumn(n, "DOUBLE"))];
+        var rowCount = rows.Count;
+        if (spec.Plan.Solution is { } name)
+        {
+            var values = (await checkpoints.ReadAsync(job, run, task.To, cancellationToken)).Assemble<double>(name)!.Value.Data;
+            using var content = await SolutionFile.WriteAsync(name, values, rows[^1], cancellationToken);
+            var other = await store.WriteAsync(
+                JobFiles.Results, SimulationFiles.Solution(job, run), content, WriteCondition.None, cancellationToken);
+            // A spec that sets an output interval asks for the history as its result.
+            if (spec.Outputs.HasDefaultInterval)
+            {
+                (written, other, rowCount) = (other, written, values.Length);
+                columns.AddRange([new("index", "BIGINT"), new(name, "DOUBLE")]);
+            }
+            artifacts.Add($"{JobFiles.Results}/{other.Path}");
+        }
         // Tried again after a failure, this must find the figures: they and the last checkpoint stay.
         foreach (var folder in new[] { SimulationFiles.Outputs(job, run), SimulationFiles.Messages(job, run), SimulationFiles.Stopped(job, run) })
             await store.RemoveAsync(folder, null, cancellationToken);
         await store.RemoveAsync(SimulationFiles.Started(job, run), null, cancellationToken);
         await store.DeleteAsync(JobFiles.Container, LiveProgress.PathOf(new JobRun(job, run)), cancellationToken);
-        var names = rows.Count == 0 ? [] : rows[0].Names;
-        return new JobOutput([new("step", "BIGINT"), new("time", "DOUBLE"), .. names.Select(n => new ResultColumn(n, "DOUBLE"))],
-            JobFiles.Results, [written.Path], 1, rows.Count, written.Length, new Dictionary<string, long>(), artifacts.Count == 0 ? null : artifacts);
+        return new JobOutput(columns, JobFiles.Results, [written.Path], 1, rowCount, written.Length, new Dictionary<string, long>(),
+            artifacts.Count == 0 ? null : artifacts);
     }
 }

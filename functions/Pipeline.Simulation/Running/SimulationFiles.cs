@@ -50,7 +50,20 @@ internal static class SimulationFiles
 
     public static string ColourRange(string job, string run) => $"{JobFiles.Work(job, run)}colours.json";
 
+    public static string NetCdfParts(string job, string run) => $"{JobFiles.Work(job, run)}netcdf/";
+
+    public static string NetCdfHeader(string job, string run) => $"{NetCdfParts(job, run)}header";
+
+    public static string NetCdfRecord(string job, string run, long step) =>
+        string.Create(CultureInfo.InvariantCulture, $"{NetCdfParts(job, run)}{step:D12}");
+
     // In the container of results:
+
+    public static string NetCdf(string job, string run) => $"{ResultFolder(job, run)}fields.nc";
+
+    public static string Solution(string job, string run) => $"{ResultFolder(job, run)}solution.parquet";
+
+    public static string Fields(string job, string run) => $"{ResultFolder(job, run)}fields/";
 
     public static string Field(string job, string run, long superstep) => string.Create(CultureInfo.InvariantCulture, $"{ResultFolder(job, run)}fields/superstep={superstep:D9}.parquet");
 

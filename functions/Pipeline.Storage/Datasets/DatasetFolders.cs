@@ -15,7 +15,8 @@ public static partial class DatasetFolders
     public const string Extension = ".parquet";
 
     // Files that applications and programs read by name.
-    private static readonly string[] s_filesByName = [".fasta", ".fa", ".fna", ".faa", ".fastq", ".fq", ".mtx", ".txt", ".wasm", ".wav"];
+    private static readonly string[] s_filesByName =
+        [".fasta", ".fa", ".fna", ".faa", ".fastq", ".fq", ".mtx", ".nc", ".nc4", ".npy", ".txt", ".wasm", ".wav"];
 
     /// <summary>The name under which a file's data is kept: that of Parquet.</summary>
     /// <param name="path">The path or name under which it was uploaded, which may be that of a text file or have no extension.</param>

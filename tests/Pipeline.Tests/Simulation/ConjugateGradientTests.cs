@@ -63,6 +63,45 @@ public class ConjugateGradientTests
     }
 
     [Fact]
+    public async Task Run_ToleranceBelowRounding_FailsWithOneThatTheTrueResidualMeets()
+    {
+        // Scaled, so that the solution has no exact binary form. The recurrence alone reaches any tolerance.
+        var text = Laplacian(600).Replace(" 2\n", " 0.6\n", StringComparison.Ordinal).Replace(" -1\n", " -0.3\n", StringComparison.Ordinal);
+        var plan = await Simulations.PlanAsync(new ConjugateGradientDefinition(), Parameters(text, """, "tolerance": 1e-15"""), 3);
+
+        var e = Assert.Throws<SimulationException>(() => Simulations.Run(plan, 3));
+
+        Assert.StartsWith("Rounding errors prevent", e.Advice, StringComparison.Ordinal);
+        var tolerance = e.Advice!.Split(' ')[^3];
+        plan = await Simulations.PlanAsync(new ConjugateGradientDefinition(), Parameters(text, $""", "tolerance": {tolerance}"""), 3);
+        var group = Simulations.Run(plan, 3);
+        double[] x = [0, .. group.Field("x"), 0];
+        var residual = Math.Sqrt(Enumerable.Range(1, 600).Sum(i => Math.Pow(1 - (0.6 * x[i] - 0.3 * x[i - 1] - 0.3 * x[i + 1]), 2)));
+        Assert.InRange(group.Figures()["residual"], residual / 2, residual * 2);
+        Assert.InRange(residual, 0, group.Figures()["goal"]);
+    }
+
+    [Fact]
+    public async Task Run_HalvesThatDifferInTheLastBit_AreSolved()
+    {
+        var text = "%%MatrixMarket matrix coordinate real general\n2 2 4\n1 1 2\n1 2 1\n2 1 1.0000000000000002\n2 2 3\n";
+
+        var x = Simulations.Run(await Simulations.PlanAsync(new ConjugateGradientDefinition(), Parameters(text)), 1).Field("x");
+
+        Assert.Equal([0.4, 0.2], x.Select(value => Math.Round(value, 12)));
+    }
+
+    [Fact]
+    public async Task Restore_CheckpointWithoutThePhase_Converges()
+    {
+        var plan = await Simulations.PlanAsync(new ConjugateGradientDefinition(), Parameters(Laplacian(20)));
+        var checkpoint = Simulations.Run(plan, 1, 5).Save();
+        Assert.Equal(3, checkpoint.Values.RemoveAll(value => value.Name is "phase" or "checks" or "lastChecked"));
+
+        Assert.Equal(Simulations.Run(plan, 1).Field("x"), Simulations.Run(plan, 1, from: checkpoint).Field("x"));
+    }
+
+    [Fact]
     public async Task Run_IndefiniteMatrix_IsNoticed()
     {
         var plan = await Simulations.PlanAsync(new ConjugateGradientDefinition(), Parameters($"{Header}\n2 2 3\n1 1 1\n2 1 -3\n2 2 1\n"), 1);

@@ -18,7 +18,7 @@ public class SimulationSpecTests
 
         Assert.Equal((2, 1, 1, 100L), (spec.Ranks, spec.Hosts, spec.InnerSteps, spec.Plan.Supersteps));
         Assert.Equal(new CheckpointSpec(null, 30), spec.Checkpoints);
-        Assert.Equal(new OutputSpec(2, false, false), spec.Outputs);
+        Assert.Equal((2, false), (spec.Outputs.Every, spec.Outputs.NeedsFields));
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public class SimulationSpecTests
         Assert.Equal(frames[0][..33], animation[..33]);
         Assert.Equal((1, 3, 2), (Count(animation, "acTL"), Count(animation, "fcTL"), Count(animation, "fdAT")));
         using var codec = SkiaSharp.SKCodec.Create(new MemoryStream(animation));
-        Assert.Equal((720, 378), (codec.Info.Width, codec.Info.Height));
+        Assert.Equal((720, 420), (codec.Info.Width, codec.Info.Height));
         using var first = SkiaSharp.SKBitmap.Decode(animation);
         using var alone = SkiaSharp.SKBitmap.Decode(frames[0]);
         Assert.Equal(alone.Bytes, first.Bytes);

@@ -8,20 +8,46 @@ internal sealed class ResultCommand : Verb
 {
     private readonly Argument<string> _id = CommonArguments.Id();
     private readonly ResultOutput _output = new();
+    private readonly Option<string?> _artifact = new("--artifact")
+    {
+        Description = "Save a file of the job instead, such as fields.nc or animation.png, under its name or as --save says",
+        HelpName = "NAME",
+    };
 
     public ResultCommand()
         : base("result", "Show a completed job's rows")
     {
         Arguments.Add(_id);
         _output.AddTo(this);
+        Options.Add(_artifact);
     }
 
-    public override IReadOnlyList<(string Line, string Meaning)> Examples => [("result ID --save rows.xlsx", "write a job's rows to an Excel workbook")];
+    public override IReadOnlyList<(string Line, string Meaning)> Examples =>
+    [
+        ("result ID --save rows.xlsx", "write a job's rows to an Excel workbook"),
+        ("result ID --artifact fields.nc", "save a simulation's fields as NetCDF"),
+    ];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
+        if (parsed.GetValue(_artifact) is { } artifact)
+        {
+            await SaveAsync(context, parsed.GetRequiredValue(_id), artifact, parsed.GetValue<string?>(ResultOutput.Save));
+            return;
+        }
+
         var target = _output.Read(context, parsed);
         await using var app = await context.ConnectAsync();
         await target.WriteAsync(new JobRows(app.Client, parsed.GetRequiredValue(_id)));
+    }
+
+    private static async Task SaveAsync(CliContext context, string id, string artifact, string? file)
+    {
+        await using var app = await context.ConnectAsync();
+        await SavedFile.WriteAsync(context, file ?? Path.GetFileName(artifact), async target =>
+        {
+            await app.Client.SaveArtifactAsync(id, artifact, target, context.Interrupted);
+            return true;
+        });
     }
 }

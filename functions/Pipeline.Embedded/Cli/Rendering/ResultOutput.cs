@@ -81,37 +81,13 @@ internal sealed class ResultOutput
             return true;
         }
 
-        // Beside its target and then moved there: whoever looks at the target sees all of it or nothing.
-        private async Task<bool> SaveAsync(IRows rows, string file)
+        private Task<bool> SaveAsync(IRows rows, string file) => SavedFile.WriteAsync(Context, file, async target =>
         {
-            var path = Path.GetFullPath(file, Context.Environment.WorkingFolder);
-            var temporary = $"{path}.{Environment.ProcessId}.part";
-            try
-            {
-                bool isDone;
-                await using (var target = System.IO.File.Create(temporary))
-                {
-                    await using var text = new StreamWriter(target, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), leaveOpen: true);
-                    isDone = Format.ToResult() is { } format ? await rows.SaveAsync(format, forExcel: true, Top, target, Context.Interrupted) : await WriteJsonAsync(rows, text);
-                }
-
-                if (isDone)
-                {
-                    System.IO.File.Move(temporary, path, overwrite: true);
-                    Context.Note($"Saved to {file}");
-                }
-
-                return isDone;
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                throw new CliException(CliFault.InvalidInput($"Cannot write {file}: {e.Message}"), e);
-            }
-            finally
-            {
-                if (System.IO.File.Exists(temporary)) System.IO.File.Delete(temporary);
-            }
-        }
+            if (Format.ToResult() is { } format)
+                return await rows.SaveAsync(format, forExcel: true, Top, target, Context.Interrupted);
+            await using var text = new StreamWriter(target, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), leaveOpen: true);
+            return await WriteJsonAsync(rows, text);
+        });
 
         private async Task<bool> WriteJsonAsync(IRows rows, TextWriter writer)
         {

@@ -1,0 +1,72 @@
+using Pipeline.Storage;
+
+namespace Pipeline.Simulation.Programs;
+
+/// <summary>A parameter that names a field: a NetCDF or <c>.npy</c> file, or a dataset.</summary>
+internal sealed class FieldParameter(SpecTable table, string name, string about)
+{
+    private static readonly SpecTable s_table = new();
+    private static readonly SpecField<string?> s_file = s_table.Text("file", "A NetCDF or .npy file in the datasets container.");
+    private static readonly SpecField<string?> s_dataset = s_table.Text("dataset", "A dataset with one row per cell, instead of a file.");
+    private static readonly SpecField<string?> s_variable = s_table.Text("variable", "The variable or column, if there are several.");
+    private static readonly SpecField<int?> s_index = s_table.Integer("index", 0, int.MaxValue, "The time index in a NetCDF variable.");
+    private static readonly SpecField<string?> s_units = s_table.Text("units", "The units of the values; the file's by default.");
+
+    private readonly SpecField<SpecReader?> _field = table.Section(name, s_table, about, shorthand: "file");
+
+    public string Name => name;
+
+    /// <summary>Reads the field; null if the parameter is absent or a fault was reported.</summary>
+    public async Task<FieldData?> ReadAsync(SpecReader parameters, ProgramInputs inputs, CancellationToken ct)
+    {
+        if (parameters.Read(_field) is not { } reader)
+            return null;
+        var (file, dataset, variable) = (reader.Read(s_file), reader.Read(s_dataset), reader.Read(s_variable));
+        var (index, units) = (reader.Read(s_index), reader.Read(s_units));
+        reader.End();
+        if ((file is null) == (dataset is null))
+        {
+            parameters.Fault(name, "Set either 'file' or 'dataset'.");
+            return null;
+        }
+        try
+        {
+            var field = file is null
+                ? await DatasetField.ReadAsync(inputs, dataset!, variable, ct)
+                : Parse(await ReadFileAsync(inputs, file, ct), variable, index);
+            return field.Normalize() with { Units = units ?? field.Units };
+        }
+        catch (Exception e) when (e is FormatException or InvalidDataException)
+        {
+            parameters.Fault(name, $"{file ?? dataset}: {e.Message}");
+        }
+        catch (StorageException e) when (!e.MayHeal)
+        {
+            parameters.Fault(name, e.Message);
+        }
+        return null;
+    }
+
+    /// <summary>Reads a file of any supported format, which it recognizes by its content.</summary>
+    /// <exception cref="FormatException">It has no such field.</exception>
+    internal static FieldData Parse(byte[] content, string? variable, int? index) =>
+        NpyReader.Matches(content) ? NpyReader.Read(content)
+        : ClassicNetCdfReader.Matches(content) ? NetCdfField.Select(new ClassicNetCdfReader(content).Read(), variable, index)
+        : NetCdf4Reader.Matches(content) ? NetCdf4Reader.Read(content, variable, index)
+        : throw new FormatException("The file is neither NetCDF nor .npy. Save it with xarray's to_netcdf or with numpy.save.");
+
+    private static async Task<byte[]> ReadFileAsync(ProgramInputs inputs, string path, CancellationToken ct)
+    {
+        await using var stream = await inputs.OpenAsync(path, ct)
+            ?? throw new FormatException("There is no such file. Upload it with 'upload FILE FOLDER', and name it as FOLDER/FILE.");
+        using var content = new MemoryStream();
+        var buffer = new byte[1 << 16];
+        while (await stream.ReadAsync(buffer, ct) is > 0 and var read)
+        {
+            if (content.Length + read > ProgramInputs.MaxBytes)
+                throw new FormatException($"The file exceeds {ByteSize.Format(ProgramInputs.MaxBytes)} when decompressed.");
+            content.Write(buffer, 0, read);
+        }
+        return content.ToArray();
+    }
+}
