@@ -37,6 +37,7 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
 
     private async Task<LoadedModel> LoadAsync(ModelDocument document, string etag, CancellationToken cancellationToken)
     {
+        document = ModelColumns.Widen(document);
         var network = document.BuildNetwork(programs);
         var (weights, buffers) = await ModelWeights.ReadAsync(store, document, network, cancellationToken);
         var predictor = new Predictor(network, weights, buffers);

@@ -96,7 +96,8 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
                 row.EndRow();
             }
         }
-        var typed = columns.Select((column, i) => $"{(column.Type == "BLOB" ? $"from_base64(c{i})" : $"CAST(c{i} AS {column.Type})")} AS {SqlText.Name(column.Name)}");
+        var typed = columns.Select((column, i) =>
+            $"{(column.Type == "BLOB" ? $"from_base64(c{i})" : ModelColumns.Cast($"c{i}", column))} AS {SqlText.Name(column.Name)}");
         session.Execute($"CREATE OR REPLACE VIEW {SampleSource.Table} AS SELECT {string.Join(", ", typed)} FROM {Sent}");
     }
 

@@ -42,7 +42,8 @@ internal sealed class ScoringSession : IDisposable
         _said.Open();
         _most = Math.Clamp(MostBytes / SampleReader.Empty(model.Document.Data).Stride, 1, MostRows);
         // What cannot be cast is missing, as far as the model goes.
-        _inputs = string.Join(", ", model.Document.Columns.Select(c => $"TRY_CAST({SqlText.Name(c.Name)} AS {c.Type}) AS {SqlText.Name(c.Name)}"));
+        _inputs = string.Join(", ", model.Document.Columns.Select(c =>
+            $"{ModelColumns.Cast(SqlText.Name(c.Name), c, "TRY_CAST")} AS {SqlText.Name(c.Name)}"));
         Columns = columns;
     }
 
@@ -67,7 +68,9 @@ internal sealed class ScoringSession : IDisposable
         catch (SqlExecutionException e) when (!e.MayHeal)
         {
             SaidTable.Clear(_session);
-            _session.Execute($"CREATE OR REPLACE TABLE {Numbered} AS SELECT {_inputs}, row_number() OVER () - 1 AS {SqlText.Name(Number)} FROM {Rows}");
+            var needed = string.Join(", ", _model.Document.Columns.Select(c => SqlText.Name(c.Name)));
+            _session.Execute(
+                $"CREATE OR REPLACE TABLE {Numbered} AS SELECT {needed}, row_number() OVER () - 1 AS {SqlText.Name(Number)} FROM {Rows}");
             var count = _session.Read($"SELECT count(*) FROM {Numbered}", reader => reader.Read() ? reader.GetInt64(0) : 0);
             for (var first = 0L; first < count; first += _most)
                 await SayOfSomeAsync(first, Math.Min(first + _most, count), cancellationToken);
@@ -109,7 +112,8 @@ internal sealed class ScoringSession : IDisposable
     private async Task SayOfSomeAsync(long first, long end, CancellationToken cancellationToken)
     {
         var number = SqlText.Name(Number);
-        _session.Execute($"CREATE OR REPLACE VIEW {SampleSource.Table} AS SELECT * EXCLUDE ({number}) FROM {Numbered} WHERE {number} >= {SqlText.Number(first)} AND {number} < {SqlText.Number(end)}");
+        _session.Execute($"CREATE OR REPLACE VIEW {SampleSource.Table} AS SELECT {_inputs} FROM {Numbered} "
+            + $"WHERE {number} >= {SqlText.Number(first)} AND {number} < {SqlText.Number(end)}");
         try
         {
             await SayAsync(cancellationToken);
