@@ -13,9 +13,11 @@ internal static class TrainingExplanation
         var strategy = training.Strategy.Type == StrategySpec.Federated && training.Strategy.ShardBy is { } column
             ? $"federated, one worker per value of {column}"
             : string.Create(CultureInfo.InvariantCulture, $"{training.Strategy.Type}, {training.Workers} workers");
+        var isPartial = training.Data.Features.Any(f => f.Categories is { Count: 0 }) || training.Data.Label.Inferred is not null;
+        var epochs = training.Open.HasFlag(OpenFields.Epochs) ? "an automatic number of" : DataIndex.Name(training.Epochs);
         var summary = string.Create(CultureInfo.InvariantCulture,
-            $"{(training.Data.Features.Any(f => f.Categories is { Count: 0 }) ? "At least " : "")}{network.WeightCount:N0} weights, "
-            + $"trained on {rows:N0} rows for {training.Epochs} epochs; {strategy}.");
+            $"{(isPartial ? "At least " : "")}{network.WeightCount:N0} weights, "
+            + $"trained on {rows:N0} rows for {epochs} epochs; {strategy}.");
         var exchanged = Contribution.ToBytes([new Piece(0, 1, 1, 0, new float[network.WeightCount + network.BufferCount])], training.Exchange, network.WeightCount).Length;
         PlanStage[] stages =
         [
@@ -30,6 +32,8 @@ internal static class TrainingExplanation
 
     private static IEnumerable<string> Notes(TrainingPlan plan)
     {
+        foreach (var warning in plan.Warnings ?? [])
+            yield return warning;
         if (plan.Trials is { } trials)
             yield return $"tries {trials.Count} combinations of {string.Join(", ", trials[0].Values.Keys)}, one at a time; the better half advances";
         if (plan.Parent is { } parent)
@@ -45,8 +49,8 @@ internal static class TrainingExplanation
             var paths = files.Select(f => f.Path).Distinct(StringComparer.Ordinal).Count();
             var (groups, bytes) = (files.Sum(f => f.RowGroups.Count), files.Sum(f => f.Bytes));
             yield return new PlanTable(
-                group.Key ? "validation" : "training", group.Key ? plan.Spec.Data.ValidationDataset! : plan.Spec.Data.Dataset, "partitioned",
-                source.Read.Count, source.Columns.Count, paths, paths, groups, groups, bytes, bytes);
+                group.Key ? "validation" : "training", (group.Key ? plan.Spec.Data.ValidationDataset : null) ?? plan.Spec.Data.Dataset,
+                "partitioned", source.Read.Count, source.Columns.Count, paths, paths, groups, groups, bytes, bytes);
         }
     }
 }

@@ -13,6 +13,9 @@ public sealed record TrainingPlan(TrainingSpec Spec, SampleSource Source, Sample
     /// <summary>The candidates of a search; null where there is none.</summary>
     public IReadOnlyList<Trial>? Trials { get; init; }
 
+    /// <summary>What the user should know about the features; null for nothing.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
+
     /// <summary>Builds the network that is trained.</summary>
     internal Network BuildNetwork(TrainingPrograms programs) => programs.Build(Spec.Model, Spec.Data.InputShape(), Spec.Outputs());
 }

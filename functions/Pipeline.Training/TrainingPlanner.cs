@@ -23,7 +23,8 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         try
         {
             (spec, parent) = await pretrained.ResolveAsync(spec, cancellationToken);
-            programs.Build(spec.Model, spec.Data.InputShape(), spec.Outputs());
+            // Default features are not known yet; any number of them tells whether the layers fit together.
+            programs.Build(spec.Model, spec.Data is { Image: null, Features: [] } ? [1] : spec.Data.InputShape(), spec.Outputs());
         }
         catch (SpecException e)
         {
@@ -33,10 +34,18 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         {
             faults.Add(new SpecFault("/model/program", e is TrainingException { Advice: var advice } ? $"{e.Message} {advice}" : e.Message));
         }
-        (spec, var source, var training) = await OpenAsync(spec, spec.Data.Dataset, "/data/dataset", spec.Strategy.ShardBy, faults, cancellationToken);
+        var warnings = new List<string>();
+        (spec, var source, var training) = await OpenAsync(
+            spec, spec.Data.Dataset, "/data/dataset", spec.Strategy.ShardBy, faults, warnings, cancellationToken);
         var (_, validationSource, validation) = spec.Data.ValidationDataset is { } other
-            ? await OpenAsync(spec, other, "/data/validation/dataset", null, faults, cancellationToken)
+            ? await OpenAsync(spec, other, "/data/validation/dataset", null, faults, warnings: null, cancellationToken)
             : (spec, null, []);
+        if (source is not null && spec.Data.ValidationWhere is not null)
+        {
+            validationSource = await sources.SplitAsync(source, spec.Data, forValidation: true, null, cancellationToken);
+            source = await sources.SplitAsync(source, spec.Data, forValidation: false, spec.Strategy.ShardBy, cancellationToken);
+            validation = training;
+        }
         var width = spec.Data.InputShape().Aggregate(1L, (a, b) => a * b);
         var samples = spec.Strategy.Type == StrategySpec.Federated ? spec.BatchSize : DataIndex.SliceSize(spec, 0);
         if (width * samples > MostInputs)
@@ -47,7 +56,8 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         if (source is not null && spec.Data.Where is null && rows < spec.Slices)
             faults.Add(new SpecFault("/workers", $"Dataset '{spec.Data.Dataset}' has {rows} rows, too few for {spec.Slices} {(spec.Strategy.Type == StrategySpec.Federated ? "workers" : "batch slices")}. Use fewer."));
         return faults.Count == 0
-            ? new TrainingPlan(spec, source!, validationSource, [.. Pack(training, spec.Data, false), .. Pack(validation, spec.Data, true)]) { Parent = parent, Trials = trials }
+            ? new TrainingPlan(spec, source!, validationSource, [.. Pack(training, spec.Data, false), .. Pack(validation, spec.Data, true)])
+            { Parent = parent, Trials = trials, Warnings = warnings.Count > 0 ? warnings : null }
             : throw new SpecException(faults);
     }
 
@@ -60,7 +70,12 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
             var model = trial.Spec.Model;
             if (model.From != first.Model.From)
                 faults.Add(new SpecFault("/search/model", "All trials must start from the same model, or from scratch. Remove 'from'."));
-            var spec = trial.Spec with { Data = first.Data, Model = model.From is null ? model : first.Model with { Freeze = model.Freeze } };
+            var spec = trial.Spec with
+            {
+                Data = first.Data,
+                Model = model.From is null ? model : first.Model with { Freeze = model.Freeze },
+                Open = trial.Spec.Open | OpenFields.IsTrial,
+            };
             try
             {
                 if (faults.Count == 0)
@@ -76,13 +91,16 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
     }
 
     private async Task<(TrainingSpec, SampleSource?, IReadOnlyList<DataFile>)> OpenAsync(
-        TrainingSpec spec, string name, string pointer, string? shardBy, List<SpecFault> faults, CancellationToken cancellationToken)
+        TrainingSpec spec, string name, string pointer, string? shardBy, List<SpecFault> faults, List<string>? warnings,
+        CancellationToken cancellationToken)
     {
         try
         {
             var dataset = await datasets.OpenAsync(name, cancellationToken);
             var table = dataset.Table(SampleSource.Table);
-            spec = spec with { Data = await sources.WithCategoriesAsync(spec.Data, table, cancellationToken) };
+            // The training dataset decides the features; a validation dataset must have the same.
+            if (warnings is not null)
+                spec = spec with { Data = await new FeaturePlanner(sources, table, faults, warnings).PlanAsync(spec, cancellationToken) };
             var source = await sources.BuildAsync(spec.Data, table.Columns, dataset.PartitionColumns, name, shardBy, withLabel: true, cancellationToken);
             var files = Files(dataset, source);
             if (FaultOf(files, spec.Data) is { } fault)

@@ -38,7 +38,7 @@ internal sealed class TrainingProgress(TaskOrchestrationContext context)
         if (at.Last is { } last)
         {
             note.Add(string.Create(CultureInfo.InvariantCulture, $"validation {last.Loss:0.0000}"));
-            note.Add($"{shape.Metric} {Metrics.Show(shape.Metric, last.Metrics[shape.Metric])}");
+            note.Add($"{Metrics.Title(shape.Metric)} {Metrics.Show(shape.Metric, last.Metrics[shape.Metric])}");
         }
         if (at.Pace.Timeouts > 1)
             note.Add($"slow: {at.Workers} workers cannot run at once; use fewer, or add activity slots");

@@ -59,10 +59,13 @@ internal sealed class BatchMaker
         for (var f = 0; f < raw.Length; f++)
         {
             var feature = _data.Features[f];
-            if (_places[f] is { } places)
+            var value = double.IsNaN(raw[f]) ? feature.Fill!.Value : raw[f];
+            if (feature.Embedding > 0)
+                input[at] = _places[f]!.GetValueOrDefault(value, feature.Categories!.Count);
+            else if (_places[f] is { } places)
                 input[at + (places.TryGetValue(raw[f], out var place) ? place : feature.Width - 1)] = 1;
             else if (feature.OneHot is null)
-                input[at] = (float)(_scaling.Means.Count == 0 ? raw[f] : (raw[f] - _scaling.Means[f]) / _scaling.Deviations[f]);
+                input[at] = (float)(_scaling.Means.Count == 0 ? value : (value - _scaling.Means[f]) / _scaling.Deviations[f]);
             else
                 input[at + (int)raw[f]] = 1;
             at += feature.Width;

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Training;
 
 /// <summary>The prepared samples of a job: where they are, and what follows from how many there are.</summary>
@@ -10,11 +12,19 @@ namespace Pipeline.Training;
 public sealed record DataIndex(
     IReadOnlyList<DataShard> Shards, IReadOnlyList<DataShard> Validation, Scaling Scaling, int StepsPerEpoch, int RoundsPerEpoch, int Rounds)
 {
-    /// <summary>The texts of each feature that get an input of their own; null where all features are numbers.</summary>
+    /// <summary>The texts of each feature that get an input of their own, in jobs that earlier versions started; otherwise null.</summary>
     public IReadOnlyList<IReadOnlyList<string>?>? Categories { get; init; }
 
     /// <summary>How much samples of each class count; null where all count alike.</summary>
     public IReadOnlyList<double>? ClassWeights { get; init; }
+
+    /// <summary>The values for what the spec left open; null in jobs that earlier versions started.</summary>
+    [JsonInclude]
+    internal TrainingChoices? Choices { get; init; }
+
+    /// <summary>The fraction of training samples in each class, or the mean of a numeric label; null if unknown.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<double>? Prior { get; init; }
 
     /// <summary>Into how many parts validation data is cut at most.</summary>
     public const int ValidationParts = 8;
@@ -59,38 +69,42 @@ public sealed record DataIndex(
         }
         if (validation.Count == 0)
             throw new TrainingException("There are no validation samples.",
-                "Increase data.validation.fraction, or use a data.validation.dataset that has rows.");
+                spec.Data.ValidationWhere is not null
+                    ? "Fix data.validation.where: no row matches it."
+                    : "Increase data.validation.fraction, or use a data.validation.dataset that has rows.");
+
+        var choices = TrainingChoices.Of(spec, reports);
+        spec = choices.Apply(spec);
+        reports = InferredLabels.WithClassCounts(reports, spec.Data.Label);
 
         if (federated && StrategySpec.Participants(spec.Strategy.Fraction, shards.Count) is var participants && participants > TrainingSpec.MostWorkers)
             throw new TrainingException($"{participants} workers would take part in each round; the limit is {TrainingSpec.MostWorkers}.", "Lower strategy.fraction.");
         if (federated)
-            return new DataIndex(shards, validation, Scaling.Of(spec, reports), 1, 1, spec.Epochs).With(spec, reports);
+            return new DataIndex(shards, validation, Scaling.Of(spec, reports), 1, 1, spec.Epochs).With(spec, choices, reports);
         var steps = shards.Select((s, i) => (s.Count() + SliceSize(spec, i) - 1) / SliceSize(spec, i)).Max();
         if ((long)steps * spec.Epochs > MostSteps)
             throw new TrainingException($"{spec.Epochs:N0} epochs of {steps:N0} steps exceed the limit of {MostSteps:N0} steps per training job.", "Use fewer epochs or a larger batchSize.");
         var perRound = spec.Strategy.Type == StrategySpec.LocalSgd ? spec.Strategy.LocalSteps : spec.Strategy.Accumulate;
         var rounds = (steps + perRound - 1) / perRound;
-        return new DataIndex(shards, validation, Scaling.Of(spec, reports), steps, rounds, rounds * spec.Epochs).With(spec, reports);
+        return new DataIndex(shards, validation, Scaling.Of(spec, reports), steps, rounds, rounds * spec.Epochs)
+            .With(spec, choices, reports);
     }
 
     /// <summary>A spec with what only the data can tell.</summary>
-    internal TrainingSpec Complete(TrainingSpec spec) => spec with
+    internal TrainingSpec Complete(TrainingSpec spec) => Choices is not null ? Choices.Apply(spec) with { ClassWeights = ClassWeights } : spec with
     {
         ClassWeights = ClassWeights,
         Data = Categories is null ? spec.Data : spec.Data with { Features = [.. spec.Data.Features.Zip(Categories, (feature, texts) => feature with { Categories = texts })] },
     };
 
-    private DataIndex With(TrainingSpec spec, IReadOnlyList<DataReport> reports) => this with
+    private DataIndex With(TrainingSpec spec, TrainingChoices choices, IReadOnlyList<DataReport> reports) => this with
     {
-        Categories = spec.Data.Features.Any(f => f.Categories is not null) ? [.. spec.Data.Features.Select((feature, i) => CategoriesOf(feature, i, reports))] : null,
+        Choices = choices,
         ClassWeights = spec.ClassWeights is null ? null : WeightsOf(spec.ClassWeights, reports),
+        Prior = !spec.Classifies() ? [Scaling.Of(reports, spec.Data.Features.Count).Mean]
+            : reports.Any(r => r.Classes is null) ? null
+            : [.. spec.Data.Label.Classes.Select((_, i) => (double)reports.Sum(r => r.Classes![i]) / TrainingCount())],
     };
-
-    // A training that goes on from a model has its categories already.
-    private static IReadOnlyList<string>? CategoriesOf(FeatureSpec feature, int index, IReadOnlyList<DataReport> reports) => feature.Categories is not { Count: 0 }
-        ? feature.Categories
-        : [.. reports.SelectMany(r => r.Texts?[index] ?? new Dictionary<string, long>()).GroupBy(t => t.Key, t => t.Value, StringComparer.Ordinal)
-            .OrderByDescending(t => t.Sum()).ThenBy(t => t.Key, StringComparer.Ordinal).Take(feature.MostCategories).Select(t => t.Key).Order(StringComparer.Ordinal)];
 
     // Such that samples weigh one on average: then neither the learning rate nor the loss is another because of them.
     private static IReadOnlyList<double> WeightsOf(IReadOnlyList<double> given, IReadOnlyList<DataReport> reports)

@@ -17,6 +17,13 @@ public sealed record DataReport(
     /// <summary>How often each text of each feature occurs among the training samples; null where there are only numbers.</summary>
     public IReadOnlyList<IReadOnlyDictionary<string, long>>? Texts { get; init; }
 
-    /// <summary>How many training samples there are of each class; null where nobody weighs them.</summary>
+    /// <summary>How many training samples there are of each class; null unless the spec lists the classes.</summary>
     public IReadOnlyList<long>? Classes { get; init; }
+
+    /// <summary>How many training samples lack each feature; null for none.</summary>
+    public IReadOnlyList<long>? Missing { get; init; }
+
+    /// <summary>If classes are inferred: the number of training samples for each label, 0 for one that only validation samples have.
+    /// Otherwise null, also if the labels cannot be classes.</summary>
+    public IReadOnlyDictionary<string, long>? Labels { get; init; }
 }

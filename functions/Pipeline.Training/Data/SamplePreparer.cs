@@ -44,8 +44,9 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path }, time);
         session.AddTable(source.ReadSchema(), [local.ToFile(source.PartitionColumns, file.Partition)]);
         session.Confine();
-        var row = data.Where is null ? "Row" : "Row (among those matching data.where)";
-        var first = data.Where is null ? file.FirstRow : 0;
+        var row = data.ValidationWhere is not null ? "Row (among those selected for training, or for validation)"
+            : data.Where is null ? "Row" : "Row (among those matching data.where)";
+        var first = (data.Where ?? data.ValidationWhere) is null ? file.FirstRow : 0;
         var reader = new SampleReader(data, withLabel: true) { Names = names };
         var samples = await session.RunAsync(source.Sql, rows => reader.Read(rows, i => $"{row} {first + i} of {DatasetFolders.Container}/{file.Path}", keys), cancellationToken);
         await fetcher.EnsureUnchangedAsync(slice, local, cancellationToken);
@@ -61,7 +62,11 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         private readonly double[] _squares = new double[spec.Data.Features.Count + 1];
         private readonly double[] _origins = new double[spec.Data.Features.Count + 1];
         private readonly Dictionary<double, long>?[] _texts = [.. spec.Data.Features.Select(f => f.Categories is null ? null : new Dictionary<double, long>())];
-        private readonly long[]? _classes = spec.ClassWeights is null ? null : new long[spec.Data.Label.Classes.Count];
+        private readonly long[]? _classes =
+            spec.Data.Label is { Inferred: null, Classes.Count: > 0 and var count } ? new long[count] : null;
+        private readonly long[] _missing = new long[spec.Data.Features.Count + 1];
+        private readonly InferredLabels _labels = new(spec.Data.Label);
+        private readonly ValidationSplit _split = new(spec, task);
         private long _trained;
         private long _validated;
 
@@ -70,9 +75,12 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
 
         public void Add(Samples samples, List<string>? keys, DataFile file, bool forValidation)
         {
+            var heldOut = forValidation ? null : _split.HeldOut(samples, file);
             for (var i = 0; i < samples.Count; i++)
             {
-                if (forValidation || IsHeldOut(file, i))
+                var validates = heldOut?[i] ?? true;
+                _labels.Add(samples.Labels[i], validates);
+                if (validates)
                 {
                     Shard(_validation, DataIndex.Name((int)((_validated++ + task) % DataIndex.ValidationParts))).Add(samples, i);
                     continue;
@@ -94,10 +102,9 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
                 Origins = _origins,
                 Texts = Names.Count == 0 ? null : [.. _texts.Select(counts => (counts ?? []).ToDictionary(c => Names[c.Key], c => c.Value, StringComparer.Ordinal))],
                 Classes = _classes,
+                Missing = _missing.Any(count => count > 0) ? _missing : null,
+                Labels = _labels.Counts(Names),
             };
-
-        private bool IsHeldOut(DataFile file, int row) => spec.Data.ValidationFraction > 0
-            && new SeededRandom(SeededRandom.Mix((ulong)spec.Seed, 0x68656c64, (ulong)task, (ulong)file.RowGroups[0], (ulong)row)).Fraction() < spec.Data.ValidationFraction;
 
         private void Count(Samples samples, int index)
         {
@@ -122,14 +129,19 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
             if (texts.Count > Category.Most)
             {
                 throw new TrainingException($"Feature '{spec.Data.Features[feature].Column}' has more than {Category.Most:N0} distinct "
-                    + "strings, too many to one-hot encode.",
-                    "Remove it, or use only part of it, such as left(column, 3).");
+                    + "strings, too many for categories.",
+                    "Remove it or list it in data.exclude, or use only part of it, such as left(column, 3).");
             }
         }
 
         private void Count(int column, double value)
         {
-            if (_trained == 1)
+            if (double.IsNaN(value))
+            {
+                _missing[column]++;
+                return;
+            }
+            if (_trained - _missing[column] == 1)
                 _origins[column] = value;
             var distance = value - _origins[column];
             _sums[column] += distance;

@@ -51,7 +51,7 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
         for (var column = 0; column < data.Features.Count; column++)
         {
             var value = data.Features[column].Categories is not null ? Text(reader, column) : reader.IsDBNull(column) ? double.NaN : reader.GetDouble(column);
-            if (!float.IsFinite((float)value) || !Fits(data.Features[column], value))
+            if (!IsFilled(data.Features[column], value) && (!float.IsFinite((float)value) || !Fits(data.Features[column], value)))
             {
                 CollectionsMarshal.SetCount(samples.Numbers, before);
                 return false;
@@ -93,9 +93,11 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
     {
         if (feature.Categories is not null)
             return Text(reader, column);
+        var value = reader.IsDBNull(column) ? double.NaN : reader.GetDouble(column);
+        if (IsFilled(feature, value))
+            return double.NaN;
         if (reader.IsDBNull(column))
             throw Wrong(row, where, $"feature '{feature.Column}' is missing (null)");
-        var value = reader.GetDouble(column);
         if (!float.IsFinite((float)value))
             throw Wrong(row, where, $"feature '{feature.Column}' is {value.ToString(CultureInfo.InvariantCulture)}");
         if (!Fits(feature, value))
@@ -113,6 +115,9 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
         return number;
     }
 
+    // Samples keep NaN, as the mean is not known until all have been read.
+    private static bool IsFilled(FeatureSpec feature, double value) => feature.Fill is not null && double.IsNaN(value);
+
     private static bool Fits(FeatureSpec feature, double value) => feature.OneHot is not { } width || (value >= 0 && value < width && value == Math.Floor(value));
 
     private double Label(DbDataReader reader, int column, int row, Func<int, string> where)
@@ -120,6 +125,8 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
         var label = data.Label;
         if (reader.IsDBNull(column))
             throw Wrong(row, where, $"the label '{label.Column}' is missing (null)");
+        if (label is { IsText: true, Inferred: not null })
+            return Text(reader, column);
         if (label.IsText)
         {
             var name = reader.GetString(column);
@@ -132,7 +139,7 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
         var value = reader.GetDouble(column);
         if (!float.IsFinite((float)value))
             throw Wrong(row, where, $"the label '{label.Column}' is {value.ToString(CultureInfo.InvariantCulture)}");
-        if (label.Classes.Count > 0 && (value < 0 || value >= label.Classes.Count || value != Math.Floor(value)))
+        if (label is { Inferred: null, Classes.Count: > 0 } && (value < 0 || value >= label.Classes.Count || value != Math.Floor(value)))
         {
             throw new TrainingException(
                 $"{where(row)}: the label is {value.ToString(CultureInfo.InvariantCulture)}, "

@@ -36,6 +36,9 @@ public sealed class SampleSourceBuilder(QueryPlanner queries)
         }
         if (data.Where is not null && await FaultAsync(data.Where, "BOOLEAN", schema, dataset, cancellationToken) is { } wrongCondition)
             faults.Add(new SpecFault("/data/where", wrongCondition));
+        if (withLabel && data.ValidationWhere is not null
+            && await FaultAsync(data.ValidationWhere, "BOOLEAN", schema, dataset, cancellationToken) is { } wrongSplit)
+            faults.Add(new SpecFault("/data/validation/where", wrongSplit));
         if (faults.Count > 0)
             throw new SpecException(faults);
 
@@ -47,16 +50,24 @@ public sealed class SampleSourceBuilder(QueryPlanner queries)
         return new SampleSource(columns, partitionColumns, NeverNone(rows.Large.Columns, columns), $"SELECT {string.Join(", ", cast)} FROM ({rows.PartialSql}) AS samples({string.Join(", ", names)})");
     }
 
-    /// <summary>Finds the features that are texts, which become categories.</summary>
-    internal async Task<DataSpec> WithCategoriesAsync(DataSpec data, TableSchema schema, CancellationToken cancellationToken)
+    /// <summary>Makes the query for the training rows, or the validation rows, where a condition tells them apart.</summary>
+    internal Task<SampleSource> SplitAsync(
+        SampleSource all, DataSpec data, bool forValidation, string? shardBy, CancellationToken cancellationToken)
     {
-        var features = new List<FeatureSpec>();
-        foreach (var feature in data.Features)
-            features.Add(feature is { OneHot: null, Categories: null } && await TypeAsync(feature.Column, schema, cancellationToken) == "VARCHAR" ? feature with { Categories = [] } : feature);
-        return data with { Features = features };
+        var side = $"{(forValidation ? "" : "NOT ")}coalesce(({data.ValidationWhere}\n), false)";
+        data = data with { Where = data.Where is null ? side : $"({data.Where}\n) AND {side}", ValidationWhere = null };
+        return BuildAsync(data, all.Columns, all.PartitionColumns, data.Dataset, shardBy, withLabel: true, cancellationToken);
     }
 
-    private async Task<string?> TypeAsync(string expression, TableSchema schema, CancellationToken cancellationToken)
+    /// <summary>The columns that a valid expression reads.</summary>
+    internal async Task<IReadOnlyList<string>> ColumnsOfAsync(string expression, TableSchema schema, CancellationToken cancellationToken)
+    {
+        var plan = await PlanAsync($"SELECT {Term(expression, schema)} AS value FROM {SampleSource.Table}", schema, cancellationToken);
+        return plan.Split?.Blocks is [var rows, ..] ? rows.Large.Columns : [];
+    }
+
+    /// <summary>The SQL type of a column or an expression; null if it is not valid.</summary>
+    internal async Task<string?> TypeAsync(string expression, TableSchema schema, CancellationToken cancellationToken)
     {
         if (schema.Columns.FirstOrDefault(c => string.Equals(c.Name, expression, StringComparison.OrdinalIgnoreCase)) is { } column)
             return column.Type;
@@ -106,6 +117,6 @@ public sealed class SampleSourceBuilder(QueryPlanner queries)
 
     private Task<QueryPlan> PlanAsync(string sql, TableSchema schema, CancellationToken cancellationToken) => queries.PlanAsync(sql, [schema], schema.Name, cancellationToken);
 
-    private static bool IsNumeric(string type) => type is "BOOLEAN" or "TINYINT" or "SMALLINT" or "INTEGER" or "BIGINT" or "HUGEINT" or "UTINYINT" or "USMALLINT" or "UINTEGER" or "UBIGINT"
+    internal static bool IsNumeric(string type) => type is "BOOLEAN" or "TINYINT" or "SMALLINT" or "INTEGER" or "BIGINT" or "HUGEINT" or "UTINYINT" or "USMALLINT" or "UINTEGER" or "UBIGINT"
         or "FLOAT" or "DOUBLE" || type.StartsWith("DECIMAL", StringComparison.Ordinal);
 }

@@ -23,6 +23,7 @@ public sealed class SampleStore(IObjectStore store, SamplePreparer preparer)
             }
             samples.AddBytes(bytes, piece.Count);
         }
+        InferredLabels.Renumber(samples, plan.Spec.Data.Label);
         return samples;
     }
 

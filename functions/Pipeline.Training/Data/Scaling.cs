@@ -28,16 +28,19 @@ public sealed record Scaling(IReadOnlyList<double> Means, IReadOnlyList<double> 
     }
 
     // Tasks' means and squares are merged as by Chan, Golub and LeVeque (1983): from distances, never from squares of the values themselves.
-    private static (double Mean, double Deviation) Of(IReadOnlyList<DataReport> reports, int column)
+    internal static (double Mean, double Deviation) Of(IReadOnlyList<DataReport> reports, int column)
     {
         var (count, mean, squares) = (0.0, 0.0, 0.0);
-        foreach (var report in reports.Where(r => r.Count > 0))
+        foreach (var report in reports)
         {
-            var own = report.Sums[column] / report.Count;
+            var present = report.Count - (report.Missing?[column] ?? 0);
+            if (present == 0)
+                continue;
+            var own = report.Sums[column] / present;
             var distance = (report.Origins?[column] ?? 0) + own - mean;
-            var all = count + report.Count;
-            squares += report.Squares[column] - (own * report.Sums[column]) + (distance * distance * count * report.Count / all);
-            mean += distance * report.Count / all;
+            var all = count + present;
+            squares += report.Squares[column] - (own * report.Sums[column]) + (distance * distance * count * present / all);
+            mean += distance * present / all;
             count = all;
         }
         var deviation = count == 0 ? 0 : Math.Sqrt(Math.Max(0, squares / count));

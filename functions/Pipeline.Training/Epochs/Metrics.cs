@@ -16,6 +16,9 @@ internal sealed record Metric(string Name, bool OfClasses, Func<Predictions, dou
 
     /// <summary>With so many classes or fewer, it is always 1.</summary>
     public int TrivialClasses { get; init; } = 1;
+
+    /// <summary>For a metric of the positive one of two classes, the metric to use for more classes; otherwise null.</summary>
+    public string? Multiclass { get; init; }
 }
 
 /// <summary>The metrics, apart from the loss. One more is one more entry of <see cref="All"/>.</summary>
@@ -28,7 +31,13 @@ internal static class Metrics
         new("top-2", true, p => Top(p, 2)) { IsShare = true, TrivialClasses = 2 },
         new("top-3", true, p => Top(p, 3)) { IsShare = true, TrivialClasses = 3 },
         new("top-5", true, p => Top(p, 5)) { IsShare = true, TrivialClasses = 5 },
-        new("f1", true, F1),
+        new("f1", true, p => Macro(p, F1)),
+        new("f1-macro", true, p => Macro(p, F1)),
+        new("precision-macro", true, p => Macro(p, Precision)),
+        new("recall-macro", true, p => Macro(p, Recall)),
+        new("f1-binary", true, p => F1(Counts(p)[1])) { Multiclass = "f1-macro" },
+        new("precision", true, p => Precision(Counts(p)[1])) { Multiclass = "precision-macro" },
+        new("recall", true, p => Recall(Counts(p)[1])) { Multiclass = "recall-macro" },
         new("auc", true, Auc),
         new("mae", false, p => Errors(p).Average(Math.Abs)) { GreaterIsBetter = false },
         new("rmse", false, p => Math.Sqrt(Errors(p).Average(e => e * e))) { GreaterIsBetter = false },
@@ -48,9 +57,20 @@ internal static class Metrics
         ? string.Create(CultureInfo.InvariantCulture, $"{100 * value:0.00} %")
         : string.Create(CultureInfo.InvariantCulture, $"{value:0.####}");
 
+    /// <summary>The name of a metric for people: <c>f1</c> does not say that it is a macro average.</summary>
+    public static string Title(string metric) => metric == "f1" ? "f1 (macro)" : metric;
+
+    /// <summary>Why a metric does not suit this number of classes; null if it does.</summary>
+    public static string? Misfit(string name, int classes) => s_byName[name] switch
+    {
+        { Multiclass: { } other } when classes > 2 => $"'{name}' is for two classes, not {classes}. Use '{other}'.",
+        var metric when metric.TrivialClasses >= Math.Max(classes, 2) => $"'{name}' is always 100 % with only {classes} classes.",
+        _ => null,
+    };
+
     /// <summary>Declares the field of a spec that names metrics.</summary>
     public static SpecField<IReadOnlyList<string>> Declare(SpecTable table) => table.Texts("metrics",
-        $"Metrics besides the loss. Classification: {Names(ofClasses: true)} (accuracy by default). Regression: "
+        $"Metrics besides the loss. Classification: {Names(ofClasses: true)} (accuracy by default; f1 is f1-macro). Regression: "
             + $"{Names(ofClasses: false)} (mae and r2 by default).", maxCount: 20);
 
     /// <summary>Checks the metrics that a spec names, and gives the usual ones where it names none.</summary>
@@ -61,8 +81,8 @@ internal static class Metrics
             if (!s_byName.TryGetValue(name, out var metric) || metric.OfClasses != classifies)
                 reader.Fault("metrics", index, $"'{name}' is not a {(classifies ? "classification" : "regression")} "
                     + $"metric.{NearestName.Hint(name, All.Where(m => m.OfClasses == classifies).Select(m => m.Name))}");
-            else if (metric.TrivialClasses >= Math.Max(classes, 2))
-                reader.Fault("metrics", index, $"'{name}' is always 100 % with only {classes} classes.");
+            else if (classes > 0 && Misfit(name, classes) is { } misfit)
+                reader.Fault("metrics", index, misfit);
         }
         return given.Count > 0 ? given : classifies ? ["accuracy"] : ["mae", "r2"];
     }
@@ -93,21 +113,28 @@ internal static class Metrics
         return (double)right / predictions.Count;
     }
 
-    // The mean over the classes that occur, each counting alike.
-    private static double F1(Predictions predictions)
+    private static ClassCounts[] Counts(Predictions predictions)
     {
-        var confusion = Confusion(predictions);
-        var classes = new List<double>();
-        for (var c = 0; c < predictions.Outputs; c++)
+        var counts = new ClassCounts[predictions.Outputs];
+        for (var i = 0; i < predictions.Count; i++)
         {
-            var (right, named, real) = (confusion[c, c], 0, 0);
-            for (var other = 0; other < predictions.Outputs; other++)
-                (named, real) = (named + confusion[other, c], real + confusion[c, other]);
-            if (named + real > 0)
-                classes.Add(2.0 * right / (named + real));
+            var (actual, predicted) = ((int)predictions.Labels[i], predictions.ClassOf(i));
+            counts[actual].Actual++;
+            counts[predicted].Predicted++;
+            counts[actual].Correct += actual == predicted ? 1 : 0;
         }
-        return classes.Average();
+        return counts;
     }
+
+    // The unweighted mean over the classes that occur or are predicted. As in scikit-learn, 0 / 0 is 0.
+    private static double Macro(Predictions predictions, Func<ClassCounts, double> score) =>
+        Counts(predictions).Where(c => c.Actual + c.Predicted > 0).Average(score);
+
+    private static double F1(ClassCounts c) => 2.0 * c.Correct / Math.Max(c.Actual + c.Predicted, 1);
+
+    private static double Precision(ClassCounts c) => (double)c.Correct / Math.Max(c.Predicted, 1);
+
+    private static double Recall(ClassCounts c) => (double)c.Correct / Math.Max(c.Actual, 1);
 
     // The mean over the classes that occur, each against all others (Hand and Till 2001 give the choices); ties count half.
     private static double Auc(Predictions predictions)
@@ -142,4 +169,6 @@ internal static class Metrics
         var total = predictions.Labels.Sum(l => (l - mean) * (l - mean));
         return total == 0 ? 0 : 1 - (Errors(predictions).Sum(e => e * e) / total);
     }
+
+    private record struct ClassCounts(int Correct, int Predicted, int Actual);
 }

@@ -6,9 +6,9 @@ namespace Pipeline.Training;
 /// <summary>A model's card: what a person should know of it, in Markdown (Mitchell et al. 2019).</summary>
 internal static class ModelCard
 {
-    public static string Write(TrainingJob job, ModelDocument document, ModelLineage lineage, EpochReport chosen, IEnumerable<string> pictures)
+    public static string Write(TrainingJob job, ModelDocument document, ModelLineage lineage, ModelMetrics metrics, IEnumerable<string> pictures)
     {
-        var (spec, text) = (job.Spec, new StringBuilder());
+        var (spec, chosen, text) = (job.Spec, metrics.Final, new StringBuilder());
         text.Append(CultureInfo.InvariantCulture, $"# {document.Name}, version {document.Version}\n\n");
         text.Append(spec.Classifies()
             ? $"Predicts one of {document.Data.Label.Classes.Count} classes of `{document.Data.Label.Column}`"
@@ -18,10 +18,16 @@ internal static class ModelCard
             : $" from {string.Join(", ", document.Data.Features.Select(f => $"`{f.Column}`"))}.\n\n");
 
         text.Append("## Metrics\n\nOn ").Append(CultureInfo.InvariantCulture, $"{lineage.ValidationSamples:N0} held-out samples, after epoch {chosen.Epoch}:\n\n");
-        text.Append(CultureInfo.InvariantCulture, $"| | |\n|---|---|\n| loss ({spec.Loss}) | {chosen.Loss:0.####} |\n");
+        text.Append(CultureInfo.InvariantCulture, $"| | model | baseline ({(spec.Classifies() ? "majority class" : "mean")}) |\n");
+        text.Append(CultureInfo.InvariantCulture, $"|---|---|---|\n| loss ({spec.Loss}) | {chosen.Loss:0.####} | |\n");
         foreach (var (metric, value) in chosen.Metrics)
-            text.Append(CultureInfo.InvariantCulture, $"| {metric} | {Metrics.Show(metric, value)} |\n");
+        {
+            var baseline = metrics.Baseline is { } known ? Metrics.Show(metric, known[metric]) : "";
+            text.Append(CultureInfo.InvariantCulture, $"| {Metrics.Title(metric)} | {Metrics.Show(metric, value)} | {baseline} |\n");
+        }
         text.Append('\n');
+        foreach (var warning in metrics.Warnings ?? [])
+            text.Append("**Warning:** ").Append(warning).Append("\n\n");
         foreach (var picture in pictures)
             text.Append(CultureInfo.InvariantCulture, $"![{Path.GetFileNameWithoutExtension(picture)}]({picture})\n");
 

@@ -37,8 +37,9 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
         var hasOnnx = job.Network.Program is null;
         if (hasOnnx)
             await WriteAsync(ModelFiles.Container, folder + ModelFiles.Onnx, OnnxModel.Write(document, job.Network, weights.Weights, weights.Buffers), cancellationToken);
-        await WriteAsync(ModelFiles.Container, folder + ModelFiles.Metrics, Json(new ModelMetrics(chosen, reports, ConfusionOf(job, predictions))), cancellationToken);
-        await WriteAsync(ModelFiles.Container, folder + ModelFiles.Card, System.Text.Encoding.UTF8.GetBytes(ModelCard.Write(job, document, lineage, chosen, images.Select(i => i.Name))), cancellationToken);
+        var metrics = ModelReview.Add(new ModelMetrics(chosen, reports, ConfusionOf(job, predictions)), job, predictions);
+        await WriteAsync(ModelFiles.Container, folder + ModelFiles.Metrics, Json(metrics), cancellationToken);
+        await WriteAsync(ModelFiles.Container, folder + ModelFiles.Card, System.Text.Encoding.UTF8.GetBytes(ModelCard.Write(job, document, lineage, metrics, images.Select(i => i.Name))), cancellationToken);
         var artifacts = new List<string>();
         foreach (var (name, png) in images)
         {
@@ -81,7 +82,8 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
     private async Task<ModelLineage> LineageAsync(TrainingJob job, EpochReport chosen, CancellationToken cancellationToken)
     {
         var spec = await specs.ReadAsync(job.Run.JobId, cancellationToken);
-        var files = job.Plan.Tasks.SelectMany(t => t.Files).GroupBy(f => (f.Path, f.ETag))
+        var files = job.Plan.Tasks.Where(t => !t.ForValidation || job.Spec.Data.ValidationWhere is null)
+            .SelectMany(t => t.Files).GroupBy(f => (f.Path, f.ETag))
             .Select(g => new ModelSourceFile($"{DatasetFolders.Container}/{g.Key.Path}", g.Key.ETag, g.Sum(f => f.Rows)));
         var torch = typeof(TorchSharp.torch).Assembly.GetName();
         return new ModelLineage(

@@ -1,3 +1,4 @@
+using System.Numerics.Tensors;
 using Pipeline.Storage;
 
 namespace Pipeline.Training;
@@ -20,11 +21,10 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
             head--;
         if (spec.Model.Freeze > Math.Max(head, 0))
             throw new SpecException("/model/freeze", $"Model '{from}' has {document.Model.Layers.Count} layers, and the last one with weights is layer {head}: at most {head} can be frozen.");
-        var categories = document.Data.Features.Where(f => f.Categories is not null).DistinctBy(f => f.Column).ToDictionary(f => f.Column, f => f.Categories, StringComparer.Ordinal);
         spec = spec with
         {
             Model = document.Model with { From = from, Freeze = spec.Model.Freeze, Layers = [.. document.Model.Layers.Select((layer, i) => i == head ? layer with { Units = null } : layer)] },
-            Data = spec.Data with { Features = [.. spec.Data.Features.Select(f => f with { Categories = categories.GetValueOrDefault(f.Column) ?? f.Categories })] },
+            Data = spec.Data with { Features = Features(spec.Data, document, from) },
         };
         var (own, theirs) = (programs.Build(spec.Model, spec.Data.InputShape(), spec.Outputs()), document.BuildNetwork(programs));
         var last = document.Model.Program is null ? DataIndex.Name(head) : OwnerOf(own.Weights[^1]);
@@ -33,8 +33,36 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
             throw new SpecException("/model/from", $"Model '{from}' was trained on {Show(document.Data.InputShape())}, but this data has {Show(spec.Data.InputShape())}: "
                 + $"its tensor '{slot.Name}' would be {string.Join(" × ", slot.Shape)} instead of {string.Join(" × ", other.Shape)}. Use the same features, or images of the same size.");
         }
-        var keepsHead = spec.Classifies() == document.Classifies() && own.Weights.Zip(theirs.Weights).All(pair => pair.First.Shape.SequenceEqual(pair.Second.Shape));
-        return (spec, new ParentModel(document.Name, document.Version, document.Scaling, keepsHead));
+        var parent = new ParentModel(document.Name, document.Version, document.Scaling, KeepsHead: true)
+        {
+            Classes = document.Data.Label.Classes,
+            Outputs = document.Outputs,
+        };
+        return (spec, spec.Data.Label.Inferred is null ? parent.For(spec) : parent);
+    }
+
+    // The model's features, in its order: the spec may list them in any order, or not at all.
+    private static List<FeatureSpec> Features(DataSpec data, ModelDocument document, string from)
+    {
+        var (own, theirs) = (data.Features.Select(Name).ToList(), document.Data.Features.Select(Name).ToList());
+        if ((data.Image is null) != (document.Data.Image is null))
+            throw new SpecException("/model/from", $"Model '{from}' was trained on {(data.Image is null ? "images" : "features")}. Use the same.");
+        if (data.Exclude is not null)
+            throw new SpecException("/data/exclude", $"The features are those of model '{from}'. Remove 'exclude'.");
+        List<SpecFault> faults =
+        [
+            .. own.Count == 0 ? [] : theirs.Except(own, StringComparer.OrdinalIgnoreCase).Select(name => new SpecFault("/data/features",
+                $"Model '{from}' also needs the feature {name}. Add it, or remove 'features' to use the model's.")),
+            .. own.Index().Where(f => !theirs.Contains(f.Item, StringComparer.OrdinalIgnoreCase)).Select(f => new SpecFault(
+                $"/data/features/{f.Index}", $"Model '{from}' has no feature {f.Item}. Features are matched by name.")),
+        ];
+        // Models of earlier versions have no value for missing numbers.
+        return faults.Count > 0 ? throw new SpecException(faults) : [.. document.Data.Features.Select((f, i) =>
+            f is { OneHot: null, Categories: null, Fill: null } && i < document.Scaling.Means.Count
+                ? f with { Fill = document.Scaling.Means[i] }
+                : f)];
+
+        static string Name(FeatureSpec feature) => $"'{feature.Column}'{(feature.OneHot is { } size ? $" (oneHot {size})" : "")}";
     }
 
     /// <summary>The state that a training starts with.</summary>
@@ -50,22 +78,38 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
         try
         {
             var tensors = SafeTensors.Read(bytes);
-            // Without its head: that of another task has the right shape at best.
-            var head = parent.KeepsHead ? null : OwnerOf(job.Network.Weights[^1]);
+            var head = OwnerOf(job.Network.Weights[^1]);
+            var rows = parent.Classes is null ? null : parent.Match(job.Spec);
             Take(job.Network.Weights, first.Weights);
             Take(job.Network.Buffers, first.Buffers);
             return first;
 
             void Take(IReadOnlyList<TensorSlot> slots, float[] values)
             {
-                foreach (var slot in slots.Where(slot => OwnerOf(slot) != head))
-                    tensors[slot.Name].Values.CopyTo(values, slot.Offset);
+                foreach (var slot in slots)
+                {
+                    var stored = tensors[slot.Name].Values;
+                    if (OwnerOf(slot) != head || (parent.Classes is null && parent.KeepsHead))
+                        stored.CopyTo(values, slot.Offset);
+                    else if (rows is not null && slot.Shape is [var count, ..] && count == rows.Length)
+                        TakeRows(stored, values.AsSpan(slot.Offset, slot.Length), rows);
+                    else if (rows is not null && stored.Length == slot.Length)
+                        stored.CopyTo(values, slot.Offset);
+                }
             }
         }
         catch (Exception e) when (e is InvalidDataException or KeyNotFoundException or ArgumentException)
         {
             throw new TrainingException($"{ModelFiles.Container}/{path} is corrupt: {e.Message}", "Set model.from to another model.");
         }
+    }
+
+    // The last layer has a row for each output. Those of new classes keep their initial values.
+    private static void TakeRows(float[] stored, Span<float> target, (int Output, float Factor)[] rows)
+    {
+        var width = target.Length / rows.Length;
+        foreach (var (row, (output, factor)) in rows.Index().Where(r => r.Item.Output >= 0))
+            TensorPrimitives.Multiply(stored.AsSpan(output * width, width), factor, target.Slice(row * width, width));
     }
 
     private async Task<ModelDocument> OpenAsync(string from, CancellationToken cancellationToken)

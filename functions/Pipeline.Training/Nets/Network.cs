@@ -19,6 +19,9 @@ internal sealed class Network
     /// <summary>What of it is somebody's own; null for nothing.</summary>
     public TrainingProgram? Program { get; init; }
 
+    /// <summary>Replaces category numbers with their vectors, in front of the first layer; null for none.</summary>
+    public Layer? Embedding { get; init; }
+
     /// <summary>Makes the first weights of a seed; null where they follow from <see cref="Weights"/>.</summary>
     public Func<long, float[]>? Start { get; init; }
 
@@ -47,13 +50,15 @@ internal sealed class Network
     public Tensor Forward(Tensor input, Pass pass)
     {
         var asTheyAre = pass with { Training = false };
+        input = Embedding?.Forward(input, pass) ?? input;
         foreach (var (index, layer) in _layers.Index())
             input = layer.Forward(input, index < Frozen.Layers ? asTheyAre : pass);
         return input;
     }
 
     /// <summary>Writes the same, as it is at use, and names what comes out.</summary>
-    public string Write(OnnxGraph graph, string input) => _layers.Aggregate(input, (x, layer) => layer.Write(graph, x));
+    public string Write(OnnxGraph graph, string input) =>
+        _layers.Aggregate(Embedding?.Write(graph, input) ?? input, (x, layer) => layer.Write(graph, x));
 
     /// <summary>The first weights: uniform within ±1/√fan-in (as PyTorch has them, LeCun 1998), each tensor from a generator of its own.</summary>
     public float[] FirstWeights(long seed)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using static TorchSharp.torch.nn.functional;
 
 namespace Pipeline.Training;
@@ -29,14 +28,31 @@ internal sealed class NetworkBuilder
     public static Network Build(ModelSpec model, IReadOnlyList<int> input, int outputs, TrainingProgram? program = null)
     {
         var builder = new NetworkBuilder(outputs);
-        var (layers, shape) = builder.Sequence(model.Layers, input, "/model/layers", "");
+        var (embedding, embedded) = builder.Embed(model.Embeddings, input);
+        var (layers, shape) = builder.Sequence(model.Layers, embedded, "/model/layers", "");
         if (shape.Count != 1 || shape[0] != outputs)
         {
             var last = model.Layers.Count - 1;
             throw new SpecException($"/model/layers/{last}", $"Layer {last} ({model.Layers[last].Type}) ends the network with {Show(shape)}, but the loss needs {outputs} "
                 + $"{(outputs == 1 ? "output" : "outputs")}. End with a linear layer; without 'units', it is sized automatically.");
         }
-        return new Network(layers, builder._weights, builder._buffers, builder._description, builder.Frozen(model.Freeze)) { Program = program };
+        return new Network(layers, builder._weights, builder._buffers, builder._description, builder.Frozen(model.Freeze))
+        {
+            Program = program,
+            Embedding = embedding,
+        };
+    }
+
+    private (Layer? Layer, IReadOnlyList<int> Shape) Embed(IReadOnlyList<EmbeddingSpec>? specs, IReadOnlyList<int> input)
+    {
+        if (specs is null)
+            return (null, input);
+        // Vectors start within ±0.1, so that a category that is seldom seen adds little noise.
+        List<(EmbeddingSpec, int)> tables =
+            [.. specs.Select((e, i) => (e, Weight($"{EmbeddingLayer.Owner}.{i}.weight", [e.Count, e.Size], fanIn: 100, "/data/features")))];
+        IReadOnlyList<int> shape = [input[0] + specs.Sum(e => e.Size - 1)];
+        _description.Add($"{EmbeddingLayer.Owner}: {Show(input)} → {Show(shape)}, {_weights.Sum(w => w.Length):N0} weights");
+        return (new EmbeddingLayer(input[0], tables), shape);
     }
 
     // Tensors are in the order of the layers, and named by their numbers.
@@ -44,7 +60,7 @@ internal sealed class NetworkBuilder
     {
         return new FrozenLayers(layers, _weights.TakeWhile(IsFrozen).Count(), _weights.TakeWhile(IsFrozen).Sum(s => s.Length), _buffers.TakeWhile(IsFrozen).Sum(s => s.Length));
 
-        bool IsFrozen(TensorSlot slot) => int.Parse(slot.Name.AsSpan(0, slot.Name.IndexOf('.', StringComparison.Ordinal)), CultureInfo.InvariantCulture) < layers;
+        bool IsFrozen(TensorSlot slot) => slot.Layer() < layers;
     }
 
     private (List<Layer> Layers, IReadOnlyList<int> Shape) Sequence(IReadOnlyList<LayerSpec> specs, IReadOnlyList<int> shape, string pointer, string prefix)

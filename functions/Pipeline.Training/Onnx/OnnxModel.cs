@@ -46,8 +46,10 @@ internal static class OnnxModel
         if (label.IsText)
             graph.Output("label", graph.Add("Gather", [graph.Texts(label.Classes), best]), DataType.String);
         else
-            graph.Output("label", best, DataType.Int64);
+            graph.Output("label", graph.Add("Gather", [graph.Numbers([.. label.Classes.Select(Number)]), best]), DataType.Int64);
         graph.Output("probabilities", graph.Add("Softmax", [scores], ("axis", 1)), DataType.Float, label.Classes.Count);
+
+        static long Number(string name) => long.Parse(name, CultureInfo.InvariantCulture);
     }
 
     // Bytes as images are read: row by row, the channels of a pixel side by side.
@@ -68,9 +70,14 @@ internal static class OnnxModel
             var value = graph.Add("Unsqueeze", [inputs[InputOf(feature)], graph.Numbers([1L])]);
             if (feature.Categories is { } categories)
             {
-                parts.AddRange(Categories(graph, value, categories));
+                var encoded = Categories(graph, value, categories);
+                if (feature.Embedding > 0)
+                    encoded = [graph.Cast(graph.Add("ArgMax", [graph.Add("Concat", [.. encoded], ("axis", 1))], ("axis", 1)), DataType.Float)];
+                parts.AddRange(encoded);
                 continue;
             }
+            if (feature.Fill is { } fill)
+                value = graph.Add("Where", [graph.Add("IsNaN", [value]), graph.Number(fill), value]);
             if (feature.OneHot is { } width)
                 value = graph.Add("Equal", [value, graph.Numbers([.. Enumerable.Range(0, width).Select(i => (double)i)])]);
             else if (scaling.Means.Count > 0)

@@ -23,14 +23,15 @@ public sealed class TrainingWorkspace(JobPlans plans, TrainingPrograms programs,
             reports.Add(await ReadAsync<DataReport>(run.DataReport(i), cancellationToken));
         var index = DataIndex.Of(plan.Spec, reports);
         if (plan.Parent is { } parent)
-            index = index with { Scaling = parent.Scale(index.Scaling) };
+            index = index with { Scaling = parent.For(index.Complete(plan.Spec)).Scale(index.Scaling) };
         try
         {
             (plan with { Spec = index.Complete(plan.Spec) }).BuildNetwork(programs);
         }
         catch (SpecException e)
         {
-            throw new TrainingException(e.Faults[0].Detail, "Use fewer 'categories' for string features, or fewer units in the network.");
+            throw new TrainingException(e.Faults[0].Detail,
+                "Use fewer 'categories' for string features, or fewer units in the network; leave 'units' out of the last layer.");
         }
         await store.WriteAsync(JobFiles.Container, run.Index, Json(index), WriteCondition.None, cancellationToken);
         return index;

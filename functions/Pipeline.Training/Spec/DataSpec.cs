@@ -21,6 +21,17 @@ public sealed record DataSpec(
     double ValidationFraction,
     bool Standardize)
 {
+    /// <summary>Columns that are not used when the features default to all columns; null for none.</summary>
+    public IReadOnlyList<string>? Exclude { get; init; }
+
+    /// <summary>A SQL condition that selects the validation rows; null for none.</summary>
+    public string? ValidationWhere { get; init; }
+
+    /// <summary>Whether the same fraction of each class is held out. False in jobs that earlier versions started.</summary>
+    public bool Stratify { get; init; }
+
+    internal const int MaxFeatures = 1_000;
+
     /// <summary>The shape of one input of the network: how many numbers, or channels, height and width.</summary>
     public IReadOnlyList<int> InputShape() => Image is null ? [Features.Sum(f => f.Width)] : [Image.Channels, Image.Height, Image.Width];
 
@@ -29,7 +40,9 @@ public sealed record DataSpec(
         public static readonly SpecTable Table = new();
         public static readonly SpecField<string?> Dataset = Table.Text("dataset", "The training dataset.", required: true);
         public static readonly SpecField<IReadOnlyList<SpecReader>> Features = Table.Sections("features", FeatureSpec.Fields.Table,
-            "The numeric inputs, instead of images.", maxCount: 1_000, shorthand: "column");
+            "The inputs, instead of images; by default all columns but the label.", maxCount: MaxFeatures, shorthand: "column");
+        public static readonly SpecField<IReadOnlyList<string>> Exclude = Table.Texts("exclude",
+            "Columns to leave out of the default features, such as IDs.", maxCount: 10_000);
         public static readonly SpecField<SpecReader?> Image = Table.Section("image", ImageSpec.Fields.Table, "The images, one per row, instead of features.");
         public static readonly SpecField<SpecReader?> Label = Table.Section("label", LabelSpec.Fields.Table, "What the model predicts.", required: true, shorthand: "column");
         public static readonly SpecField<string?> Where = Table.Text("where", "A SQL condition on rows; all rows by default.", maxLength: 10_000);
@@ -37,8 +50,10 @@ public sealed record DataSpec(
         public static readonly SpecField<string?> ValidationDataset = ValidationTable.Text("dataset", "Another dataset.");
         public static readonly SpecField<double?> ValidationFraction = ValidationTable.Number("fraction", 0.001, 0.9,
             "The fraction of rows to hold out.");
+        public static readonly SpecField<string?> ValidationWhere = ValidationTable.Text("where",
+            "A SQL condition: matching rows are held out, such as the latest ones of a time series.", maxLength: 10_000);
         public static readonly SpecField<SpecReader?> Validation = Table.Section("validation", ValidationTable,
-            "Validation data: another dataset, or a fraction of the rows; 0.1 by default.", shorthand: "fraction");
+            "Validation data: another dataset, a condition, or a fraction of the rows; 0.1 by default.", shorthand: "fraction");
         public static readonly SpecField<bool> Standardize = Table.Flag("standardize", true,
             "Whether to scale numeric inputs, and a numeric label, to mean 0 and standard deviation 1.");
     }
@@ -49,28 +64,34 @@ public sealed record DataSpec(
         Check(dataset, "/data/dataset", faults);
         var features = reader.Read(Fields.Features).Select(FeatureSpec.Read).OfType<FeatureSpec>().ToList();
         var image = reader.Read(Fields.Image) is { } imageReader ? ImageSpec.Read(imageReader) : null;
-        if (reader.Has("image") == reader.Has("features"))
+        if (reader.Has("image") && reader.Has("features"))
             reader.Fault(null, "Set exactly one of 'features' (numeric columns) and 'image' (an image column).");
         else if (reader.Has("features") && features.Count == 0)
             reader.Fault("features", "Must have at least one feature.");
+        var exclude = reader.Read(Fields.Exclude);
+        if (exclude.Count > 0 && (reader.Has("image") || reader.Has("features")))
+            reader.Fault("exclude", "'exclude' only applies to the default features. Remove it, or remove 'features' and 'image'.");
         var label = reader.Read(Fields.Label) is { } labelReader ? LabelSpec.Read(labelReader) : null;
         var where = reader.Read(Fields.Where);
-        string? other = null;
+        string? other = null, heldOut = null;
         double? fraction = null;
         if (reader.Read(Fields.Validation) is { } validation)
         {
             other = validation.Read(Fields.ValidationDataset);
             Check(other, "/data/validation/dataset", faults);
             fraction = validation.Read(Fields.ValidationFraction);
-            if (validation.Has("dataset") == validation.Has("fraction"))
-                validation.Fault(null, "Set exactly one of 'dataset' (another dataset) and 'fraction' (a fraction of this one).");
+            heldOut = validation.Read(Fields.ValidationWhere);
+            if (Fields.ValidationTable.Fields.Count(field => validation.Has(field.Name)) != 1)
+                validation.Fault(null, "Set exactly one of 'dataset' (another dataset), 'where' (a condition) and 'fraction'.");
             validation.End();
         }
         var standardize = reader.Read(Fields.Standardize);
         reader.End();
         return dataset is null || label is null
             ? null
-            : new DataSpec(dataset, features, image, label, where, other, other is null ? fraction ?? 0.1 : 0, standardize && image is null);
+            : new DataSpec(dataset, features, image, label, where, other, (other ?? heldOut) is null ? fraction ?? 0.1 : 0,
+                standardize && image is null)
+            { Exclude = exclude.Count > 0 ? exclude : null, ValidationWhere = heldOut, Stratify = true };
     }
 
     internal static void Check(string? dataset, string pointer, List<SpecFault> faults)

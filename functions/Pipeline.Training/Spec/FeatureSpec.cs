@@ -16,7 +16,13 @@ public sealed record FeatureSpec(string Column, int? OneHot)
     public int MostCategories { get; init; } = UsualCategories;
 
     /// <summary>The number of network inputs that the feature occupies.</summary>
-    public int Width => OneHot ?? (Categories?.Count + 1) ?? 1;
+    public int Width => Embedding > 0 ? 1 : OneHot ?? (Categories?.Count + 1) ?? 1;
+
+    /// <summary>The size of the vector that is learnt for each category; 0 until the data has decided; null for one-hot encoding.</summary>
+    public int? Embedding { get; init; }
+
+    /// <summary>What replaces a missing number: the mean of the training samples. Null if missing values are refused.</summary>
+    public double? Fill { get; init; }
 
     internal static class Fields
     {
@@ -26,6 +32,8 @@ public sealed record FeatureSpec(string Column, int? OneHot)
             "One-hot encoding: number of inputs. Values must be integers from 0 to this number minus 1.");
         public static readonly SpecField<int?> Categories = Table.Integer("categories", 1, 10_000,
             $"One-hot encoding of strings or numbers: how many of the most frequent values get their own input; the rest share one. Default for strings: {UsualCategories}.");
+        public static readonly SpecField<int?> Embedding = Table.Integer("embedding", 1, 1_000,
+            "Learns a vector of this size for each category, instead of one-hot encoding. Default for strings with many values.");
     }
 
     internal static FeatureSpec? Read(SpecReader reader)
@@ -33,7 +41,15 @@ public sealed record FeatureSpec(string Column, int? OneHot)
         var (column, oneHot, categories) = (reader.Read(Fields.Column), reader.Read(Fields.OneHot), reader.Read(Fields.Categories));
         if (oneHot is not null && categories is not null)
             reader.Fault("oneHot", "Values are either integers ('oneHot') or strings ('categories'). Remove one.");
+        var embedding = reader.Read(Fields.Embedding);
+        if (oneHot is not null && embedding is not null)
+            reader.Fault("embedding", "Set either 'oneHot' or 'embedding', not both.");
         reader.End();
-        return column is null ? null : new FeatureSpec(column, oneHot) { Categories = categories is null ? null : [], MostCategories = categories ?? UsualCategories };
+        return column is null ? null : new FeatureSpec(column, oneHot)
+        {
+            Categories = (categories ?? embedding) is null ? null : [],
+            MostCategories = categories ?? UsualCategories,
+            Embedding = embedding,
+        };
     }
 }

@@ -7,6 +7,14 @@ namespace Pipeline.Training;
 /// <param name="IsText">Whether the labels are class names.</param>
 public sealed record LabelSpec(string Column, IReadOnlyList<string> Classes, bool IsText)
 {
+    /// <summary>What the data decides: <c>classes</c> for the list of classes, <c>task</c> also for whether it is a classification or a
+    /// regression. Null if the spec says both.</summary>
+    public string? Inferred { get; init; }
+
+    internal const string InferClasses = "classes";
+    internal const string InferTask = "task";
+    internal const int MaxClasses = 10_000;
+
     internal static class Fields
     {
         public static readonly SpecTable Table = new();

@@ -18,6 +18,9 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
     /// <summary>The program's parameters, as given in the spec.</summary>
     public JsonElement? Parameters { get; init; }
 
+    /// <summary>The embeddings in front of the first layer; null for none.</summary>
+    public IReadOnlyList<EmbeddingSpec>? Embeddings { get; init; }
+
     private static readonly LayerSpec Relu = new("relu");
     private static readonly LayerSpec Flatten = new("flatten");
 

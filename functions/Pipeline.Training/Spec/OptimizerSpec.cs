@@ -42,14 +42,11 @@ public sealed record OptimizerSpec(
         return optimizer;
     }
 
-    private static SpecField<double> LearningRateIn(SpecTable table, double otherwise) =>
-        table.Number("learningRate", 1e-9, 1_000, otherwise, "The base learning rate.");
-
     private static SpecField<double> WeightDecayIn(SpecTable table, double otherwise) => table.Number("weightDecay", 0, 10, otherwise, "Weight decay.");
 
     internal sealed class SgdFields(SpecTable table)
     {
-        private readonly SpecField<double> _learningRate = LearningRateIn(table, 0.01);
+        private readonly SpecField<double> _learningRate = table.Number("learningRate", 1e-9, 1_000, 0.01, "The base learning rate.");
         private readonly SpecField<double> _weightDecay = WeightDecayIn(table, 0);
         private readonly SpecField<double> _momentum = table.Number("momentum", 0, 0.9999, 0.9, "Momentum.");
         private readonly SpecField<bool> _nesterov = table.Flag("nesterov", false, "Whether to use Nesterov momentum.");
@@ -65,13 +62,15 @@ public sealed record OptimizerSpec(
 
     internal sealed class AdamFields(SpecTable table, double weightDecay)
     {
-        private readonly SpecField<double> _learningRate = LearningRateIn(table, 0.001);
+        private readonly SpecField<double?> _learningRate = table.Number("learningRate", 1e-9, 1_000,
+            "The base learning rate; by default chosen from the network and the number of steps.");
         private readonly SpecField<double> _weightDecay = WeightDecayIn(table, weightDecay);
         private readonly SpecField<double> _beta1 = table.Number("beta1", 0, 0.999999, 0.9, "Decay rate of the mean gradient.");
         private readonly SpecField<double> _beta2 = table.Number("beta2", 0, 0.999999, 0.999, "Decay rate of the mean squared gradient.");
         private readonly SpecField<double> _epsilon = table.Number("epsilon", 1e-16, 1, 1e-8, "Added to avoid division by zero.");
 
-        public OptimizerSpec Read(SpecReader reader, string type) => new(type, reader.Read(_learningRate), WeightDecay: reader.Read(_weightDecay),
+        public OptimizerSpec Read(SpecReader reader, string type) => new(
+            type, reader.Read(_learningRate) ?? 0.001, WeightDecay: reader.Read(_weightDecay),
             Beta1: reader.Read(_beta1), Beta2: reader.Read(_beta2), Epsilon: reader.Read(_epsilon));
     }
 }

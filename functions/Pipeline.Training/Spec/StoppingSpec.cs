@@ -19,7 +19,8 @@ public sealed record StoppingSpec(string Metric, int Patience, double MinimumCha
     {
         var stopping = new StoppingSpec(reader.Read(Fields.Metric), reader.Read(Fields.Patience) ?? 1, reader.Read(Fields.MinimumChange));
         if (stopping.Metric != "loss" && !metrics.Contains(stopping.Metric))
-            reader.Fault("metric", $"'{stopping.Metric}' is not computed. Use one of: loss, {string.Join(", ", metrics)}; or add it to 'metrics'.");
+            reader.Fault("metric", $"'{stopping.Metric}' is not computed. Use one of: {string.Join(", ", metrics.Prepend("loss"))}; "
+                + "or add it to 'metrics'.");
         reader.End();
         return stopping;
     }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 
 namespace Pipeline.Training;
@@ -49,6 +50,10 @@ public sealed record TrainingSpec(
     /// known, they are such that samples count as one on average.</summary>
     public IReadOnlyList<double>? ClassWeights { get; init; }
 
+    /// <summary>The fields that are chosen once the data has been read; until then they hold placeholders.</summary>
+    [JsonInclude]
+    internal OpenFields Open { get; init; }
+
     /// <summary>The candidates of a search; null where there is none.</summary>
     public IReadOnlyList<Trial>? Trials { get; init; }
 
@@ -59,7 +64,9 @@ public sealed record TrainingSpec(
     public static IReadOnlyList<string> Losses { get; } = ["cross-entropy", "mse", "bce", "huber"];
 
     /// <summary>How many numbers the network gives for a row.</summary>
-    public int Outputs() => Loss == "cross-entropy" ? Data.Label.Classes.Count : 1;
+    public int Outputs() => Loss != "cross-entropy" ? 1
+        : Data.Label is { Inferred: not null, Classes.Count: 0 } ? Model.Layers.LastOrDefault(l => l.Type == "linear")?.Units ?? 2
+        : Data.Label.Classes.Count;
 
     /// <summary>Whether it tells classes apart, and does not estimate a quantity.</summary>
     public bool Classifies() => Loss is "cross-entropy" or "bce";
@@ -68,9 +75,10 @@ public sealed record TrainingSpec(
     {
         public static readonly SpecTable Table = JobSpec.Fields("training", "A training job: trains a network on a dataset, with several workers.");
         public static readonly SpecField<SpecReader?> Data = Table.Section("data", DataSpec.Fields.Table, "The training data.", required: true);
-        public static readonly SpecField<SpecReader?> Model = Table.Section("model", ModelSpec.Fields.Table, "The network.", required: true, shorthand: "preset");
+        public static readonly SpecField<SpecReader?> Model = Table.Section("model", ModelSpec.Fields.Table,
+            "The network; by default mlp, or lenet for images.", shorthand: "preset");
         public static readonly SpecField<string?> Loss = Table.Choice("loss", Losses,
-            "The loss function: cross-entropy for several classes, bce for two, mse or huber for regression.", required: true);
+            "The loss function: cross-entropy for several classes, bce for two, mse or huber for regression. By default it follows from the label.");
         public static readonly SpecField<IReadOnlyList<double>?> ClassWeights = Table.Numbers("classWeights", 0, 1e6, "balanced",
             "Class weights in the loss: one number per class, or 'balanced' to give rare classes as much weight as frequent ones.", maxCount: 10_000);
         public static readonly SpecField<SpecReader?> Optimizer = Table.Section("optimizer", OptimizerSpec.Fields.Table, "The optimiser; adam by default.", shorthand: "type");
@@ -78,8 +86,10 @@ public sealed record TrainingSpec(
         public static readonly SpecField<double?> ClipNorm = Table.Number("clipNorm", 1e-6, 1e6, "Gradient clipping: the maximum norm.");
         public static readonly SpecField<SpecReader?> Strategy = Table.Section("strategy", StrategySpec.Fields.Table,
             "The distribution strategy; synchronous by default.", shorthand: "type");
-        public static readonly SpecField<int> BatchSize = Table.Integer("batchSize", 1, 1_000_000, 64, "Global batch size; per worker if federated.");
-        public static readonly SpecField<int> Epochs = Table.Integer("epochs", 1, 100_000, 10, "Passes over the data; rounds, if federated.");
+        public static readonly SpecField<int?> BatchSize = Table.Integer("batchSize", 1, 1_000_000,
+            "Global batch size; per worker if federated. By default chosen from the number of samples.");
+        public static readonly SpecField<int?> Epochs = Table.Integer("epochs", 1, 100_000,
+            "Passes over the data; rounds, if federated. By default chosen from the number of samples, with early stopping.");
         public static readonly SpecField<int> Workers = Table.Integer("workers", 1, MostWorkers, 2, "Number of workers.");
         public static readonly SpecField<long> Seed = Table.Integer("seed", 0, long.MaxValue, 1, "Random seed.");
         public static readonly SpecField<IReadOnlyList<string>> Metrics = Training.Metrics.Declare(Table);
@@ -111,18 +121,28 @@ public sealed record TrainingSpec(
         var faults = new List<SpecFault>();
         var reader = spec.Read(faults, hasOwnSchedule: true);
         var data = reader.Read(Fields.Data) is { } dataReader ? DataSpec.Read(dataReader, faults) : null;
-        var model = reader.Read(Fields.Model) is { } modelReader ? ModelSpec.Read(modelReader) : null;
-        var loss = reader.Read(Fields.Loss);
+        var model = reader.Read(Fields.Model) is { } modelReader
+            ? ModelSpec.Read(modelReader)
+            : new ModelSpec(ModelSpec.Preset(data?.Image is null ? "mlp" : "lenet"));
+        if (model.Program is not null && data is not null && data.Features.Any(f => f.Embedding is not null))
+            faults.Add(new SpecFault("/data/features", "A program cannot be combined with 'embedding'. Use 'categories'."));
+        var named = reader.Read(Fields.Metrics);
+        var loss = reader.Read(Fields.Loss) ?? ImpliedLoss(reader, data?.Label, named);
+        if (loss is null or "cross-entropy" && data is { Label.Classes.Count: 0 })
+            data = data with { Label = data.Label with { Inferred = loss is null ? LabelSpec.InferTask : LabelSpec.InferClasses } };
         CheckLabel(data?.Label, loss, faults);
         if (loss == "bce" && data is { Label.Classes.Count: 0 })
             data = data with { Label = data.Label with { Classes = ["0", "1"] } };
         var classWeights = reader.Read(Fields.ClassWeights);
         if (classWeights is not null && loss is "mse" or "huber")
             reader.Fault("classWeights", $"The loss '{loss}' is for regression, not classification. Remove 'classWeights'.");
+        else if (classWeights is { Count: > 0 } && data is { Label.Inferred: not null })
+            reader.Fault("classWeights", "A list of weights needs the order of the classes. Set data.label.names or data.label.classes.");
         else if (classWeights is { Count: > 0 } && data is not null && classWeights.Count != data.Label.Classes.Count)
             reader.Fault("classWeights", $"There are {classWeights.Count} weights for {data.Label.Classes.Count} classes.");
         ScheduleSpec? schedule = null;
-        var optimizer = reader.Read(Fields.Optimizer) is { } optimizerReader ? OptimizerSpec.Read(optimizerReader, out schedule) : new OptimizerSpec("adam", 0.001);
+        var optimizerReader = reader.Read(Fields.Optimizer);
+        var optimizer = optimizerReader is not null ? OptimizerSpec.Read(optimizerReader, out schedule) : new OptimizerSpec("adam", 0.001);
         if (!JobSchedule.IsIn(spec.Document) && reader.Read(Fields.Schedule) is { } scheduleReader)
         {
             if (schedule is not null)
@@ -132,12 +152,18 @@ public sealed record TrainingSpec(
         var clip = reader.Read(Fields.ClipNorm);
         var strategy = reader.Read(Fields.Strategy) is { } strategyReader ? StrategySpec.Read(strategyReader) : new StrategySpec();
         var federated = strategy.Type == StrategySpec.Federated;
-        var (batchSize, epochs, workers, seed) = (reader.Read(Fields.BatchSize), reader.Read(Fields.Epochs), reader.Read(Fields.Workers), reader.Read(Fields.Seed));
+        var (batchSize, epochs, workers, seed) =
+            (reader.Read(Fields.BatchSize) ?? 64, reader.Read(Fields.Epochs) ?? 10, reader.Read(Fields.Workers), reader.Read(Fields.Seed));
         if (federated && strategy.ShardBy is not null && reader.Has("workers"))
             reader.Fault("workers", "With strategy.shardBy there is one worker per distinct value. Remove 'workers'.");
-        var classifies = loss is "cross-entropy" or "bce";
-        var metrics = Training.Metrics.Check(reader.Read(Fields.Metrics), reader, classifies, data?.Label.Classes.Count ?? 0);
-        var stopping = reader.Read(Fields.Stopping) is { } stoppingReader ? StoppingSpec.Read(stoppingReader, metrics) : null;
+        var metrics = Training.Metrics.Check(named, reader, loss is not ("mse" or "huber"), data?.Label.Classes.Count ?? 0);
+        var stopping = reader.Read(Fields.Stopping) is { } stoppingReader
+            ? StoppingSpec.Read(stoppingReader, loss is null ? [] : metrics)
+            : null;
+        var open = (reader.Has("batchSize") || federated ? OpenFields.None : OpenFields.BatchSize)
+            | (reader.Has("epochs") || federated ? OpenFields.None : OpenFields.Epochs)
+            | (optimizerReader?.Has("learningRate") is true || optimizer.Type == "sgd" || federated ? OpenFields.None : OpenFields.Rate)
+            | (reader.Has("loss") || named.Count > 0 ? OpenFields.None : OpenFields.Metrics);
         var augment = reader.Read(Fields.Augment) is { } augmentReader ? AugmentSpec.Read(augmentReader) : null;
         if (augment is not null && data is { Image: null })
             reader.Fault("augment", "Only images can be shifted and flipped. Remove 'augment'.");
@@ -159,11 +185,18 @@ public sealed record TrainingSpec(
         else if (!federated && workers > parts)
             faults.Add(new SpecFault("/options/slices", $"{workers} workers need at least as many slices."));
         return faults.Count == 0
-            ? new TrainingSpec(spec.Name, data!, model!, loss!, optimizer, schedule ?? new ScheduleSpec(), clip, batchSize, epochs, workers, seed, stopping, metrics, augment, strategy, exchange,
+            ? new TrainingSpec(spec.Name, data!, model, loss ?? "cross-entropy", optimizer, schedule ?? new ScheduleSpec(),
+                clip, batchSize, epochs, workers, seed, stopping, metrics, augment, strategy, exchange,
                 output ?? ModelName.From(spec.Name), federated ? workers : parts, checkpointEvery)
-            { ClassWeights = classWeights }
+            { ClassWeights = classWeights, Open = open }
             : throw new SpecException(faults);
     }
+
+    // Null if only the data can tell.
+    private static string? ImpliedLoss(SpecReader reader, LabelSpec? label, IReadOnlyList<string> metrics) =>
+        label is { Classes.Count: > 0 } || reader.Has("classWeights") ? "cross-entropy"
+        : Training.Metrics.All.FirstOrDefault(m => metrics.Contains(m.Name)) is { } metric ? metric.OfClasses ? "cross-entropy" : "mse"
+        : null;
 
     // Eight suits any usual number of workers; a multiple of two lets them share evenly.
     private static int DefaultSlices(int batchSize, int workers)
@@ -185,8 +218,6 @@ public sealed record TrainingSpec(
     {
         if (label is null || loss is null)
             return;
-        if (loss == "cross-entropy" && label.Classes.Count == 0)
-            faults.Add(new SpecFault("/data/label", "Cross-entropy needs classes: set 'classes' (their number, for labels 0, 1, …) or 'names' (the label values)."));
         if (loss is "mse" or "huber" && label.Classes.Count > 0)
             faults.Add(new SpecFault("/data/label", $"The loss '{loss}' is for regression, not classification. Remove 'classes' and 'names', or use cross-entropy."));
         if (loss == "bce" && label.Classes.Count is not (0 or 2))

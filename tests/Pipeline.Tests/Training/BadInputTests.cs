@@ -97,8 +97,7 @@ public sealed class BadInputTests : IDisposable
     }
 
     [Theory]
-    [InlineData("case when i = 17 then 'nan'::double else i end", "0", "Row 17 of datasets/bad/part-0.parquet: feature 'x' is NaN.")]
-    [InlineData("case when i = 17 then null else i end", "0", "Row 17 of datasets/bad/part-0.parquet: feature 'x' is missing (null).")]
+    [InlineData("case when i = 17 then 'inf'::double else i end", "0", "Row 17 of datasets/bad/part-0.parquet: feature 'x' is Infinity.")]
     [InlineData("i", "case when i = 17 then 2 else 1 end", "Row 17 of datasets/bad/part-0.parquet: the label is 2, but the 2 classes are numbered 0 to 1.")]
     [InlineData("i", "case when i = 17 then 0.5 else 1 end", "Row 17 of datasets/bad/part-0.parquet: the label is 0.5, but the 2 classes are numbered 0 to 1.")]
     [InlineData("i", "case when i = 17 then null else 1 end", "Row 17 of datasets/bad/part-0.parquet: the label 'class' is missing (null).")]
@@ -116,7 +115,7 @@ public sealed class BadInputTests : IDisposable
     [Fact]
     public async Task Prepare_RowOfALaterRowGroup_HasItsNumberInTheFile()
     {
-        _training.Write("bad", "select case when i = 5000 then 'nan'::double else i end as x, 0 as class from range(6000) r(i)");
+        _training.Write("bad", "select case when i = 5000 then 'inf'::double else i end as x, 0 as class from range(6000) r(i)");
 
         var error = await _training.RefusedAsync(MoonSpec.Of().Replace("\"moons\", \"features\": [\"x\", \"y\"]", "\"bad\", \"features\": [\"x\"]", StringComparison.Ordinal));
 
@@ -161,7 +160,7 @@ public sealed class BadInputTests : IDisposable
     {
         _training.WriteMoons();
 
-        var thrown = await Assert.ThrowsAsync<SpecException>(() => _training.PlanAsync(MoonSpec.Of().Replace("\"y\"]", "{ \"column\": \"class\", \"oneHot\": 10000 }]", StringComparison.Ordinal)
+        var thrown = await Assert.ThrowsAsync<SpecException>(() => _training.PlanAsync(MoonSpec.Of().Replace("\"y\"]", "{ \"column\": \"y\", \"oneHot\": 10000 }]", StringComparison.Ordinal)
             .Replace("\"batchSize\": 32", "\"batchSize\": 1000000", StringComparison.Ordinal)));
 
         var fault = Assert.Single(thrown.Faults);

@@ -168,11 +168,12 @@ internal sealed class LocalTraining : IDisposable
     public async Task<(TrainingJob Job, PublishedModel Published)> PublishAsync(string spec, string id = "job", int publish = 1)
     {
         var job = await StartAsync(spec, id);
-        for (var epoch = 1; epoch <= job.Spec.Epochs; epoch++)
-            await EpochAsync(job, epoch);
+        var last = await EpochAsync(job, 1);
+        while (last.Epoch < job.Spec.Epochs && !last.Stop)
+            last = await EpochAsync(job, last.Epoch + 1);
         var published = PublishedModel.Failed(new JobError("not yet"));
         for (var i = 0; i < publish; i++)
-            published = await Activities.PublishModel(new EpochEnd(id, job.Run.Run, job.Spec.Epochs, job.Index.Rounds, 0, 0, 1, 0), s_ct);
+            published = await Activities.PublishModel(new EpochEnd(id, job.Run.Run, last.Epoch, job.Index.Rounds, 0, 0, 1, 0), s_ct);
         Assert.True(published.Error is null, $"{published.Error}");
         return (job, published);
     }

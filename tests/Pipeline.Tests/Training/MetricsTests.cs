@@ -14,6 +14,23 @@ public class MetricsTests
     [InlineData("f1", ((2.0 / 5) + (2.0 / 4) + (2.0 / 3)) / 3)]
     public void Of_Classes_IsTheKnownValue(string metric, double value) => Assert.Equal(value, Metrics.Of(metric, Three), 6);
 
+    // From scikit-learn's precision_score, recall_score and f1_score.
+    [Theory]
+    [InlineData("precision", 0.666667, 0)]
+    [InlineData("recall", 0.5, 0)]
+    [InlineData("f1-binary", 0.571429, 0)]
+    [InlineData("precision-macro", 0.633333, 0.25)]
+    [InlineData("recall-macro", 0.625, 0.5)]
+    [InlineData("f1-macro", 0.619048, 0.333333)]
+    [InlineData("f1", 0.619048, 0.333333)]
+    public void Of_TwoClasses_IsWhatScikitLearnGives(string metric, double value, double withoutPositives)
+    {
+        float[] labels = [1, 1, 1, 0, 0, 0, 0, 1], scores = [1, -1, -1, 1, -1, -1, -1, 1];
+
+        Assert.Equal(value, Metrics.Of(metric, Predictions.Of("bce", 1, labels, scores, Scaling.None, 0)), 6);
+        Assert.Equal(withoutPositives, Metrics.Of(metric, Predictions.Of("bce", 1, labels, [.. scores.Select(s => s - 2)], Scaling.None, 0)), 6);
+    }
+
     [Fact]
     public void Of_AreaUnderTheCurve_IsTheShareOfPairsInOrderWithTiesHalf()
     {

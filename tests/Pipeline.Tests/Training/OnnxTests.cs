@@ -50,7 +50,7 @@ public sealed class OnnxTests : IDisposable
     }
 
     [Theory]
-    [InlineData("cross-entropy", """{ "column": "class", "classes": 2 }""")]
+    [InlineData("cross-entropy", """{ "column": "1 - class", "classes": 2 }""")]
     [InlineData("bce", """{ "column": "site = 'site1'", "names": ["false", "true"] }""")]
     public async Task Publish_Classes_AreToldAsPredictTellsThem(string loss, string label)
     {

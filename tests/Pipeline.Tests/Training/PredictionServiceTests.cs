@@ -10,7 +10,7 @@ public sealed class PredictionServiceTests(PublishedMoons moons) : IClassFixture
     [Theory]
     [InlineData("""{ "x": 1 }""", "The row is missing 'y' (")]
     [InlineData("""{ "x": 1, "y": "high" }""", "does not match the type")]
-    [InlineData("""{ "x": 1, "y": null }""", "Row 0: feature 'y' is missing (null).")]
+    [InlineData("""{ "x": 1, "y": "inf" }""", "Row 0: feature 'y' is Infinity.")]
     [InlineData("""{ "x": 1, "y": [2] }""", "scalar value")]
     [InlineData("""[1, 2]""", "a JSON object")]
     [InlineData("""{ "rows": [] }""", "rows, not 0.")]

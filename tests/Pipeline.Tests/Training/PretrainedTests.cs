@@ -80,7 +80,7 @@ public sealed class PretrainedTests : IDisposable
 
         var thrown = await Assert.ThrowsAsync<SpecException>(() => _training.PlanAsync(Spec("""{ "from": "base" }""").Replace("\"x\", \"y\"", "\"x\"", StringComparison.Ordinal)));
 
-        Assert.Contains("was trained on 2 inputs, but this data has 1 input:", thrown.Faults[0].Detail, StringComparison.Ordinal);
+        Assert.Contains("also needs the feature 'y'", thrown.Faults[0].Detail, StringComparison.Ordinal);
     }
 
     // Never trained: its weights are all that counts here.

@@ -81,7 +81,7 @@ public sealed class RowScorerTests : IDisposable
     [Fact]
     public async Task Score_RowsThatTheModelCannotTake_ArePassedOnWithoutAPrediction()
     {
-        // Of the third the class is beyond what 'oneHot' allows, and over the fourth the feature itself fails.
+        // The second gets the mean of x. Of the third the class is beyond what 'oneHot' allows, and over the fourth the feature itself fails.
         await _training.PublishAsync(Quantity.Replace("\"y\"", "\"sqrt(y + 2)\"", StringComparison.Ordinal));
         _duck.Write("""
             select * from (values (1::bigint, 0.5::double, 0.5::double, 1::bigint), (2, null, 0.5, 1), (3, 0.5, 0.5, 2), (4, 0.5, -9, 1), (5, 0.5, 0.5, 1)) t(id, x, y, class)
@@ -92,7 +92,7 @@ public sealed class RowScorerTests : IDisposable
 
         var rows = _duck.Rows($"select id, height from '{_folder["scored.parquet"]}'");
         Assert.Equal([1L, 2L, 3L, 4L, 5L], rows.Select(r => r[0]));
-        Assert.Equal([false, true, true, true, false], rows.Select(r => r[1] is null));
+        Assert.Equal([false, false, true, true, false], rows.Select(r => r[1] is null));
         Assert.Equal(rows[0][1], rows[4][1]);
 
         // What comes next meets nothing of that.

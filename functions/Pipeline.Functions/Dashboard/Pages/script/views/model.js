@@ -59,6 +59,13 @@ export default async (root, context, { id }) => {
     await load();
   });
 
+  const scores = ({ metrics, baseline, warnings }) => [
+    ...Object.entries(metrics).map(([name, value]) => [
+      h("span", { class: "tag" }, `${name === "f1" ? "f1 (macro)" : name} ${measure(value)}`), " ",
+      baseline ? h("span", { class: "hint" }, `baseline ${measure(baseline[name])} `) : null]),
+    ...(warnings ?? []).map(warning => h("p", { class: "hint" }, `Warning: ${warning}`)),
+  ];
+
   const draw = () => {
     const { model, document: made } = known;
     morph(root, [
@@ -71,7 +78,7 @@ export default async (root, context, { id }) => {
           h("div", { class: "two-thirds" }, card("Versions", null,
             table("Versions", [{ text: "Version" }, { text: "Loss", num: true }, { text: "Metrics" }, { text: "Created" }, { text: "" }],
             model.versions.map(version => h("tr", { key: version.version },
-            h("td", {}, h("a", { href: `#/jobs/${path(version.jobId)}` }, `version ${version.version}`)), h("td", { class: "num" }, measure(version.loss)), h("td", {}, Object.entries(version.metrics).map(([name, value]) => [h("span", { class: "tag" }, `${name} ${measure(value)}`), " "])), h("td", { class: "keep" }, ago(version.createdAt)),
+            h("td", {}, h("a", { href: `#/jobs/${path(version.jobId)}` }, `version ${version.version}`)), h("td", { class: "num" }, measure(version.loss)), h("td", {}, scores(version)), h("td", { class: "keep" }, ago(version.createdAt)),
             h("td", {}, model.promoted === version.version ? h("span", { class: "pill good" }, "promoted")
               : h("button", { type: "button", class: "quiet", onclick: promote(version.version) }, "Promote")))))) ),
           h("div", { class: "third" }, card("Layers", `${count(made.outputs)} ${made.outputs === 1 ? "output" : "outputs"}`,

@@ -1,0 +1,103 @@
+using System.Numerics;
+
+namespace Pipeline.Training;
+
+/// <summary>What is chosen once the data has been read: the encoding of features, the classes, and the fields that the spec leaves open.</summary>
+internal sealed record TrainingChoices(
+    IReadOnlyList<FeatureSpec> Features, IReadOnlyList<string> Classes, string Loss, IReadOnlyList<string> Metrics,
+    int BatchSize, int Epochs, double LearningRate, StoppingSpec? Stopping)
+{
+    // Strings with more values get an embedding.
+    private const int MaxOneHot = 32;
+
+    // Optimiser steps: how many a training should have, and how many without improvement end it.
+    private const int Steps = 2_000;
+    private const int PatienceSteps = 200;
+
+    /// <exception cref="TrainingException">The labels do not suit the spec.</exception>
+    public static TrainingChoices Of(TrainingSpec spec, IReadOnlyList<DataReport> reports)
+    {
+        var classes = InferredLabels.Classes(spec.Data.Label, reports);
+        var loss = spec.Data.Label.Inferred is not null && classes.Count == 0 ? "mse" : spec.Loss;
+        IReadOnlyList<string> metrics = !spec.Open.HasFlag(OpenFields.Metrics) ? spec.Metrics : classes.Count switch
+        {
+            0 => ["mae", "r2"],
+            2 => ["accuracy", "precision", "recall", "f1-binary", "auc"],
+            _ => ["accuracy", "f1-macro"],
+        };
+        if (metrics.Select(m => Training.Metrics.Misfit(m, classes.Count)).FirstOrDefault(m => m is not null) is { } misfit)
+            throw new TrainingException(misfit, "Fix 'metrics'.");
+
+        // A fine-tuned model encodes its features as its parent does.
+        var features = spec.Model.From is not null ? spec.Data.Features : [.. spec.Data.Features.Select((_, i) => Encode(spec, i, reports))];
+        var samples = reports.Sum(r => r.Count);
+        var usualBatch = BatchSizeFor(samples, spec.Data with { Features = features }, spec.Slices);
+        var batchSize = spec.Open.HasFlag(OpenFields.BatchSize) ? usualBatch : spec.BatchSize;
+        var (epochs, stopping) = (spec.Epochs, spec.Stopping);
+        if (spec.Open.HasFlag(OpenFields.Epochs))
+        {
+            var perEpoch = StepsPerEpoch(spec.Open.HasFlag(OpenFields.IsTrial) ? usualBatch : batchSize);
+            epochs = (int)Math.Clamp(Math.Ceiling(Steps / perEpoch), 10, 200);
+            stopping ??= new StoppingSpec("loss", (int)Math.Clamp(Math.Ceiling(PatienceSteps / perEpoch), 5, 20), 1e-4);
+        }
+        var rate = spec.Open.HasFlag(OpenFields.Rate) ? RateFor(spec, epochs * StepsPerEpoch(batchSize)) : spec.Optimizer.LearningRate;
+        return new TrainingChoices(features, classes, loss, metrics, batchSize, epochs, rate, stopping);
+
+        double StepsPerEpoch(int batch) => Math.Ceiling((double)samples / batch / spec.Strategy.Accumulate);
+    }
+
+    /// <summary>The spec with these choices.</summary>
+    public TrainingSpec Apply(TrainingSpec spec) => spec with
+    {
+        Data = spec.Data with { Features = Features, Label = spec.Data.Label with { Classes = Classes } },
+        Model = spec.Model with { Embeddings = Embeddings() is { Count: > 0 } embeddings ? embeddings : null },
+        Optimizer = spec.Optimizer with { LearningRate = LearningRate },
+        Loss = Loss,
+        Metrics = Metrics,
+        BatchSize = BatchSize,
+        Epochs = Epochs,
+        Stopping = Stopping,
+    };
+
+    private List<EmbeddingSpec> Embeddings() =>
+    [
+        .. Features.Index().Where(f => f.Item.Embedding > 0).Select(f =>
+            new EmbeddingSpec(Features.Take(f.Index).Sum(before => before.Width), f.Item.Categories!.Count + 1, f.Item.Embedding!.Value)),
+    ];
+
+    private static FeatureSpec Encode(TrainingSpec spec, int index, IReadOnlyList<DataReport> reports)
+    {
+        var feature = spec.Data.Features[index];
+        if (feature.Categories is null)
+            return feature.Fill is null ? feature : feature with { Fill = Scaling.Of(reports, index).Mean };
+        var counts = reports.SelectMany(r => r.Texts?[index] ?? new Dictionary<string, long>())
+            .GroupBy(t => t.Key, t => t.Value, (text, all) => (Text: text, Count: all.Sum()), StringComparer.Ordinal)
+            .OrderByDescending(t => t.Count).ThenBy(t => t.Text, StringComparer.Ordinal).ToList();
+        // Of many values, those that occur once, such as names, could only be memorised.
+        var isMany = feature.Embedding == 0 && counts.Count > MaxOneHot;
+        List<string> categories =
+            [.. counts.Where((t, i) => !isMany || t.Count > 1 || i == 0).Take(feature.MostCategories).Select(t => t.Text).Order(StringComparer.Ordinal)];
+        var embedding = spec.Model.Program is not null ? null
+            : feature.Embedding != 0 ? feature.Embedding
+            : categories.Count > MaxOneHot ? (int)Math.Min(Math.Round(2 * Math.Sqrt(categories.Count)), 32) : null;
+        return feature with { Categories = categories, Embedding = embedding };
+    }
+
+    // The power of two nearest to 1.5 √samples, with at most 4 million input values.
+    private static int BatchSizeFor(long samples, DataSpec data, int slices)
+    {
+        var fits = (1 << 22) / Math.Max(data.InputShape().Aggregate(1L, (a, b) => a * b), 1);
+        var power = Math.Min((int)Math.Round(Math.Log2(1.5 * Math.Sqrt(samples))), BitOperations.Log2((ulong)fits));
+        return Math.Max(1 << Math.Clamp(power, 5, 10), slices);
+    }
+
+    // A step of Adam moves a weight by about the rate, so fewer steps need a higher one. A linear model needs the largest weights.
+    private static double RateFor(TrainingSpec spec, double steps)
+    {
+        if (spec.Model.From is not null || spec.Model.Program is not null)
+            return spec.Optimizer.LearningRate;
+        var weighted = spec.Model.Layers.Count(layer => layer.Type is "linear" or "conv2d");
+        var isLinear = weighted == 1 && spec.Model.Layers.All(layer => layer.Type != "residual");
+        return Math.Round(isLinear ? Math.Clamp(20 / steps, 0.003, 0.1) : Math.Clamp(3 / steps, 0.001, 0.01), 4);
+    }
+}
