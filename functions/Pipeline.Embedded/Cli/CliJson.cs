@@ -9,6 +9,7 @@ using Pipeline.Governance;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Streams;
+using Pipeline.Training;
 using Pipeline.Uploads;
 
 namespace Pipeline.Embedded.Cli;
@@ -39,6 +40,7 @@ namespace Pipeline.Embedded.Cli;
 [JsonSerializable(typeof(ReleaseView))]
 [JsonSerializable(typeof(DatasetView[]))]
 [JsonSerializable(typeof(DatasetVersionView[]))]
+[JsonSerializable(typeof(ModelView[]))]
 [JsonSerializable(typeof(TablePreview))]
 [JsonSerializable(typeof(PseudonymsView))]
 [JsonSerializable(typeof(PseudonymValue))]

@@ -26,6 +26,7 @@ internal sealed class CommandLine
             new ServeCommand(_globals), new RunCommand(), new QueryCommand(), new PlanCommand(), new SubmitCommand(), new JobsCommand(), new JobCommand(),
             new ResultCommand(), new CancelCommand(), new RestartCommand(), new SchedulesCommand(),
             new BackfillCommand(), new SubscriptionsCommand(),
+            new TrainCommand(), new PredictCommand(), new ModelsCommand(),
             new DatasetsCommand(), new UploadCommand(), new PreviewCommand(), new GenerateCommand(),
             new StreamCommand(), new SendCommand(), new HubsCommand(), new VolunteerCommand(), new NewCommand(), new UsersCommand(),
             new AuditCommand(),

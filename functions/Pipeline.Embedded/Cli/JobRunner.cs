@@ -37,6 +37,7 @@ internal static class JobRunner
     {
         var job = await WaitOrCancelAsync(context, app, id);
         await target.WriteAsync(new JobRows(app.Client, job.Id));
+        await ModelText.NoteAsync(context, app.Client, job);
         context.Note(JobText.Summary(job));
     }
 

@@ -13,6 +13,7 @@ internal static class StartedJob
             var ended = await JobRunner.WaitAsync(context, app, accepted.Id);
             JobText.Answer(context, ended);
             await WorkflowText.ShowAsync(context, app.Client, ended);
+            await ModelText.NoteAsync(context, app.Client, ended);
             return;
         }
         context.Answer(

@@ -28,5 +28,6 @@ internal sealed class JobCommand : Verb
             : await app.Client.GetJobAsync(id, context.Interrupted);
         JobText.Answer(context, job);
         await WorkflowText.ShowAsync(context, app.Client, job);
+        await ModelText.NoteAsync(context, app.Client, job);
     }
 }

@@ -1,0 +1,107 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Nodes;
+using Pipeline.Embedded.Cli.Rendering;
+using Pipeline.Embedded.Cli.Uploads;
+using Pipeline.Sql;
+using Pipeline.Training;
+
+namespace Pipeline.Embedded.Cli.Commands;
+
+/// <summary><c>train FILE --label COLUMN</c>: a training job without a spec.</summary>
+internal sealed class TrainCommand : Verb
+{
+    private readonly Argument<string> _file = new("FILE") { Description = "A table file, a folder or quoted glob of them, or a dataset" };
+    private readonly Option<string?> _label = Text("--label", "COLUMN", "The column to predict, or a SQL expression");
+    private readonly Option<string?> _name = Text("--name", "MODEL", "The model's name [default: the file's name]");
+    private readonly Option<string?> _features = Text("--features", "COLUMNS", "The input columns, e.g. age,fare [default: all others]");
+    private readonly Option<string?> _exclude = Text("--exclude", "COLUMNS", "Columns to leave out, such as IDs");
+    private readonly Option<string?> _where = Text("--where", "CONDITION", "Use only the rows that match a SQL condition");
+    private readonly Option<string?> _validation =
+        Text("--validation", "ROWS", "The rows to hold out: a fraction, or a SQL condition [default: 0.1]");
+    private readonly Option<string?> _loss = Text("--loss", "LOSS", "cross-entropy for classes; mse or huber for a regression");
+    private readonly Option<string?> _model = Text("--model", "PRESET", "The network: logistic (linear) or mlp [default: mlp]");
+    private readonly Option<int?> _epochs = CommonArguments.Number("--epochs", "N", "Passes over the data [default: automatic]", 1, 100_000);
+    private readonly TableOptions _table = new();
+
+    public TrainCommand()
+        : base("train", "Train a model that predicts one column of a file from the others, and show its metrics")
+    {
+        Arguments.Add(_file);
+        _label.Required = true;
+        foreach (var option in new Option[] { _label, _name, _features, _exclude, _where, _validation, _loss, _model, _epochs })
+            Options.Add(option);
+        _table.AddTo(this, briefly: true);
+    }
+
+    public override IReadOnlyList<(string Line, string Meaning)> Examples =>
+    [
+        ("train passengers.csv --label survived", "train the model 'passengers'"),
+        ("train sales.csv --label units --exclude id --validation \"day >= '2026-01-01'\"", "validate on the latest rows"),
+    ];
+
+    public override async Task RunAsync(CliContext context, ParseResult parsed)
+    {
+        var file = parsed.GetRequiredValue(_file);
+        var rows = await SelectAllAsync(context, file, _table, parsed);
+        var stem = Path.GetFileName(Path.TrimEndingDirectorySeparator(file)).Split('.')[0];
+        var name = parsed.GetValue(_name) ?? ModelName.From(stem);
+        if (ModelName.Fault(name) is { } fault)
+            throw new CliException(CliFault.Usage(fault));
+        var json = Encoding.UTF8.GetBytes(Spec(parsed, name, rows.Datasets()[0]).ToJsonString());
+        var spec = rows with { Json = json, Document = SpecJson.Parse(json), IsQuery = false };
+
+        await using var app = await context.ConnectAsync();
+        await TorchDownload.EnsureAsync(context, app, spec);
+        await NearbyData.UploadMissingAsync(context, app.Client, spec);
+        context.Interrupted.ThrowIfCancellationRequested();
+        var accepted = await app.Client.SubmitAsync(json, CancellationToken.None);
+        var job = await JobRunner.WaitOrCancelAsync(context, app, accepted.Id);
+        var version = job.Output!.Statistics["version"];
+        var model = await ModelsCommand.FindAsync(app.Client, $"{name}/{version}", context.Interrupted);
+        ModelText.Answer(context, model);
+        context.Note($"Trained {name}/{version} in {Shown.Count(job.Output.Statistics["epochs"], "epoch")}; for each, see: result {job.Id}");
+        if (model.Promoted is { } promoted)
+            context.Note($"Version {promoted} is still the default. To change that: models promote {name}/{version}");
+    }
+
+    /// <summary>The batch spec that selects all rows of a file or dataset.</summary>
+    public static async Task<SpecFile> SelectAllAsync(CliContext context, string file, TableOptions table, ParseResult parsed)
+    {
+        if (string.IsNullOrWhiteSpace(file))
+            throw new CliException(CliFault.Usage("FILE is empty. Specify a table file or a dataset."));
+        var folder = context.Environment.WorkingFolder;
+        // In a query, a bare name is a dataset's.
+        var isFolder = file.AsSpan().IndexOfAny('/', '\\', '.') < 0 && Directory.Exists(Path.Combine(folder, file));
+        var sql = $"select * from {SqlText.Name(isFolder ? $"./{file}" : file)}";
+        var spec = await QueryFile.ToSpecAsync(sql, "predict", [], folder, context.Interrupted, table.Lines(parsed));
+        return spec.Datasets().Count == 1
+            ? spec with { Text = table.Read(parsed) }
+            : throw new CliException(CliFault.InvalidInput($"{file} is not a table file or a dataset."));
+    }
+
+    private JsonObject Spec(ParseResult parsed, string name, string dataset)
+    {
+        var validation = parsed.GetValue(_validation);
+        var data = Given(
+            ("dataset", dataset), ("label", parsed.GetValue(_label)), ("where", parsed.GetValue(_where)),
+            ("features", Columns(parsed.GetValue(_features))), ("exclude", Columns(parsed.GetValue(_exclude))),
+            ("validation", validation is null ? null
+                : double.TryParse(validation, CultureInfo.InvariantCulture, out var fraction) && double.IsFinite(fraction)
+                    ? Given(("fraction", fraction))
+                    : Given(("where", validation))));
+        return Given(
+            ("kind", "training"), ("name", name), ("output", name), ("data", data),
+            ("model", parsed.GetValue(_model)), ("loss", parsed.GetValue(_loss)), ("epochs", parsed.GetValue(_epochs)));
+    }
+
+    private static JsonObject Given(params (string Name, JsonNode? Value)[] fields) =>
+        new(fields.Where(f => f.Value is not null).Select(f => KeyValuePair.Create(f.Name, f.Value)));
+
+    private static JsonArray? Columns(string? list) => list is null ? null
+        : [.. list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(name => (JsonNode)name)];
+
+    private static Option<string?> Text(string name, string helpName, string description) =>
+        new(name) { Description = description, HelpName = helpName };
+}

@@ -1,0 +1,43 @@
+using Pipeline.Embedded.Cli;
+using Pipeline.Tests.Storage;
+using Pipeline.Tests.Training;
+
+namespace Pipeline.Tests.Cli;
+
+/// <summary>From a file to predictions: <c>train</c>, <c>predict</c> and <c>models</c> on an app in this process.</summary>
+[Collection(TorchTests.Name)]
+[Trait("Tier", "Full")]
+public sealed class ModelVerbTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task TrainAndPredict_AFile_GiveAModelThatIsListedPromotedAndDeleted()
+    {
+        string[] decks = ["1", "2", "top"];
+        var rows = Enumerable.Range(0, 120).Select(i => $"{i},{decks[i % 3]},{(i % 7 == 0 ? "" : 20 + (i % 11))},{(i % 3 == 0 ? 1 : 0)}");
+        await File.WriteAllLinesAsync(_folder["passengers.csv"], rows.Prepend("id,deck,age,survived"));
+        // Here the decks look like numbers, and nothing tells that the ages are.
+        await File.WriteAllTextAsync(_folder["new.csv"], "age,deck\n,1\n,2\n");
+
+        var trained = await RunAsync(0, "train", "passengers.csv", "--label", "survived", "--exclude", "id", "--epochs", "5", "--output", "csv");
+        await RunAsync(0, "predict", "passengers", "new.csv", "--save", "scored.csv");
+
+        Assert.Matches(@"passengers,1,false,[^,]+,accuracy,1,0\.666", trained.Out);
+        Assert.Matches(@"age,deck,prediction,probability\s+,1,1,[\d.]+\s+,2,0,[\d.]+", await File.ReadAllTextAsync(_folder["scored.csv"]));
+        await RunAsync(0, "models", "promote", "passengers/1");
+        Assert.Matches(@"passengers .* promoted: 1 .* accuracy 100\.00 % \(baseline 66\.67 %\)", (await RunAsync(0, "models")).Out);
+        await RunAsync(ExitCode.NotFound, "predict", "passengers/2", "new.csv");
+        await RunAsync(0, "models", "delete", "passengers");
+        await RunAsync(ExitCode.NotFound, "models", "passengers");
+    }
+
+    private async Task<CliRun> RunAsync(int exitCode, params string[] args)
+    {
+        var run = await CliRun.OfAsync(environment => environment with { WorkingFolder = _folder.Path }, args);
+        Assert.True(run.ExitCode == exitCode, run.Error);
+        return run;
+    }
+}
