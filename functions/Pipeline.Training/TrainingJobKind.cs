@@ -27,6 +27,8 @@ public sealed class TrainingJobKind(TrainingPlanner planner, TrainingPrograms pr
     {
         var read = spec.Once(TrainingSpec.Read);
         string[] inputs = read.Data.ValidationDataset is { } other && other != read.Data.Dataset ? [read.Data.Dataset, other] : [read.Data.Dataset];
+        if (read.Model.Weights?.Split('/') is [[_, ..] folder, _, ..] && !inputs.Contains(folder))
+            inputs = [.. inputs, folder];
         string[] models = read.Model.From is { } from ? [ModelName.Split(from).Name] : [];
         return new DataUse(by, [.. inputs.Select(DataUse.Dataset), .. models.Select(DataUse.Model)], [DataUse.Model(read.Output)]);
     }

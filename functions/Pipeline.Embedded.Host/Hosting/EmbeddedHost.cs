@@ -14,7 +14,7 @@ using Pipeline.Embedded.EventHubs.Log;
 using Pipeline.Embedded.EventHubs.Output;
 using Pipeline.Embedded.Http;
 using Pipeline.Embedded.Http.Durable;
-using Pipeline.Embedded.PyTorch;
+using Pipeline.Embedded.Native;
 using Pipeline.Embedded.Triggers;
 using Pipeline.Embedded.Worker;
 using Pipeline.Jobs;
@@ -85,7 +85,8 @@ public sealed class EmbeddedHost : IAsyncDisposable
         _app = builder.Build();
         Services.GetRequiredService<SecretScrubber>().Know(_keys.Master, _keys.Function, _keys.Submitter, _keys.Reader, _keys.Durable);
         _loggers = Services.GetRequiredService<ILoggerFactory>();
-        TorchLibrary.Source ??= TorchPackage.OfMachine(_loggers.CreateLogger<TorchPackage>());
+        TorchLibrary.Source ??= NativePackage.Of(NativeRelease.Torch, _loggers.CreateLogger<NativePackage>());
+        OnnxRuntimeLibrary.Source ??= NativePackage.Of(NativeRelease.OnnxRuntime, _loggers.CreateLogger<NativePackage>());
         if (options.Worker is not null) _worker = new WorkerApp(options.Worker, Services, _settings.HubName, () => _hub!.Client, Urls);
         _invoker = new FunctionInvoker(Services.GetRequiredService<IServiceScopeFactory>(), _loggers, app.Middleware, _worker is null ? null : _worker.RunAsync);
         var durable = _worker?.Durable(_catalog) ?? new DurableFunctions(_catalog, _invoker);

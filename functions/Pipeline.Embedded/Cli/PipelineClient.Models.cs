@@ -14,6 +14,10 @@ internal sealed partial class PipelineClient
     public Task<JsonObject> GetModelVersionAsync(string name, int version, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Get, ModelPath(name, version), null, CliJson.Default.JsonObject, cancellationToken);
 
+    /// <summary>Imports an ONNX file; returns the definition of the new version.</summary>
+    public Task<JsonObject> ImportModelAsync(string name, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Post, $"{ModelPath(name, null)}/import", Json(request), CliJson.Default.JsonObject, cancellationToken);
+
     /// <summary>Makes a version the default.</summary>
     public Task PromoteModelAsync(string name, int version, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Post, $"{ModelPath(name, version)}/promote", null, cancellationToken);

@@ -87,6 +87,11 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     public bool UsesModel => Kind is "training" || (Member(Document, "model") ?? Member(Document, "score")) is not null
         || Steps.Any(step => step.UsesModel);
 
+    /// <summary>The model that it scores with; null for none.</summary>
+    public string? ScoringModel =>
+        (Member(Member(Document, "score"), "model") ?? Member(Document, "score") ?? Member(Document, "model"))
+            is { ValueKind: JsonValueKind.String } name ? name.GetString() : null;
+
     /// <summary>Whether its job runs by itself, again and again.</summary>
     public bool HasSchedule => JobSchedule.IsIn(Document);
 
@@ -140,6 +145,7 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     /// <summary>The files that programs read by name and that the spec names: its input and parameters. Each is <c>folder/…/file</c>.</summary>
     public IReadOnlyList<string> Files() =>
         [.. new[] { Member(Member(Document, "input"), "file"), Parameter("module"), Parameter("reference") }
+            .Append(Member(Member(Document, "model"), "weights"))
             .Concat(SimulationParameters().Select(parameter => (JsonElement?)(Member(parameter, "file") ?? parameter)))
             .Where(name => name is { ValueKind: JsonValueKind.String }).Select(name => name!.Value.GetString()!).Where(name => name.Contains('/', StringComparison.Ordinal))];
 

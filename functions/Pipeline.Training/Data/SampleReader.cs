@@ -25,6 +25,7 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
     public Samples Read(DbDataReader reader, Func<int, string> where, List<string>? keys)
     {
         var samples = Empty(data);
+        samples.Strings = Names;
         for (var row = 0; reader.Read(); row++)
         {
             var column = Add(samples, reader, row, where);
@@ -40,6 +41,7 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
     /// <param name="most">How many rows are read.</param>
     public void ReadUsable(DbDataReader reader, Samples samples, List<bool> used, int most)
     {
+        samples.Strings = Names;
         while (used.Count < most && reader.Read())
             used.Add(data.Image is null ? TryAddNumbers(samples, reader) : TryAddImage(samples, reader));
     }

@@ -18,6 +18,9 @@ internal sealed class Samples(int width, bool isImage)
     /// <summary>The images; empty where samples are numbers.</summary>
     public List<byte> Pixels { get; } = [];
 
+    /// <summary>The strings that numbers stand for, if the reader kept them.</summary>
+    public IReadOnlyDictionary<double, string>? Strings { get; set; }
+
     /// <summary>The labels: the number of the class, or the quantity.</summary>
     public List<double> Labels { get; } = [];
 

@@ -14,6 +14,9 @@ internal sealed record Predictions(int Outputs, float[] Labels, float[] Values, 
     /// <summary>What quantities count from. In 32 bits, large ones that lie close together, such as times in seconds, would be one.</summary>
     public double Origin { get; init; }
 
+    /// <summary>For an imported model, the class that it chose for each sample, 0 in a regression, or -1 for no prediction.</summary>
+    public int[]? Chosen { get; init; }
+
     /// <summary>The quantity that the network gives for a sample.</summary>
     public double QuantityOf(int sample) => Origin + Values[sample];
 
@@ -21,7 +24,7 @@ internal sealed record Predictions(int Outputs, float[] Labels, float[] Values, 
     public ReadOnlySpan<float> Of(int sample) => Values.AsSpan(sample * Outputs, Outputs);
 
     /// <summary>The class with the highest score.</summary>
-    public int ClassOf(int sample) => System.Numerics.Tensors.TensorPrimitives.IndexOfMax(Of(sample));
+    public int ClassOf(int sample) => Chosen?[sample] ?? System.Numerics.Tensors.TensorPrimitives.IndexOfMax(Of(sample));
 
     /// <summary>How sure the network is of each class: what is given to scores by softmax.</summary>
     public double[] Shares(int sample)

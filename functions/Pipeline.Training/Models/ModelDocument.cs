@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Sql;
 
 namespace Pipeline.Training;
@@ -14,6 +15,10 @@ namespace Pipeline.Training;
 public sealed record ModelDocument(
     string Name, int Version, DataSpec Data, IReadOnlyList<ColumnSchema> Columns, ModelSpec Model, string Loss, int Outputs, Scaling Scaling)
 {
+    /// <summary>Whether it is an imported ONNX file, which has no layers and was not trained here.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Imported { get; init; }
+
     /// <summary>Whether it tells classes apart, and does not estimate a quantity.</summary>
     public bool Classifies() => Loss is "cross-entropy" or "bce";
 

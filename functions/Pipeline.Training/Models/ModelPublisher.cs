@@ -95,7 +95,7 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
     }
 
     // The lineage is the claim on a version: whoever writes it first has it, and knows it again.
-    private async Task<int> ClaimAsync(string name, ModelLineage lineage, CancellationToken cancellationToken)
+    internal async Task<int> ClaimAsync(string name, ModelLineage lineage, CancellationToken cancellationToken)
     {
         var taken = new SortedSet<int>();
         await foreach (var blob in store.ListAsync(ModelFiles.Container, $"{name}/", cancellationToken))

@@ -16,7 +16,7 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
     internal async Task<LoadedModel> LoadAsync(string name, int? version, CancellationToken cancellationToken)
     {
         var document = await models.OpenAsync(name, version, cancellationToken);
-        var path = ModelFiles.Folder(document.Name, document.Version) + ModelFiles.Weights;
+        var path = ModelFiles.Folder(document.Name, document.Version) + (document.Imported ? ModelFiles.Onnx : ModelFiles.Weights);
         var blob = await store.FindAsync(ModelFiles.Container, path, cancellationToken) ?? throw new NotFoundException($"{ModelFiles.Container}/{path} is missing.");
         if (Find(document, blob.ETag) is { } known)
             return known;
@@ -37,6 +37,8 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
 
     private async Task<LoadedModel> LoadAsync(ModelDocument document, string etag, CancellationToken cancellationToken)
     {
+        if (document.Imported)
+            return await LoadImportedAsync(document, etag, cancellationToken);
         document = ModelColumns.Widen(document);
         var network = document.BuildNetwork(programs);
         var (weights, buffers) = await ModelWeights.ReadAsync(store, document, network, cancellationToken);
@@ -47,11 +49,31 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
         return model;
     }
 
+    private async Task<LoadedModel> LoadImportedAsync(ModelDocument document, string etag, CancellationToken ct)
+    {
+        var path = ModelFiles.Folder(document.Name, document.Version) + ModelFiles.Onnx;
+        var source = await sources.BuildAsync(document.Data, document.Columns, [], document.Name, null, withLabel: false, ct);
+        try
+        {
+            var graph = new ImportedGraph(await store.ReadAllAsync(ModelFiles.Container, path, ct));
+            var model = new LoadedModel(document, etag, null, source) { Imported = new(graph, document.Data.Label.Classes.Count) };
+            _loaded.AddOrUpdate((document.Name, document.Version, etag), model);
+            return model;
+        }
+        catch (InvalidDataException e)
+        {
+            throw new TrainingException($"{ModelFiles.Container}/{path}: {e.Message}", "Delete this version and import it again.");
+        }
+    }
+
     /// <summary>What a model says of samples: scores of classes, or the quantity in its own unit.</summary>
     internal static Predictions Predict(LoadedModel model, Samples samples, CancellationToken cancellationToken)
     {
+        if (model.Imported is { } imported)
+            return imported.Predict(samples, cancellationToken);
         var document = model.Document;
-        var values = model.Predictor.Predict(new BatchMaker(document.Data, document.Scaling), samples, cancellationToken).SelectMany(batch => batch.Outputs);
+        var values = model.Predictor!.Predict(new BatchMaker(document.Data, document.Scaling), samples, cancellationToken)
+            .SelectMany(batch => batch.Outputs);
         return Predictions.Of(document.Loss, document.Outputs, new float[samples.Count], [.. values], document.Scaling, 0);
     }
 
@@ -59,7 +81,10 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
     public void Dispose()
     {
         foreach (var (_, model) in _loaded)
-            model.Predictor.Dispose();
+        {
+            model.Predictor?.Dispose();
+            model.Imported?.Dispose();
+        }
         _loaded.Clear();
         _loading.Dispose();
     }

@@ -30,7 +30,7 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
     {
         var model = await runtime.LoadAsync(name, version, cancellationToken);
         var samples = await ReadAsync(model, Rows(model.Document, body), cancellationToken);
-        var predictions = ModelRuntime.Predict(model, samples, cancellationToken);
+        var predictions = Predict(model, samples, cancellationToken);
         return new PredictionAnswer(model.Document.Name, model.Document.Version, [.. Enumerable.Range(0, predictions.Count).Select(i => Of(model.Document, predictions, i))]);
     }
 
@@ -43,8 +43,25 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
         if (!document.Classifies())
             return new Prediction(null, null, null, predictions.QuantityOf(sample));
         var (classes, best, shares) = (document.Data.Label.Classes, predictions.ClassOf(sample), predictions.Shares(sample));
+        if (double.IsNaN(shares[best]))
+            return new Prediction(classes[best], null, null, null);
         var all = classes.Count <= MostProbabilities ? classes.Zip(shares).ToDictionary(c => c.First, c => Math.Round(c.Second, 6)) : null;
         return new Prediction(classes[best], Math.Round(shares[best], 6), all, null);
+    }
+
+    private static Predictions Predict(LoadedModel model, Samples samples, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var predictions = ModelRuntime.Predict(model, samples, cancellationToken);
+            return Array.IndexOf(predictions.Chosen ?? [], -1) is >= 0 and var row
+                ? throw new TrainingException($"Row {row}: the model fails on it or returns NaN.", "Check it for unknown categories.")
+                : predictions;
+        }
+        catch (TrainingException e)
+        {
+            throw new SpecException("", $"{e.Message} {e.Advice}", ProblemTypes.InvalidRequest);
+        }
     }
 
     private static DuckDbSession Open(TimeProvider time)
@@ -61,7 +78,8 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
         try
         {
             Fill(session, model.Document.Columns, rows);
-            var samples = await session.RunAsync(model.Source.Sql, reader => new SampleReader(model.Document.Data, withLabel: false).Read(reader, i => $"Row {i}", null), cancellationToken);
+            var samples = await session.RunAsync(
+                model.Source.Sql, reader => model.CreateReader().Read(reader, i => $"Row {i}", null), cancellationToken);
             isSound = true;
             return samples;
         }

@@ -14,8 +14,10 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
     internal async Task<(TrainingSpec Spec, ParentModel? Parent)> ResolveAsync(TrainingSpec spec, CancellationToken cancellationToken)
     {
         if (spec.Model.From is not { } from)
-            return (spec, null);
+            return (await InitialWeights.PinAsync(store, spec, cancellationToken), null);
         var document = await OpenAsync(from, cancellationToken);
+        if (document.Imported)
+            throw new SpecException("/model/from", $"Model '{from}' was imported and cannot be trained. Use 'weights' with 'layers'.");
         var head = document.Model.Layers.Count - 1;
         while (head > 0 && document.Model.Layers[head].Type != "linear")
             head--;
@@ -71,7 +73,7 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
     {
         var first = TrainState.First(job.Spec, job.Network);
         if (job.Plan.Parent is not { } parent)
-            return first;
+            return await InitialWeights.LoadAsync(store, job, first, cancellationToken);
         var path = ModelFiles.Folder(parent.Name, parent.Version) + ModelFiles.Weights;
         var bytes = await store.TryReadAllAsync(ModelFiles.Container, path, cancellationToken)
             ?? throw new TrainingException($"Model '{parent}', which this job fine-tunes, has been deleted.", "Set model.from to another model.");

@@ -38,7 +38,7 @@ internal static class SafeTensors
         return bytes;
     }
 
-    /// <summary>Reads the tensors of 32-bit floats.</summary>
+    /// <summary>Reads the tensors, converted to 32-bit floats.</summary>
     /// <exception cref="InvalidDataException">It is no such file, or a damaged one.</exception>
     public static IReadOnlyDictionary<string, (long[] Shape, float[] Values)> Read(ReadOnlySpan<byte> bytes)
     {
@@ -53,11 +53,17 @@ internal static class SafeTensors
             {
                 var shape = entry.Value.GetProperty("shape").EnumerateArray().Select(s => s.GetInt64()).ToArray();
                 var (start, end) = (entry.Value.GetProperty("data_offsets")[0].GetInt64(), entry.Value.GetProperty("data_offsets")[1].GetInt64());
-                if (entry.Value.GetProperty("dtype").GetString() != "F32")
-                    throw new InvalidDataException($"Tensor '{entry.Name}' is not float32.");
-                if (start < 0 || end < start || end > data.Length || shape.Aggregate(4L, (a, b) => checked(a * b)) != end - start)
+                var type = entry.Value.GetProperty("dtype").GetString();
+                long size = type switch
+                {
+                    "F16" or "BF16" => 2,
+                    "F32" => 4,
+                    "F64" or "I64" => 8,
+                    _ => throw new InvalidDataException($"Tensor '{entry.Name}' is not float32, float16, bfloat16 or float64."),
+                };
+                if (start < 0 || end < start || end > data.Length || shape.Aggregate(size, (a, b) => checked(a * b)) != end - start)
                     throw new InvalidDataException($"Tensor '{entry.Name}' does not match its shape or the file size.");
-                tensors[entry.Name] = (shape, MemoryMarshal.Cast<byte, float>(data[(int)start..(int)end]).ToArray());
+                tensors[entry.Name] = (shape, ToFloats(data[(int)start..(int)end], type));
             }
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or IndexOutOfRangeException or FormatException or OverflowException)
@@ -66,4 +72,13 @@ internal static class SafeTensors
         }
         return tensors;
     }
+
+    private static float[] ToFloats(ReadOnlySpan<byte> data, string type) => type switch
+    {
+        "F16" => Array.ConvertAll(MemoryMarshal.Cast<byte, Half>(data).ToArray(), value => (float)value),
+        "BF16" => Array.ConvertAll(MemoryMarshal.Cast<byte, ushort>(data).ToArray(), bits => BitConverter.Int32BitsToSingle(bits << 16)),
+        "F64" => Array.ConvertAll(MemoryMarshal.Cast<byte, double>(data).ToArray(), value => (float)value),
+        "I64" => Array.ConvertAll(MemoryMarshal.Cast<byte, long>(data).ToArray(), value => (float)value),
+        _ => MemoryMarshal.Cast<byte, float>(data).ToArray(),
+    };
 }

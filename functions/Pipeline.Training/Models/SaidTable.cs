@@ -38,8 +38,9 @@ internal static class SaidTable
         foreach (var isUsed in used)
         {
             var row = appender.CreateRow();
-            if (!isUsed)
+            if (!isUsed || predictions.Chosen?[sample] < 0)
             {
+                sample += isUsed ? 1 : 0;
                 row.AppendNullValue();
                 if (document.Classifies())
                     row.AppendNullValue();
@@ -52,7 +53,9 @@ internal static class SaidTable
             {
                 var best = predictions.ClassOf(sample);
                 var text = label.Classes[best];
-                (label.IsText ? row.AppendValue(text) : row.AppendValue(int.Parse(text, CultureInfo.InvariantCulture))).AppendValue(predictions.ShareOf(sample++, best));
+                var probability = predictions.ShareOf(sample++, best);
+                (label.IsText ? row.AppendValue(text) : row.AppendValue(int.Parse(text, CultureInfo.InvariantCulture)))
+                    .AppendValue(double.IsNaN(probability) ? null : probability);
             }
             row.EndRow();
         }

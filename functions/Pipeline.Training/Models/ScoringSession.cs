@@ -95,7 +95,7 @@ internal sealed class ScoringSession : IDisposable
     // Reads the rows that are shown, and notes what the model says of them.
     private Task<bool> SayAsync(CancellationToken cancellationToken) => _session.RunAsync(_model.Source.Sql, rows =>
     {
-        var reader = new SampleReader(_model.Document.Data, withLabel: false);
+        var reader = _model.CreateReader();
         List<bool> used;
         do
         {

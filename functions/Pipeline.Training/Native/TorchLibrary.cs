@@ -18,7 +18,7 @@ internal static class TorchLibrary
     private static readonly Lock Fetching = new();
 
     /// <summary>Where PyTorch comes from if it is not beside the app; null: it has to be there.</summary>
-    public static ITorchSource? Source { get; set; }
+    public static INativeSource? Source { get; set; }
 
     /// <summary>A type of TorchSharp, for callers that report its version without referencing it.</summary>
     internal static Type TorchSharpType => typeof(torch);
@@ -84,6 +84,8 @@ internal static class TorchLibrary
         }
         try
         {
+            // Otherwise MKL's result for small matrices depends on where in memory they are.
+            NativeEnvironment.SetDefault("MKL_CBWR", "AUTO,STRICT");
             if (Source?.Find() == folder)
                 AssemblyLoadContext.Default.ResolvingUnmanagedDll += (_, name) => Resolve(folder, name);
             if (OperatingSystem.IsLinux())
@@ -166,11 +168,14 @@ internal static class TorchLibrary
     private static nint Resolve(string folder, string name) =>
         new[] { name, $"{name}.dll", $"lib{name}.dylib", $"lib{name}.so" }.Select(file => Path.Combine(folder, file)).FirstOrDefault(File.Exists) is { } path ? NativeLibrary.Load(path) : 0;
 
-    private static IEnumerable<string> Folders()
+    private static IEnumerable<string> Folders() => AppFolders().Concat(Source?.Find() is { } fetched ? [fetched] : []);
+
+    /// <summary>The folders in which the app may have native libraries.</summary>
+    public static IEnumerable<string> AppFolders()
     {
         var known = (AppContext.GetData("NATIVE_DLL_SEARCH_DIRECTORIES") as string ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
-        return known.Append(AppContext.BaseDirectory).Append(Path.Combine(AppContext.BaseDirectory, "runtimes", PortableIdentifier(), "native"))
-            .Concat(Source?.Find() is { } fetched ? [fetched] : []);
+        return known.Append(AppContext.BaseDirectory)
+            .Append(Path.Combine(AppContext.BaseDirectory, "runtimes", PortableIdentifier(), "native"));
     }
 
     /// <summary>The platform, as packages name it.</summary>

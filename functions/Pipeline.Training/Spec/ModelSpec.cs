@@ -21,6 +21,12 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
     /// <summary>The embeddings in front of the first layer; null for none.</summary>
     public IReadOnlyList<EmbeddingSpec>? Embeddings { get; init; }
 
+    /// <summary>A safetensors file with the initial weights, as <c>dataset/file</c>; null for none.</summary>
+    public string? Weights { get; init; }
+
+    /// <summary>The version of that file when the job was planned.</summary>
+    public string? WeightsETag { get; init; }
+
     private static readonly LayerSpec Relu = new("relu");
     private static readonly LayerSpec Flatten = new("flatten");
 
@@ -36,7 +42,10 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
             "A model to resume or fine-tune, such as digits/3, instead of layers. Default version: the promoted one, or else the latest.", maxLength: ModelName.MaxLength + 11);
         public static readonly SpecField<string?> Program = Table.Text("program", "A custom network, loss or optimiser: the name of a TrainingProgram registered on every host.", maxLength: 100);
         public static readonly SpecField<SpecReader?> Parameters = Table.Section("parameters", SpecTable.Anything, "The program's parameters.");
-        public static readonly SpecField<int> Freeze = Table.Integer("freeze", 0, 200, 0, "With 'from': the number of leading layers to freeze.");
+        public static readonly SpecField<string?> Weights = Table.Text("weights",
+            "A safetensors file in the datasets container with the initial weights of the layers.");
+        public static readonly SpecField<int> Freeze = Table.Integer("freeze", 0, 200, 0,
+            "With 'from' or 'weights': the number of leading layers to freeze.");
     }
 
     internal static ModelSpec Read(SpecReader reader)
@@ -46,9 +55,10 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
         var (program, parameters) = (reader.Read(Fields.Program), reader.Read(Fields.Parameters));
         if (program is null && parameters is not null)
             reader.Fault("parameters", "Only a program takes parameters. Set 'program'.");
+        var weights = reader.Read(Fields.Weights);
         if (from is not null)
             CheckFrom(from, reader);
-        else if (reader.Has("freeze"))
+        else if (weights is null && reader.Has("freeze"))
             reader.Fault("freeze", "Only layers from another model can be frozen. Set 'from'.");
         else if (preset is not null && reader.Has("layers"))
             reader.Fault("layers", "Set either 'preset' or 'layers', not both.");
@@ -57,12 +67,19 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
         else if (preset is null && reader.Has("layers") && layers.Count == 0)
             reader.Fault("layers", "Must have at least one layer.");
         reader.End();
-        return new ModelSpec(preset is null ? layers : Preset(preset)) { From = from, Freeze = freeze, Program = program, Parameters = parameters?.Element.Clone() };
+        return new ModelSpec(preset is null ? layers : Preset(preset))
+        {
+            From = from,
+            Freeze = freeze,
+            Program = program,
+            Parameters = parameters?.Element.Clone(),
+            Weights = weights,
+        };
     }
 
     private static void CheckFrom(string from, SpecReader reader)
     {
-        foreach (var other in (string[])["preset", "layers", "program"])
+        foreach (var other in (string[])["preset", "layers", "program", "weights"])
         {
             if (reader.Has(other))
                 reader.Fault(other, "The layers come from the model in 'from'. Remove one of the two.");

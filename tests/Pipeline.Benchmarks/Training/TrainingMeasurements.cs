@@ -91,7 +91,7 @@ internal static class TrainingMeasurements
 
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
-    private static (byte[] Pixels, long[] Labels) Digits()
+    public static (byte[] Pixels, long[] Labels) Digits()
     {
         using var connection = new DuckDBConnection("DataSource=:memory:");
         connection.Open();

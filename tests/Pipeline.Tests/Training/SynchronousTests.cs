@@ -31,6 +31,24 @@ public sealed class SynchronousTests : IDisposable
         Assert.NotEqual(TrainState.First(LocalTraining.Read(MoonSpec.Of(layers: layers)), NetworkBuilder.Build(LocalTraining.Read(MoonSpec.Of(layers: layers)).Model, [2], 2)).Weights, states[0].Weights);
     }
 
+    [Theory]
+    [InlineData(8)]
+    [InlineData(16)]
+    public async Task Train_SlicesOfOneOrTwoSamples_HaveTheSameBits(int batchSize)
+    {
+        const string Layers = """[{ "type": "linear", "units": 37 }, "tanh", { "type": "linear", "units": 19 }, "tanh", "linear"]""";
+        var states = new List<TrainState>();
+        foreach (var workers in new[] { 1, 1, 2, 3 })
+        {
+            var fields = $$""", "workers": {{workers}}, "options": { "slices": 8 } """;
+            var spec = System.Text.Json.Nodes.JsonNode.Parse(MoonSpec.Of(fields, Layers))!;
+            spec["batchSize"] = batchSize;
+            states.Add(await _training.TrainAsync(spec.ToJsonString(), Rounds, $"run-{states.Count}"));
+        }
+
+        Assert.All(states, state => AssertSame(states[0], state));
+    }
+
     [Fact]
     public async Task Train_MoreWorkersThanOneTaskReads_AddsUpInATree()
     {

@@ -14,9 +14,10 @@ internal sealed class ModelsCommand : Verb
     };
 
     public ModelsCommand()
-        : base("models", "List models with their metrics; or show, promote or delete one")
+        : base("models", "List models with their metrics; or show, import, promote or delete one")
     {
         Arguments.Add(_model);
+        Subcommands.Add(new ModelImportCommand());
         Subcommands.Add(new ActionCommand(
             "promote", "Make a version the default for predictions and scoring",
             new("MODEL/VERSION") { Description = "The version, such as passengers/2" }, "Model {0} was promoted.", PromoteAsync));

@@ -1,7 +1,7 @@
 using DuckDB.NET.Data;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
-using Pipeline.Embedded.PyTorch;
+using Pipeline.Embedded.Native;
 using Pipeline.Training;
 using SkiaSharp;
 
@@ -42,7 +42,7 @@ internal sealed record NativeLibraryCheck(string Name, Func<string> Use, string 
 
     private static string UseTorch()
     {
-        TorchLibrary.Source ??= TorchPackage.OfMachine(NullLogger.Instance);
+        TorchLibrary.Source ??= NativePackage.Of(NativeRelease.Torch, NullLogger.Instance);
         return TorchLibrary.Examine();
     }
 

@@ -32,7 +32,8 @@ export default async (root, context, { id }) => {
     if (!answer) return h("p", { class: "hint" }, known.document.data.image ? "Draw on the black square to see a prediction." : "Fill in a row and request a prediction.");
     if (answer.label === undefined) return h("p", {}, h("span", { class: "verdict" }, measure(answer.value)));
     const likely = Object.entries(answer.probabilities ?? {}).sort((a, b) => b[1] - a[1]).slice(0, 10);
-    return h("div", { class: "stack" }, h("p", { id: "verdict" }, h("span", { class: "verdict" }, answer.label), " ", h("span", { class: "hint" }, `${percent(answer.probability)} probability`)),
+    return h("div", { class: "stack" }, h("p", { id: "verdict" }, h("span", { class: "verdict" }, answer.label), " ",
+      answer.probability === undefined ? null : h("span", { class: "hint" }, `${percent(answer.probability)} probability`)),
       h("ol", { class: "guess" }, likely.map(([name, probability]) => h("li", { key: name }, h("b", {}, name), bar(probability, "", `Probability of ${name}`), h("span", { class: "hint" }, percent(probability))))));
   };
 
@@ -70,7 +71,7 @@ export default async (root, context, { id }) => {
     const { model, document: made } = known;
     morph(root, [
       h("p", { class: "crumb" }, h("a", { href: "#/training" }, "Training")),
-      head(id, made ? `version ${made.version} of ${count(model.versions.length)} · ${made.loss}` : known.failure ? null : "Loading"),
+      head(id, made ? `version ${made.version} of ${count(model.versions.length)} · ${made.imported ? "ONNX" : made.loss}` : known.failure ? null : "Loading"),
       known.failure && (known.failure.status === 404 ? h("div", { class: "card" }, empty("training", "Model not found", known.failure.message)) : fault(known.failure)),
       made && h("div", { class: "stack" },
         card(made.data.image ? "Draw and predict" : "Try it", null, h("div", { class: "body" }, tryIt())),
@@ -78,7 +79,10 @@ export default async (root, context, { id }) => {
           h("div", { class: "two-thirds" }, card("Versions", null,
             table("Versions", [{ text: "Version" }, { text: "Loss", num: true }, { text: "Metrics" }, { text: "Created" }, { text: "" }],
             model.versions.map(version => h("tr", { key: version.version },
-            h("td", {}, h("a", { href: `#/jobs/${path(version.jobId)}` }, `version ${version.version}`)), h("td", { class: "num" }, measure(version.loss)), h("td", {}, scores(version)), h("td", { class: "keep" }, ago(version.createdAt)),
+            h("td", {}, version.jobId ? h("a", { href: `#/jobs/${path(version.jobId)}` }, `version ${version.version}`)
+              : `version ${version.version}`),
+            h("td", { class: "num" }, version.jobId ? measure(version.loss) : "imported"),
+            h("td", {}, scores(version)), h("td", { class: "keep" }, ago(version.createdAt)),
             h("td", {}, model.promoted === version.version ? h("span", { class: "pill good" }, "promoted")
               : h("button", { type: "button", class: "quiet", onclick: promote(version.version) }, "Promote")))))) ),
           h("div", { class: "third" }, card("Layers", `${count(made.outputs)} ${made.outputs === 1 ? "output" : "outputs"}`,

@@ -10,32 +10,35 @@ using NuGet.Protocol.Core.Types;
 using NuGet.Versioning;
 using Pipeline.Training;
 
-namespace Pipeline.Embedded.PyTorch;
+namespace Pipeline.Embedded.Native;
 
-/// <summary>Gets PyTorch when a training first needs it, as a restore would: from the user's NuGet sources, into the folder of packages that all programs
-/// on the machine share. An installed program would be four times as large with it.</summary>
+/// <summary>Downloads a native library on first use, as a restore would: from the user's NuGet sources, into the global packages
+/// folder. With PyTorch, an installed program would be four times as large.</summary>
 /// <param name="release">The package for this platform.</param>
 /// <param name="settings">The user's own settings of NuGet.</param>
 /// <param name="log">Is told of a download that nobody watches.</param>
-internal sealed class TorchPackage(TorchRelease release, Lazy<ISettings> settings, Microsoft.Extensions.Logging.ILogger log) : ITorchSource
+internal sealed class NativePackage(NativeRelease release, Lazy<ISettings> settings, Microsoft.Extensions.Logging.ILogger log)
+    : INativeSource
 {
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(200);
 
     // A connection that nothing comes through any more is given up.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    /// <summary>That of this machine; null where there is none for its platform.</summary>
-    public static TorchPackage? OfMachine(Microsoft.Extensions.Logging.ILogger log) =>
-        TorchRelease.All.FirstOrDefault(release => release.Platform == TorchLibrary.PortableIdentifier()) is { } release
-            // Without a folder to start from: a NuGet.config of a project that somebody works in says nothing about this program.
-            ? new TorchPackage(release, new Lazy<ISettings>(() => Settings.LoadDefaultSettings(root: null)), log) : null;
+    /// <summary>The package.</summary>
+    public NativeRelease Release => release;
+
+    /// <summary>The source of a release; null for none.</summary>
+    public static NativePackage? Of(NativeRelease? release, Microsoft.Extensions.Logging.ILogger log) => release is null ? null
+        // Without a folder to start from: a NuGet.config of a project that somebody works in says nothing about this program.
+        : new NativePackage(release, new Lazy<ISettings>(() => Settings.LoadDefaultSettings(root: null)), log);
 
     /// <inheritdoc/>
-    public string Summary => $"the first training job downloads PyTorch {TorchRelease.Version} ({ByteSize.Format(release.Bytes)})";
+    public string Summary => $"the first training job downloads {release.Name} {release.Version} ({ByteSize.Format(release.Bytes)})";
 
     private string Packages => SettingsUtility.GetGlobalPackagesFolder(settings.Value);
 
-    private PackageIdentity Identity => new(release.Id, NuGetVersion.Parse(TorchRelease.Version));
+    private PackageIdentity Identity => new(release.Id, NuGetVersion.Parse(release.Version));
 
     /// <inheritdoc/>
     public string? Find()
@@ -43,17 +46,19 @@ internal sealed class TorchPackage(TorchRelease release, Lazy<ISettings> setting
         var installed = new VersionFolderPathResolver(Packages);
         // NuGet writes this file last.
         return File.Exists(installed.GetNupkgMetadataPath(release.Id, Identity.Version))
-            ? Path.Combine(installed.GetInstallPath(release.Id, Identity.Version), "runtimes", release.Platform, "native") : null;
+            ? Path.Combine(installed.GetInstallPath(release.Id, Identity.Version), "runtimes", NativeRelease.Platform, "native")
+            : null;
     }
 
     /// <inheritdoc/>
     public string Fetch()
     {
-        log.LogWarning("Downloading PyTorch {Version} ({Size}), once per machine", TorchRelease.Version, ByteSize.Format(release.Bytes));
+        log.LogWarning(
+            "Downloading {Name} {Version} ({Size}), once per machine", release.Name, release.Version, ByteSize.Format(release.Bytes));
         return FetchAsync(_ => { }, CancellationToken.None).GetAwaiter().GetResult();
     }
 
-    /// <summary>Brings PyTorch to this machine.</summary>
+    /// <summary>Brings the library to this machine.</summary>
     /// <param name="onProgress">Is told the share that has come, from 0 to 1.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>Its folder.</returns>
@@ -75,8 +80,9 @@ internal sealed class TorchPackage(TorchRelease release, Lazy<ISettings> setting
                 faults.Add($"{source.Name}: {ExceptionUtilities.DisplayMessage(e).ReplaceLineEndings(" ")}");
             }
         }
-        throw new TorchUnavailableException($"Training needs PyTorch, which could not be downloaded: {(faults.Count == 0 ? "NuGet has no sources" : string.Join("; ", faults))}. "
-            + $"Connect this machine to the network and try again, or copy the package {release.Id} {TorchRelease.Version} to it and add its folder: dotnet nuget add source FOLDER.");
+        throw new TorchUnavailableException(
+            $"{release.Name} could not be downloaded: {(faults.Count == 0 ? "NuGet has no sources" : string.Join("; ", faults))}. "
+            + $"Connect this machine to the network and try again, or copy the package {release.Id} {release.Version} to it and add its folder: dotnet nuget add source FOLDER.");
     }
 
     private async Task<bool> FetchAsync(PackageSource source, Action<double> onProgress, CancellationToken cancellationToken)

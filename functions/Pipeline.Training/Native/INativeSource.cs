@@ -1,7 +1,7 @@
 namespace Pipeline.Training;
 
-/// <summary>Where PyTorch's native libraries come from if they are not beside the app.</summary>
-internal interface ITorchSource
+/// <summary>Where the native libraries of PyTorch or ONNX Runtime come from if they are not beside the app.</summary>
+internal interface INativeSource
 {
     /// <summary>What using them would take, for a person who asks.</summary>
     string Summary { get; }
