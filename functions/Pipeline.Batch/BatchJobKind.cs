@@ -40,7 +40,8 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
         return new DataUse(
             by,
             [
-                .. read.Tables.Select(t => t.Value.Name).Union(read.Statement is MergeStatement ? [read.Output!.Dataset] : []).Select(DataUse.Dataset),
+                .. read.Tables.Select(t => t.Value.Name).Union(read.Statement is MergeStatement ? [read.Output!.Dataset] : [])
+                    .Select(DataUse.Dataset),
                 .. read.Score is { } score ? [DataUse.Model(score.Model)] : Array.Empty<string>(),
             ],
             read.Output is { } output ? [DataUse.Dataset(output.Dataset)] : [])

@@ -34,7 +34,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         }
 
         var lowered = spec.Query.Length == 0 ? new LoweredQuery(spec, open, null, e => e.Message)
-            : await new QueryLowering(datasets, publisher.Tables, queries, jobId is not null).LowerAsync(spec, open, faults, cancellationToken);
+            : await new QueryLowering(datasets, publisher.Tables, queries, jobId is not null)
+                .LowerAsync(spec, open, faults, cancellationToken);
         (spec, var tables) = (lowered.Spec, lowered.Tables);
         var query = spec.Query.Length == 0 ? null : await QueryAsync(lowered, faults, cancellationToken);
         var score = query is not null && spec.Score is { } model ? await scoring.PlanAsync(model, query.Result, faults, cancellationToken) : null;
@@ -59,7 +60,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         };
 
         SpecFault InStatement(SpecFault fault) =>
-            spec.Statement is not null && fault.Pointer.StartsWith("/output/", StringComparison.Ordinal) ? fault with { Pointer = "/query" } : fault;
+            spec.Statement is not null && fault.Pointer.StartsWith("/output/", StringComparison.Ordinal)
+                ? fault with { Pointer = "/query" } : fault;
     }
 
     private static async Task<BatchPlan> PlanAsync(BatchSpec spec, IReadOnlyList<OpenTable> tables, QueryPlan query, BatchScore? score, CancellationToken cancellationToken)
@@ -140,7 +142,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         {
             try
             {
-                tables.Add(dataset.Checkpoint is not null ? await IncrementalTables.OpenAsync(datasets, spec, name, dataset, cancellationToken)
+                tables.Add(dataset.Checkpoint is not null
+                    ? await IncrementalTables.OpenAsync(datasets, spec, name, dataset, cancellationToken)
                     : new OpenTable(datasets, await datasets.FindAsync(dataset, cancellationToken), name) { IsPast = dataset.IsPast });
             }
             catch (StorageException e) when (!forJob || !e.MayHeal)

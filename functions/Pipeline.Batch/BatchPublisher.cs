@@ -96,10 +96,12 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     }
 
     // A frequent job that finds nothing new would fill its output with empty files.
-    private async Task<IReadOnlyList<DeltaAdd>> WithoutEmptyAsync(BatchOutputSpec output, IReadOnlyList<DeltaAdd> added, CancellationToken ct)
+    private async Task<IReadOnlyList<DeltaAdd>> WithoutEmptyAsync(BatchOutputSpec output, IReadOnlyList<DeltaAdd> added,
+        CancellationToken ct)
     {
         var isEmpty = added.ToLookup(file => DeltaStatistics.Rows(file.Stats) == 0);
-        foreach (var file in isEmpty[true]) await store.DeleteAsync(DatasetFolders.Container, DeltaPath.ToObject(output.Dataset, file.Path), ct);
+        foreach (var file in isEmpty[true])
+            await store.DeleteAsync(DatasetFolders.Container, DeltaPath.ToObject(output.Dataset, file.Path), ct);
         return [.. isEmpty[false]];
     }
 

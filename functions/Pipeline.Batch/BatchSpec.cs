@@ -119,7 +119,8 @@ public sealed record BatchSpec(
             faults.Add(new SpecFault("/sink", "Only the rows of a SELECT can go to a sink. Use a second job."));
         var (name, target) = spec.Tables.FirstOrDefault(table => NameScope.Same(table.Key, statement.Target));
         if (target is { IsPast: true } or { Checkpoint: not null })
-            faults.Add(new SpecFault(TablePointer(name), "A statement writes to the latest version of its target. Give only the dataset's name."));
+            faults.Add(new SpecFault(TablePointer(name),
+                "A statement writes to the latest version of its target. Give only the dataset's name."));
         var dataset = target?.Name ?? statement.Target;
         return CheckDataset(dataset, "/query", faults)
             ? spec with { Statement = statement, Score = null, Output = BatchOutputSpec.Of(statement, dataset) } : spec with { Query = "" };

@@ -110,7 +110,8 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         BatchPlan plan, JobRun run, List<string> files, TaskReport report, CancellationToken ct)
     {
         var (result, tasks) = plan.Output is not { } output ? (new StatementResult(0, 0, 0, null), 0)
-            : output.Mode == BatchOutputSpec.Change ? await publisher.Changes.PublishAsync(plan, run, files, ct) : (await AppendAsync(output), 0);
+            : output.Mode == BatchOutputSpec.Change ? await publisher.Changes.PublishAsync(plan, run, files, ct)
+                : (await AppendAsync(output), 0);
         if (result is null) return new BatchOutcome(report, [], []) { Rewrites = tasks };
         await result.WriteAsync(store, run, ct);
         return (await EndStatementAsync(plan, run, report, ct))!;

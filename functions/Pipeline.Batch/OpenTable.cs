@@ -54,7 +54,8 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     private BatchFile WithOrigin(BatchFile file) => metadata is null ? file : file with
     {
         Number = Numbers[file.Path],
-        HasParts = metadata == MetadataColumns.SourceFile && dataset.Files[Numbers[file.Path]].Entry is { } add && UploadOrigin.HasParts(add),
+        HasParts = metadata == MetadataColumns.SourceFile && dataset.Files[Numbers[file.Path]].Entry is { } add
+            && UploadOrigin.HasParts(add),
     };
 
     /// <summary>Prunes a read, and packs what is left into tasks of at least about <paramref name="smallest"/> bytes.</summary>

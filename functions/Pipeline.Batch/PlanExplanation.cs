@@ -95,7 +95,8 @@ internal static class PlanExplanation
             : plan.Stages.Count == 0 ? ["runs the query unchanged"]
             : ["merges the remaining partial results"];
         string[] output = plan.Output is not { } o ? []
-            : o.Mode == BatchOutputSpec.Change ? [$"rewrites the files of dataset {o.Dataset} whose rows change, in more tasks if they are large"]
+            : o.Mode == BatchOutputSpec.Change
+                ? [$"rewrites the files of dataset {o.Dataset} whose rows change, in more tasks if they are large"]
             : [$"writes dataset {o.Dataset}{(o.PartitionBy.Count == 0 ? "" : $", partitioned by {string.Join(", ", o.PartitionBy)}")} ({o.Mode})"];
         if (plan.Sink is { } sink) output = [$"upserts into {sink}", .. output];
         return new PlanStage("final", plan.Stages is [.., { IsOutput: true } or { Sorts: true }] ? [plan.Stages[^1].Title] : StagesAmong(plan, plan.FinalInputs), 1, read.Sum(f => f.Bytes), read.Sum(f => f.Rows), read.Sum(f => f.RowGroups.Count), [.. details, .. plan.StatesAreResult ? [] : Scores(plan), .. output]);

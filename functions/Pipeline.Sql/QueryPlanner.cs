@@ -34,7 +34,8 @@ public sealed class QueryPlanner
     {
         using var binder = new QueryBinder([]);
         var names = new List<string>();
-        new SqlChecker(sql, []) { Unknown = names.Add, Found = _ => { } }.Check(await binder.Parser.ParseAsync(sql, parameters, cancellationToken));
+        new SqlChecker(sql, []) { Unknown = names.Add, Found = _ => { } }
+            .Check(await binder.Parser.ParseAsync(sql, parameters, cancellationToken));
         return [.. names.Distinct(StringComparer.OrdinalIgnoreCase)];
     }
 

@@ -309,7 +309,8 @@ internal static partial class SpecTypes
             return (null, $"Must be a non-empty string, or an object with 'dataset'; got {SpecValue.Kind(json)}.");
         if (json.EnumerateObject().FirstOrDefault(p => p.Name is not ("dataset" or "version" or "asOf" or "incremental"))
             is { Value.ValueKind: not JsonValueKind.Undefined } other)
-            return (null, $"Unknown field '{SpecValue.Shorten(other.Name)}'; a table has the fields dataset, version, asOf and incremental.");
+            return (null,
+                $"Unknown field '{SpecValue.Shorten(other.Name)}'; a table has the fields dataset, version, asOf and incremental.");
         if (!json.TryGetProperty("dataset", out var dataset) || dataset.ValueKind != JsonValueKind.String || dataset.GetString()!.Length == 0)
             return (null, "The field 'dataset' must name a dataset.");
         if (json.TryGetProperty("incremental", out var incremental) && incremental.ValueKind != JsonValueKind.False)

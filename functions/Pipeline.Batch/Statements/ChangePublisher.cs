@@ -28,7 +28,8 @@ internal sealed class ChangePublisher(IObjectStore store, DatasetCatalog dataset
             : await plans.WriteAsync(run, await PlanAsync(plan, files, ct), ct, PlanName);
         var done = new FileChanges?[rewrites.Tasks.Count];
         var threads = Math.Max(1, Environment.ProcessorCount / Math.Max(1, rewrites.Tasks.Count(task => task.Files.Count > 0)));
-        var options = new ParallelOptions { MaxDegreeOfParallelism = rewrites.IsSmall ? Environment.ProcessorCount : 16, CancellationToken = ct };
+        var options =
+            new ParallelOptions { MaxDegreeOfParallelism = rewrites.IsSmall ? Environment.ProcessorCount : 16, CancellationToken = ct };
         await Parallel.ForAsync(0, done.Length, options, async (i, token) => done[i] = await FindAsync(run, i, token)
             ?? (rewrites.IsSmall ? await WriteAsync(plan, run, rewrites.Tasks[i], i, threads, token) : null));
         if (done.Contains(null)) return (null, done.Length);
@@ -84,7 +85,8 @@ internal sealed class ChangePublisher(IObjectStore store, DatasetCatalog dataset
             StatementTimeout = plan.Options.TaskTimeout,
         };
         var writer = new ChangeWriter(store, datasets.Footers, table, n => BatchFiles.Name(run, ((long)index * FilesPerTask) + n), options);
-        var changes = await writer.WriteAsync(new ChangeSet(plan.ResultColumns, plan.Statement!.Updated!, local), files, files.Count == 0, ct);
+        var changes =
+            await writer.WriteAsync(new ChangeSet(plan.ResultColumns, plan.Statement!.Updated!, local), files, files.Count == 0, ct);
         await store.WriteAsync(JobFiles.Container, BatchFiles.Rewritten(run, index),
             new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(changes)), WriteCondition.None, ct);
         return changes;
@@ -105,17 +107,25 @@ internal sealed class ChangePublisher(IObjectStore store, DatasetCatalog dataset
             ?? throw new WriteConflictException(target.Dataset)))]);
     }
 
-    private async Task<TableChange?> ChangeAsync(BatchPlan plan, JobRun run, FileChanges changes, DeltaSnapshot? table, CancellationToken ct)
+    private async Task<TableChange?> ChangeAsync(BatchPlan plan, JobRun run, FileChanges changes, DeltaSnapshot? table,
+        CancellationToken ct)
     {
         var (id, read, writesRows) = ($"{run.JobId}~{run.Run}", plan.OutputRead!, changes.Added.Count + changes.Removed.Count > 0);
-        if (table is not null && (await datasets.Log.ActionsSinceAsync(table, read.Version ?? 0, ct))?.Any(a => a.CommitInfo?.TxnId == id) == true)
+        if (table is not null
+            && (await datasets.Log.ActionsSinceAsync(table, read.Version ?? 0, ct))?.Any(a => a.CommitInfo?.TxnId == id) == true)
             return null;
         var positions = IncrementalTables.Advance(plan, table, writesRows);
         if (!writesRows && positions.Count == 0) return null;
         await read.CheckAsync(datasets.Log, table, plan.Output!, _ => false, ct);
         // A compaction changes no rows, but the files that the new ones replace must still be there.
         if (changes.Removed.Any(file => !table!.Files.ContainsKey(file.Key))) throw new WriteConflictException(plan.Output!.Dataset);
-        return new TableChange(plan.Statement!.Operation) { Id = id, Added = changes.Added, Removed = changes.Removed, Transactions = positions };
+        return new TableChange(plan.Statement!.Operation)
+        {
+            Id = id,
+            Added = changes.Added,
+            Removed = changes.Removed,
+            Transactions = positions,
+        };
     }
 
     private async Task<FileChanges?> FindAsync(JobRun run, int index, CancellationToken ct) =>

@@ -11,7 +11,8 @@ internal static class IncrementalTables
         foreach (var (name, dataset) in spec.Tables.Where(table => table.Value.Checkpoint is not null && spec.Query.Length > 0))
         {
             var fault = spec.Output is null
-                ? "An incremental table stores its position in the job's output. Add 'output', or write a statement such as MERGE or INSERT."
+                ? "An incremental table stores its position in the job's output. "
+                    + "Add 'output', or write a statement such as MERGE or INSERT."
                 : spec.Output.Dataset == dataset.Name ? "A job cannot read its own output incrementally. Write to another dataset."
                 : spec is { Output.Mode: BatchOutputSpec.Fail, Statement: null }
                     ? "The second run would fail, because its output has data. Set output.mode, for instance to 'append'."
@@ -62,7 +63,8 @@ internal static class IncrementalTables
         }
         catch (UntrackedRowsException e)
         {
-            throw new StorageException($"Cannot tell which rows of dataset '{source.Dataset}' are new: {e.Message}. To read all rows again, "
+            throw new StorageException(
+                $"Cannot tell which rows of dataset '{source.Dataset}' are new: {e.Message}. To read all rows again, "
                 + "give \"incremental\" a new name. If the job appends, delete its output first.", e);
         }
     }

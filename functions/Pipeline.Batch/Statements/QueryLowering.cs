@@ -3,7 +3,9 @@ using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
-/// <summary>Turns a job's SQL into the SELECT that is planned: lowers a statement, fills in parameters and resolves table variants.</summary>
+/// <summary>
+/// Turns a job's SQL into the SELECT that is planned: lowers a statement, fills in parameters and resolves table variants.
+/// </summary>
 /// <param name="datasets">The datasets.</param>
 /// <param name="tables">Commits to them.</param>
 /// <param name="queries">Binds queries.</param>
@@ -38,7 +40,8 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
     public static string Explain(SqlException error, string statement, string generated) =>
         error.Reason.Contains($"\"{MetadataColumns.RowId}\" must appear in the GROUP BY", StringComparison.Ordinal)
         ? "A row's new value cannot be an aggregate. Put the aggregate into a subquery."
-        : new SqlException(error.Kind, error.Reason, error.Position is { } at ? SqlFragment.Locate(statement, generated, at) : null).Message;
+        : new SqlException(error.Kind, error.Reason, error.Position is { } at ? SqlFragment.Locate(statement, generated, at) : null)
+            .Message;
 
     private async Task<LoweredQuery> CreateAsync(LoweredQuery query, CreateStatement create, CancellationToken ct)
     {

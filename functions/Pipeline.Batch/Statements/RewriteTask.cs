@@ -22,19 +22,23 @@ internal sealed record RewritePlan(IReadOnlyList<RewriteTask> Tasks, bool IsSmal
         IReadOnlyList<(int Number, long Bytes)> touched, IReadOnlyList<DatasetFile> changes, BatchOptions options, bool isLocal)
     {
         var groups = changes.SelectMany(file => file.Footer.RowGroups.Select((group, index) =>
-            (File: file, Index: index, Ids: group.Chunks[0].Statistics, group.Rows, Bytes: group.Chunks.Sum(c => c.CompressedBytes)))).ToList();
+            (File: file, Index: index, Ids: group.Chunks[0].Statistics, group.Rows, Bytes: group.Chunks.Sum(c => c.CompressedBytes))))
+                .ToList();
         var inserts = groups.FindAll(group => group.Rows > 0 && group.Ids.NullCount != 0);
         var total = touched.Sum(file => file.Bytes) + inserts.Sum(group => group.Bytes);
         var parallel = isLocal ? Math.Min(options.ParallelTasks, Environment.ProcessorCount) : options.ParallelTasks;
         var smallest = isLocal ? TaskPacking.SmallestShare / 4 : TaskPacking.SmallestShare;
         var size = options.TaskSize ?? Math.Clamp((total / parallel) + 1, smallest, TaskPacking.LargestShare);
-        var rewrites = Pack(touched, file => file.Bytes, size).Select(files => new RewriteTask([.. files.Select(file => file.Number)], Slices(
+        var rewrites = Pack(touched, file => file.Bytes, size).Select(files => new RewriteTask(
+            [.. files.Select(file => file.Number)], Slices(
             groups.Where(group => group.Ids.NullCount != group.Rows
-                && !(FileOf(group.Ids.Max) < files[0].Number) && !(FileOf(group.Ids.Min) > files[^1].Number)).Select(g => (g.File, g.Index)))));
+                && !(FileOf(group.Ids.Max) < files[0].Number) && !(FileOf(group.Ids.Min) > files[^1].Number))
+                    .Select(g => (g.File, g.Index)))));
         var appends = Pack(inserts, group => group.Bytes, options.TaskSize ?? TaskPacking.LargestShare)
             .Select(some => new RewriteTask([], Slices(some.Select(group => (group.File, group.Index)))));
         return new RewritePlan(
-            [.. rewrites, .. appends], total <= (options.TaskSize ?? (isLocal ? TaskPacking.LargestOnOneMachine : TaskPacking.SmallestShare)));
+            [.. rewrites, .. appends],
+                total <= (options.TaskSize ?? (isLocal ? TaskPacking.LargestOnOneMachine : TaskPacking.SmallestShare)));
     }
 
     private static long? FileOf(string? rowId) =>
@@ -43,7 +47,8 @@ internal sealed record RewritePlan(IReadOnlyList<RewriteTask> Tasks, bool IsSmal
     private static List<ParquetSlice> Slices(IEnumerable<(DatasetFile File, int Index)> groups) =>
     [
         .. groups.GroupBy(group => group.File, group => group.Index).Select(file => new ParquetSlice(
-            file.Key.Object.Container, file.Key.Object.Path, file.Key.Object.ETag, [.. file.Key.Footer.Columns.Select(c => c.Name)], [.. file])),
+            file.Key.Object.Container, file.Key.Object.Path, file.Key.Object.ETag, [.. file.Key.Footer.Columns.Select(c => c.Name)],
+                [.. file])),
     ];
 
     // An item belongs to the task that has its middle.

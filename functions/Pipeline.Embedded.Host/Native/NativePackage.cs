@@ -82,7 +82,8 @@ internal sealed class NativePackage(NativeRelease release, Lazy<ISettings> setti
         }
         throw new TorchUnavailableException(
             $"{release.Name} could not be downloaded: {(faults.Count == 0 ? "NuGet has no sources" : string.Join("; ", faults))}. "
-            + $"Connect this machine to the network and try again, or copy the package {release.Id} {release.Version} to it and add its folder: dotnet nuget add source FOLDER.");
+            + $"Connect this machine to the network and try again, or copy the package {release.Id} {release.Version} to it "
+            + "and add its folder: dotnet nuget add source FOLDER.");
     }
 
     private async Task<bool> FetchAsync(PackageSource source, Action<double> onProgress, CancellationToken cancellationToken)

@@ -141,7 +141,8 @@ internal sealed class WorkflowJobKind(Lazy<JobService> service, IDataPolicy poli
         try
         {
             return IsModel(subject) ? await store.ListAsync("models", $"{name}/", cancellationToken).AnyAsync(cancellationToken)
-                : subject != DataUse.Dataset(name) || ConnectedName.Is(name) || await datasets.Log.FindAsync(name, cancellationToken) is not null
+                : subject != DataUse.Dataset(name) || ConnectedName.Is(name)
+                    || await datasets.Log.FindAsync(name, cancellationToken) is not null
                     || (await datasets.ReadAsync(name, null, cancellationToken)).Count > 0;
         }
         catch (StorageException e) when (!e.MayHeal)

@@ -41,7 +41,8 @@ internal static class ForbiddenFunctions
     }.ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
 
     private static readonly FrozenSet<string> Tables = FrozenSet.Create(
-        StringComparer.OrdinalIgnoreCase, "range", "generate_series", "unnest", "explode", "json_each", "json_tree", "repeat", "repeat_row");
+        StringComparer.OrdinalIgnoreCase, "range", "generate_series", "unnest", "explode", "json_each", "json_tree", "repeat",
+            "repeat_row");
 
     /// <summary>Why an expression may not call a function; null if it may.</summary>
     public static string? WhyNotInExpression(string name) =>

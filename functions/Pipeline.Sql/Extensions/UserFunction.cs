@@ -30,7 +30,8 @@ internal sealed partial class UserFunction
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(function);
         (Name, Method, IsTable) = (name, function.Method, isTable);
-        if (!ValidName().IsMatch(name)) throw Invalid("needs a name that starts with a letter and has only letters, digits and underscores");
+        if (!ValidName().IsMatch(name))
+            throw Invalid("needs a name that starts with a letter and has only letters, digits and underscores");
         var signature = function.GetType().GetMethod(nameof(Action.Invoke))!;
         _parameters = [.. signature.GetParameters().Select(parameter => parameter.ParameterType)];
         if (_parameters.Length is < 1 or > 4) throw Invalid("must have one to four parameters");
@@ -52,9 +53,12 @@ internal sealed partial class UserFunction
 
     public bool IsTable { get; }
 
-    /// <summary>An error without the input and the exception's message, which may quote it; null if the error is not of a function.</summary>
+    /// <summary>
+    /// An error without the input and the exception's message, which may quote it; null if the error is not of a function.
+    /// </summary>
     public static string? WithoutValues(string error) =>
-        Failure().Match(error) is { Success: true } match ? $"{match.Groups[1].Value}. Its input is not shown, because it has a policy." : null;
+        Failure().Match(error) is { Success: true } match ? $"{match.Groups[1].Value}. Its input is not shown, because it has a policy."
+            : null;
 
     /// <summary>Makes the function known to a session.</summary>
     public void Define(DuckDbSession session)
@@ -120,7 +124,8 @@ internal sealed partial class UserFunction
         var text = value switch
         {
             string plain => SqlText.Literal(plain),
-            IEnumerable items => $"[{string.Join(", ", items.Cast<object?>().Take(10).Select(item => item is null ? "NULL" : Show(item)))}]",
+            IEnumerable items =>
+                $"[{string.Join(", ", items.Cast<object?>().Take(10).Select(item => item is null ? "NULL" : Show(item)))}]",
             DateTime or DateOnly or DateTimeOffset or TimeOnly => SqlText.Literal(JsonSerializer.Serialize(value).Trim('"')),
             _ => Convert.ToString(value, CultureInfo.InvariantCulture) ?? "",
         };

@@ -177,7 +177,9 @@ public sealed partial class DuckDbSession : IDisposable
         }
     }
 
-    /// <summary>Sets <see cref="SizeGuards"/>, <see cref="JsonGuards"/> and added functions up before the first statement that needs them.</summary>
+    /// <summary>
+    /// Sets <see cref="SizeGuards"/>, <see cref="JsonGuards"/> and added functions up before the first statement that needs them.
+    /// </summary>
     internal void Guard(string sql)
     {
         GuardJson(sql);

@@ -70,7 +70,9 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
         return $"{statement.With} SELECT {string.Join(", ", select)} FROM ({statement.Query}) AS {Source}({string.Join(", ", aliases)})";
     }
 
-    /// <summary>A query that has the tables and parameters of a statement. It is for parsing, where the target's columns are unknown.</summary>
+    /// <summary>
+    /// A query that has the tables and parameters of a statement. It is for parsing, where the target's columns are unknown.
+    /// </summary>
     public static string Outline(WriteStatement statement) => statement switch
     {
         CreateStatement create => create.Query,
@@ -97,7 +99,8 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
 
     // The value of the first clause that applies, for rows that some clause applies to.
     private static string First(List<SqlFragment?> conditions, List<string> values) => values.Distinct().Count() == 1 ? values[0]
-        : $"CASE {string.Concat(conditions.Zip(values).SkipLast(1).Select(c => $"WHEN ({c.First}) THEN {c.Second} "))}ELSE {values[^1]} END";
+        : $"CASE {string.Concat(conditions.Zip(values).SkipLast(1).Select(c => $"WHEN ({c.First}) THEN {c.Second} "))}"
+            + $"ELSE {values[^1]} END";
 
     private static string Guarded(IEnumerable<MergeClause> clauses) =>
         $"CASE {string.Concat(clauses.Select(c => $"WHEN ({c.Condition?.ToString() ?? "true"}) THEN {(int)c.Action} "))}END";

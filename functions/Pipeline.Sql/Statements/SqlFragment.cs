@@ -4,7 +4,9 @@ using System.Text.RegularExpressions;
 
 namespace Pipeline.Sql;
 
-/// <summary>A part of a user's statement. In generated SQL, a comment before it records its offset, so that errors point to the original.</summary>
+/// <summary>
+/// A part of a user's statement. In generated SQL, a comment before it records its offset, so that errors point to the original.
+/// </summary>
 /// <param name="Text">The part.</param>
 /// <param name="Start">Its offset in the statement, in characters.</param>
 internal sealed partial record SqlFragment(string Text, int Start)

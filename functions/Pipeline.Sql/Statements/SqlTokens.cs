@@ -77,7 +77,9 @@ internal sealed partial class SqlTokens
         return items;
     }
 
-    /// <summary>Consumes at least one token, up to the first of some keywords on this level, the end of the level, or a semicolon.</summary>
+    /// <summary>
+    /// Consumes at least one token, up to the first of some keywords on this level, the end of the level, or a semicolon.
+    /// </summary>
     public SqlFragment Until(string what, params string[] keywords)
     {
         var first = _next;

@@ -171,7 +171,8 @@ internal sealed class StatementParser(SqlTokens tokens)
         {
             var column = Column();
             if (tokens.At(".") && !NameScope.Same(column, alias))
-                throw tokens.Error($"SET assigns whole columns of {alias}. To change a field, write {column} = struct_update({column}, …).");
+                throw tokens.Error(
+                    $"SET assigns whole columns of {alias}. To change a field, write {column} = struct_update({column}, …).");
             if (tokens.Accept(".")) column = Column();
             tokens.Expect("=");
             values.Add((column, tokens.Until("a value", [",", Returning, .. ends])));

@@ -63,7 +63,8 @@ internal static partial class TableVariants
         if (number is not >= 0 || (isTime && number / 1000 > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
         {
             throw new SqlException(SqlErrorKind.Binding,
-                "AT takes a constant version or time: AT (VERSION => 3) or AT (TIMESTAMP => '2026-12-01 08:00').", SqlPosition.Of(table, sql));
+                "AT takes a constant version or time: AT (VERSION => 3) or AT (TIMESTAMP => '2026-12-01 08:00').",
+                    SqlPosition.Of(table, sql));
         }
 
         return isTime ? new TableVariant(table.Text("table_name"), AsOf: DateTimeOffset.UnixEpoch.AddTicks(number.Value * 10))

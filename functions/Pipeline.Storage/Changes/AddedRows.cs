@@ -61,7 +61,8 @@ internal static class AddedRows
         var fresh = added.FindAll(file => Source(file) is not { } source || files.ContainsKey(source));
         // An upload replaces an earlier one of the same name, also if a compaction has merged that since.
         var names = removed.Count == 0 ? [] : fresh.Select(UploadOrigin.NameOf).OfType<string>().ToHashSet();
-        if (names.Count > 0) removed.UnionWith(files.Where(file => names.Contains(UploadOrigin.NameOf(file.Value) ?? "")).Select(f => f.Key));
+        if (names.Count > 0)
+            removed.UnionWith(files.Where(file => names.Contains(UploadOrigin.NameOf(file.Value) ?? "")).Select(f => f.Key));
         foreach (var id in removed) files.Remove(id);
         foreach (var file in fresh) files[IdOf(file.Path)] = file;
     }

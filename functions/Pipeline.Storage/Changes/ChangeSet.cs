@@ -46,7 +46,8 @@ internal sealed record ChangeSet(IReadOnlyList<ColumnSchema> Columns, IReadOnlyL
 /// <param name="Inserted">The number of rows that are inserted.</param>
 /// <param name="Updated">The number of rows that are updated.</param>
 /// <param name="Deleted">The number of rows that are deleted.</param>
-internal sealed record FileChanges(IReadOnlyList<DeltaAdd> Added, IReadOnlyList<DeltaAdd> Removed, long Inserted, long Updated, long Deleted)
+internal sealed record FileChanges(IReadOnlyList<DeltaAdd> Added, IReadOnlyList<DeltaAdd> Removed, long Inserted, long Updated,
+    long Deleted)
 {
     public static FileChanges Sum(IReadOnlyList<FileChanges> all) => new(
         [.. all.SelectMany(part => part.Added)], [.. all.SelectMany(part => part.Removed)],

@@ -55,7 +55,8 @@ internal sealed class ChangeWriter(
             Threads = _partitionBy.Count > 0 ? 1 : options.Threads,
         });
         var types = _columns.ToDictionary(column => column.Name, column => column.Type);
-        session.AddTable(new TableSchema("change_set", [.. changes.Columns.Select(c => c with { Type = types.GetValueOrDefault(c.Name, c.Type) })]),
+        session.AddTable(
+            new TableSchema("change_set", [.. changes.Columns.Select(c => c with { Type = types.GetValueOrDefault(c.Name, c.Type) })]),
             changes.Files);
         var inPlace = files.Select(file => store.LocalPath(file.File.Object.Container, file.File.Object.Path)).OfType<string>();
         session.Confine([folder.Path + Path.DirectorySeparatorChar, .. inPlace]);
@@ -81,9 +82,11 @@ internal sealed class ChangeWriter(
     // Several source rows may delete a row, but they may not update it.
     private static Task<(long Updated, long Deleted, long? Duplicate)> CountAsync(DuckDbSession session, CancellationToken ct) =>
         session.RunAsync(
-            $"SELECT count(*) FILTER (action = {Update}), count(*) FILTER (action = {Delete}), min(id) FILTER (n > 1 AND action = {Update}) "
+            $"SELECT count(*) FILTER (action = {Update}), count(*) FILTER (action = {Delete}), "
+            + $"min(id) FILTER (n > 1 AND action = {Update}) "
             + $"FROM (SELECT {s_rowId} AS id, min({s_action}) AS action, count(*) AS n FROM changes GROUP BY 1)",
-            reader => reader.Read() ? (reader.GetInt64(0), reader.GetInt64(1), reader.IsDBNull(2) ? (long?)null : reader.GetInt64(2)) : default,
+            reader => reader.Read() ? (reader.GetInt64(0), reader.GetInt64(1), reader.IsDBNull(2) ? (long?)null : reader.GetInt64(2))
+                : default,
             ct);
 
     private async Task RewriteAsync(
@@ -104,21 +107,24 @@ internal sealed class ChangeWriter(
 
         // A row whose partition changes leaves the file like a deleted one.
         var moves = string.Join(" OR ", _columns.Where(column => IsPartition(column) && updated.Contains(column.Name)).Select(column =>
-            $"{SqlText.Name(column.Name)} IS DISTINCT FROM CAST({SqlText.LiteralOrNull(source.PartitionValues.GetValueOrDefault(column.Name))} "
+            $"{SqlText.Name(column.Name)} IS DISTINCT FROM "
+            + $"CAST({SqlText.LiteralOrNull(source.PartitionValues.GetValueOrDefault(column.Name))} "
             + $"AS {column.Type})").DefaultIfEmpty("false"));
         var own = $"(SELECT *, {s_action} = {Delete} OR {moves} AS \"$leaves\" FROM changes WHERE {InRange(number, number)})";
         var hasParts = FileOrigin.WriterOf(source) is not null;
         var rest = folder.File("rest.parquet");
         var written = await session.WriteAsync(
             $"SELECT {Values(InFiles, updated)} FROM file f LEFT JOIN {own} c USING ({s_rowId}) WHERE c.\"$leaves\" IS NOT TRUE"
-            + (hasParts && await HasSeveralPartsAsync(source, ct) ? $" ORDER BY {s_rowId}" : ""), InFiles, rest, "zstd", [], ct, favorsSpeed: true);
+            + (hasParts && await HasSeveralPartsAsync(source, ct) ? $" ORDER BY {s_rowId}" : ""), InFiles, rest, "zstd", [], ct,
+                favorsSpeed: true);
         if (written.Sum(part => part.Rows) > 0)
         {
             var add = await AddAsync(rest, _partitionBy.ToDictionary(name => name, source.PartitionValues.GetValueOrDefault), ct);
             if (FileOrigin.IsTracked(source) && table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline))
             {
                 var sql = $"SELECT DISTINCT {s_rowId} - {MetadataColumns.FirstRowId(number)} FROM {own} WHERE \"$leaves\" ORDER BY 1";
-                add = await FileOrigin.CutAsync(store, table.Dataset, add, source, hasParts ? await session.RunAsync(sql, Numbers, ct) : [], ct);
+                add = await FileOrigin.CutAsync(
+                    store, table.Dataset, add, source, hasParts ? await session.RunAsync(sql, Numbers, ct) : [], ct);
             }
 
             _added.Add(AddedRows.AsRewrite(add, source));
@@ -126,7 +132,8 @@ internal sealed class ChangeWriter(
 
         var moved = $"(FROM {own} WHERE \"$leaves\" AND {s_action} = {Update})";
         if (moves != "false" && await session.RunAsync($"FROM {moved} LIMIT 1", reader => reader.Read(), ct))
-            await WritePartitionsAsync(session, folder, $"SELECT {Values(_columns, updated)} FROM file f JOIN {moved} c USING ({s_rowId})", ct);
+            await WritePartitionsAsync(
+                session, folder, $"SELECT {Values(_columns, updated)} FROM file f JOIN {moved} c USING ({s_rowId})", ct);
         await _fetcher.EnsureUnchangedAsync(slice, local, ct);
     }
 
@@ -162,11 +169,13 @@ internal sealed class ChangeWriter(
 
     private bool IsPartition(ColumnSchema column) => _partitionBy.Contains(column.Name, StringComparer.OrdinalIgnoreCase);
 
-    private static string Values(IEnumerable<ColumnSchema> columns, IReadOnlyList<string> updated) => string.Join(", ", columns.Select(column =>
+    private static string Values(IEnumerable<ColumnSchema> columns, IReadOnlyList<string> updated) =>
+        string.Join(", ", columns.Select(column =>
         SqlText.Name(column.Name) is var name && updated.Contains(column.Name)
             ? $"CASE WHEN c.{s_action} IS NULL THEN f.{name} ELSE c.{name} END" : $"f.{name}"));
 
-    private static string Names(IEnumerable<ColumnSchema> columns) => string.Join(", ", columns.Select(column => SqlText.Name(column.Name)));
+    private static string Names(IEnumerable<ColumnSchema> columns) =>
+        string.Join(", ", columns.Select(column => SqlText.Name(column.Name)));
 
     private static string InRange(int first, int last) =>
         $"{s_rowId} >= {MetadataColumns.FirstRowId(first)} AND {s_rowId} < {MetadataColumns.FirstRowId(last + 1)}";

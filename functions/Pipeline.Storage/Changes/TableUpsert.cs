@@ -20,7 +20,8 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
     public async Task<DeltaSnapshot> OpenAsync(string dataset, IReadOnlyList<ColumnSchema> columns, CancellationToken ct) =>
         (await tables.CommitAsync(dataset, async table =>
         {
-            var missing = columns.ExceptBy(table?.Columns.Select(c => c.Name) ?? [], c => c.Name, StringComparer.OrdinalIgnoreCase).ToList();
+            var missing =
+                columns.ExceptBy(table?.Columns.Select(c => c.Name) ?? [], c => c.Name, StringComparer.OrdinalIgnoreCase).ToList();
             return missing.Count == 0 ? null : new TableChange(table is null ? "CREATE TABLE" : "ADD COLUMNS")
             {
                 Columns = DatasetPseudonyms.AsText(missing, (await tables.Pseudonyms.FindAsync(dataset, ct)).Columns),
@@ -43,7 +44,8 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         await tables.CommitAsync(table.Dataset, latest =>
         {
             isOurs = latest?.Version == table.Version && latest.Metadata.Id == table.Metadata.Id;
-            return isOurs ? new TableChange("MERGE") { Added = changes.Added, Removed = changes.Removed, Transactions = [transaction] } : null;
+            return isOurs ? new TableChange("MERGE") { Added = changes.Added, Removed = changes.Removed, Transactions = [transaction] }
+                : null;
         }, ct);
         foreach (var path in isOurs ? [] : changes.Added.Select(file => DeltaPath.ToObject(table.Dataset, file.Path)))
         {
@@ -67,7 +69,8 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         using (var session = DuckDbSession.Open(options))
         {
             var partitions = target.Schema.PartitionColumns.Intersect(keys.Select(key => key.Name)).ToList();
-            session.AddTable(new(target.Schema.Name, [.. keys, new(MetadataColumns.RowId, "BIGINT")]) { PartitionColumns = partitions }, files);
+            session.AddTable(new(target.Schema.Name, [.. keys, new(MetadataColumns.RowId, "BIGINT")]) { PartitionColumns = partitions },
+                files);
             AddRows(session, rows);
             session.Confine(file);
             columns = await session.DescribeAsync(query.Sql, ct);
@@ -109,7 +112,8 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         AddRows(session, rows);
         session.Confine();
         var conditions = new List<string> { "true" };
-        foreach (var key in keys.Where(key => key.Type is "TINYINT" or "SMALLINT" or "INTEGER" or "BIGINT" or "VARCHAR" or "DATE" or "TIMESTAMP"))
+        foreach (var key in keys.Where(key =>
+            key.Type is "TINYINT" or "SMALLINT" or "INTEGER" or "BIGINT" or "VARCHAR" or "DATE" or "TIMESTAMP"))
         {
             var value = $"CAST({SqlText.Name(key.Name)} AS {key.Type})";
             var sql = $"SELECT CAST(min({value}) AS VARCHAR), CAST(max({value}) AS VARCHAR) FROM rows HAVING count({value}) = count(*)";

@@ -164,7 +164,8 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     }
 
     /// <summary>A table's version as a dataset.</summary>
-    internal static DatasetSnapshot SnapshotOf(DeltaSnapshot table) => s_snapshots.GetValue(table, all => SnapshotOf(all, all.Files.Values));
+    internal static DatasetSnapshot SnapshotOf(DeltaSnapshot table) =>
+        s_snapshots.GetValue(table, all => SnapshotOf(all, all.Files.Values));
 
     /// <summary>Some data files with a table's schema.</summary>
     internal static DatasetSnapshot SnapshotOf(DeltaSnapshot table, IEnumerable<DeltaAdd> files)

@@ -180,7 +180,8 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     /// <param name="id">The commit's <c>txnId</c>; null for a random one.</param>
     /// <returns>The new version; null where another writer has made it.</returns>
     public async Task<DeltaSnapshot?> TryCommitAsync(
-        string dataset, DeltaSnapshot? before, string operation, IReadOnlyList<DeltaAction> actions, CancellationToken ct, string? id = null)
+        string dataset, DeltaSnapshot? before, string operation, IReadOnlyList<DeltaAction> actions, CancellationToken ct,
+        string? id = null)
     {
         // So that versions are in the order of their times, though clocks differ.
         var now = time.GetUtcNow();

@@ -12,5 +12,6 @@ internal static class DeltaPartition
                 : null);
 
     /// <summary>The folders of a partition.</summary>
-    public static string FolderOf(Dictionary<string, string?> values) => string.Concat(values.Select(v => DeltaPath.Folder(v.Key, v.Value)));
+    public static string FolderOf(Dictionary<string, string?> values) =>
+        string.Concat(values.Select(v => DeltaPath.Folder(v.Key, v.Value)));
 }

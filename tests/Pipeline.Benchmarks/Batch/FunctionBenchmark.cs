@@ -19,12 +19,14 @@ internal sealed class FunctionBenchmark : IBenchmark
         using var folder = new TemporaryFolder();
         await using var app = await JobsApp.StartAsync(cancellationToken);
         ParquetData.Write($"select (hash(range) % 1000000)::BIGINT as n from range({rows / 10})", Path.Combine(folder.Path, "0.parquet"));
-        for (var copy = 1; copy < 10; copy++) File.Copy(Path.Combine(folder.Path, "0.parquet"), Path.Combine(folder.Path, $"{copy}.parquet"));
+        for (var copy = 1; copy < 10; copy++)
+            File.Copy(Path.Combine(folder.Path, "0.parquet"), Path.Combine(folder.Path, $"{copy}.parquet"));
         await app.UploadAsync("numbers", folder.Path, cancellationToken);
         var samples = new Samples();
         for (var round = 0; round < 5; round++)
         {
-            if (await SumAsync("csharp", "scale(n)") != await SumAsync("sql", "n * 3 + 1")) throw new BenchmarkException("The sums differ.");
+            if (await SumAsync("csharp", "scale(n)") != await SumAsync("sql", "n * 3 + 1"))
+                throw new BenchmarkException("The sums differ.");
         }
 
         new MarkdownTable("expression", "million rows a second and core")

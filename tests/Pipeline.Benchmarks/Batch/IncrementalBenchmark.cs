@@ -45,9 +45,11 @@ internal sealed class IncrementalBenchmark : IBenchmark
         return figures;
 
         Task<long> CopyAsync(int files) => RunAsync(
-            "select * from fresh", new { fresh = new { dataset = $"t{files}", incremental = true } }, new { dataset = $"copy{files}", mode = "append" });
+            "select * from fresh", new { fresh = new { dataset = $"t{files}", incremental = true } },
+                new { dataset = $"copy{files}", mode = "append" });
 
         async Task<long> RunAsync(string query, object? tables = null, object? output = null) => (await app.RunAsync(
-            JsonSerializer.Serialize(new { kind = "batch", name = "job", tables, query, output }, Responses.Json), cancellationToken)).Result.RowCount;
+            JsonSerializer.Serialize(new { kind = "batch", name = "job", tables, query, output }, Responses.Json), cancellationToken))
+                .Result.RowCount;
     }
 }

@@ -10,7 +10,8 @@ internal sealed class MergeBenchmark : IBenchmark
 {
     private const int Files = 100;
     private const int Rounds = 5;
-    private const string Merge = "merge into orders t using changes s on t.id = s.id when matched then update set * when not matched then insert *";
+    private const string Merge =
+        "merge into orders t using changes s on t.id = s.id when matched then update set * when not matched then insert *";
 
     public string Name => "merge";
 
@@ -63,9 +64,11 @@ internal sealed class MergeBenchmark : IBenchmark
         }
 
         async Task<double?> AskAsync(string action, string[] paths) => peer is null ? null : double.Parse(
-            await peer.RequestAsync(new { action, table = Path.Combine(folder.Path, "delta"), files = paths }, "delta-result ", cancellationToken),
+            await peer.RequestAsync(new { action, table = Path.Combine(folder.Path, "delta"), files = paths }, "delta-result ",
+                cancellationToken),
             CultureInfo.InvariantCulture);
     }
 
-    private static string Spec(string query, object tables) => JsonSerializer.Serialize(new { kind = "batch", name = "merge", tables, query });
+    private static string Spec(string query, object tables) =>
+        JsonSerializer.Serialize(new { kind = "batch", name = "merge", tables, query });
 }

@@ -54,7 +54,8 @@ public sealed class MergeInteropTests(ITestOutputHelper output)
         async Task<List<string>> ReadAsync(string table)
         {
             await engines.RunAsync("delta-rs read", table, folder["read.parquet"]);
-            return [.. duck.Rows($"select id, v, note, p from '{folder["read.parquet"]}' order by all").Select(row => string.Join('|', row))];
+            return [.. duck.Rows($"select id, v, note, p from '{folder["read.parquet"]}' order by all")
+                .Select(row => string.Join('|', row))];
         }
     }
 

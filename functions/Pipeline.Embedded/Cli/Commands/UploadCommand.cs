@@ -8,7 +8,11 @@ namespace Pipeline.Embedded.Cli.Commands;
 /// <summary><c>upload PATH DATASET</c>: files become a dataset.</summary>
 internal sealed class UploadCommand : Verb
 {
-    private readonly Argument<string> _path = new("PATH") { Description = "A table file, a quoted glob or a folder, such as a Delta table; subfolders named key=value become columns. Or a .mtx, .nc, .npy, .fasta, .txt, .wav or .wasm file, which specs refer to as DATASET/FILE" };
+    private readonly Argument<string> _path = new("PATH")
+    {
+        Description = "A table file, a quoted glob or a folder, such as a Delta table; subfolders named key=value become columns. "
+            + "Or a .mtx, .nc, .npy, .fasta, .txt, .wav or .wasm file, which specs refer to as DATASET/FILE",
+    };
     private readonly Argument<string> _dataset = new("DATASET")
     {
         Description = "Dataset name; files with the same path are replaced, others are retained",

@@ -72,7 +72,8 @@ internal sealed class DatasetSinkKind(DatasetSinkServices services) : IStreamSin
         public SpecField<string?> Compression { get; } = table.Choice("compression", s_compressions, "The Parquet codec; zstd by default.");
 
         public SpecField<IReadOnlyList<string>> Key { get; } = table.Texts("key",
-            "The columns that identify a row. A row then replaces the dataset's row with its key, instead of being appended.", maxCount: 16);
+            "The columns that identify a row. A row then replaces the dataset's row with its key, instead of being appended.",
+                maxCount: 16);
     }
 
     private static string? NameFault(string dataset)

@@ -109,11 +109,13 @@ public sealed class IncrementalTests : IDisposable
         await RunAsync();
         var output = new { dataset = "seen", mode = "append" };
 
-        Assert.Contains("set \"incremental\": \"job\"", await Bed.RefusedAsync("from fresh", new { name = "renamed", tables = s_tables, output }));
+        Assert.Contains("set \"incremental\": \"job\"",
+            await Bed.RefusedAsync("from fresh", new { name = "renamed", tables = s_tables, output }));
         Assert.Contains("/tables/fresh: An incremental table stores", await Bed.RefusedAsync("from fresh", new { tables = s_tables }));
         await Bed.SqlAsync("update t set id = 2");
         Assert.Contains("version 1 (UPDATE) changed existing rows", await Bed.RefusedAsync("from fresh", s_append));
-        Assert.Equal("2", await Bed.SqlAsync("from fresh", new { tables = new { fresh = new { dataset = "t", incremental = "again" } }, output }));
+        Assert.Equal("2",
+            await Bed.SqlAsync("from fresh", new { tables = new { fresh = new { dataset = "t", incremental = "again" } }, output }));
     }
 
     private Task UploadAsync(string name, params int[] ids) => _t.UploadAsync($"{name}.csv", $"id\n{string.Join('\n', ids)}\n");

@@ -53,7 +53,8 @@ public sealed class RandomStatementTests(ITestOutputHelper output)
         return $"merge into t using {source} x on t.id = x.id "
             + Pick("", "when matched and t.v = 4 then delete ", "when matched and x.p = 0 then update set v = t.v + x.v ")
             + Pick("when matched then update set s = x.s || '!', p = x.v % 3 ", "when matched and x.id % 2 = 0 then update set v = null ")
-            + Pick("when not matched then insert values (x.id, x.v, x.s, x.p) ", "when not matched and x.v > 2 then insert (id) values (x.id) ")
+            + Pick("when not matched then insert values (x.id, x.v, x.s, x.p) ",
+                "when not matched and x.v > 2 then insert (id) values (x.id) ")
             + Pick("", "when not matched by source and t.id % 11 = 0 then delete", "when not matched by source then update set v = 1");
     }
 

@@ -153,7 +153,8 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
     public async Task Updates_OfDifferentPartitions_BothCommit()
     {
         await Bed.SqlAsync("create or replace table t partitioned by (p) as select *, id % 2 as p from t");
-        var (even, odd) = (await Bed.BeginAsync("update t set v = 'e' where p = 0"), await Bed.BeginAsync("update t set v = 'o' where p = 1"));
+        var (even, odd) =
+            (await Bed.BeginAsync("update t set v = 'e' where p = 0"), await Bed.BeginAsync("update t set v = 'o' where p = 1"));
 
         Assert.Equal(("0,2,0,2", "0,2,0,3"), (await Bed.EndAsync(even), await Bed.EndAsync(odd)));
         Assert.Equal("1o 2e 3o 4e", await RowsAsync());

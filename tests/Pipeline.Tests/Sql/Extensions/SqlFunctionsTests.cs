@@ -25,16 +25,19 @@ public sealed class SqlFunctionsTests : IDisposable
 
     [Theory]
     [InlineData("select test_parse('42') + 1, TEST_PARSE(null)", "43,-")]
-    [InlineData("select test_or(a, b, c) from (values (2, null, 1.5), (null, 'abc', 2), (null, null, 1), (1, 'a', null)) t(a, b, c)", "- - 3.0 6.0")]
+    [InlineData("select test_or(a, b, c) from (values (2, null, 1.5), (null, 'abc', 2), (null, null, 1), (1, 'a', null)) t(a, b, c)",
+        "- - 3.0 6.0")]
     [InlineData("select test_sum([1, 2], ['a', 'b'])", "3ab")]
-    [InlineData("select unnest(test_types('2026-12-01', '2026-12-01 10:00:00.5', 12345678.123456789012, '00000000-0000-0000-0000-00000000000a'))",
+    [InlineData(
+        "select unnest(test_types('2026-12-01', '2026-12-01 10:00:00.5', 12345678.123456789012, '00000000-0000-0000-0000-00000000000a'))",
         "2026-12-01,2026-12-01 10:00:00.5,12345678.123456789012000000,00000000-0000-0000-0000-00000000000a")]
     [InlineData("select n, value from (values (1, 'a b a'), (2, ''), (3, null)) t(n, line), test_words(line)", "1,a 1,a 1,b")]
     [InlineData("select explode(test_words('a b'))", "a b")]
     [InlineData("select word_number, word, weight from test_tokens('x ''y\"')", "0,x,inf 1,'y\",1.0")]
     [InlineData("select nvl(null, 1), nvl2(null, 1, 2), size([1, 2]), array_join(sort_array(['b', 'a']), '+'), startswith('ab', 'a')",
         "1,2,2,a+b,true")]
-    [InlineData("select get_json_object('{\"a\":[\"x\"]}', '$.a[0]'), get_json_object('{', '$.a'), regexp_like('abc', 'b'), endswith('ab', 'a')",
+    [InlineData(
+        "select get_json_object('{\"a\":[\"x\"]}', '$.a[0]'), get_json_object('{', '$.a'), regexp_like('abc', 'b'), endswith('ab', 'a')",
         "x,-,true,false")]
     [InlineData("select add_months(to_date('2026-01-31'), 1), from_unixtime(unix_timestamp('2026-12-01 10:00:00.9'))",
         "2026-02-28,2026-12-01 10:00:00")]
@@ -77,7 +80,8 @@ public sealed class SqlFunctionsTests : IDisposable
     [Theory]
     [InlineData("select test_parse(value) as n from events, test_words(shop)", "[1] [2] [2]")]
     [InlineData("select test_parse(value) as n, count(*) as c from events, test_words(shop) group by test_parse(value)", "[1,1] [2,2]")]
-    [InlineData("select test_parse(w) as n, count(*) as c from (select explode(test_words(shop)) as w from events) group by n", "[1,1] [2,2]")]
+    [InlineData("select test_parse(w) as n, count(*) as c from (select explode(test_words(shop)) as w from events) group by n",
+        "[1,1] [2,2]")]
     public async Task Functions_InAStream_MakeRowsAndDeadLetters(string query, string rows)
     {
         await using var stream = new TableBed();
@@ -110,7 +114,8 @@ public sealed class SqlFunctionsTests : IDisposable
         Assert.Contains("already has", Refusal(() => SqlFunctions.AddScalar("test_parse", (int n) => n)), StringComparison.Ordinal);
         Assert.Contains("needs a name", Refusal(() => SqlFunctions.AddScalar("a\"b", (int n) => n)), StringComparison.Ordinal);
         Assert.Contains("type Uri", Refusal(() => SqlFunctions.AddScalar("f", (Uri uri) => 1)), StringComparison.Ordinal);
-        Assert.Contains("returns Task", Refusal(() => SqlFunctions.AddScalar("f", (int n) => Task.FromResult(n))), StringComparison.Ordinal);
+        Assert.Contains("returns Task", Refusal(() => SqlFunctions.AddScalar("f", (int n) => Task.FromResult(n))),
+            StringComparison.Ordinal);
         Assert.Contains("a sequence", Refusal(() => SqlFunctions.AddTable("f", (int n) => n)), StringComparison.Ordinal);
     }
 
