@@ -8,9 +8,6 @@ internal static class ImageCodec
     // A small file may say that it is a huge picture: beyond this it is never unfolded.
     private const long MostPixels = 100_000_000;
 
-    private static readonly SKEncodedImageFormat[] s_formats =
-        [SKEncodedImageFormat.Png, SKEncodedImageFormat.Jpeg, SKEncodedImageFormat.Webp, SKEncodedImageFormat.Gif, SKEncodedImageFormat.Bmp];
-
     /// <summary>Adds an image's values, channel by channel, row by row.</summary>
     /// <exception cref="InvalidDataException">It is none of these; the message goes on after the column's name.</exception>
     public static void AddTo(List<byte> pixels, ReadOnlySpan<byte> bytes, ImageSpec image)
@@ -22,20 +19,27 @@ internal static class ImageCodec
             return;
         }
         using var data = SKData.CreateCopy(bytes);
-        using var codec = SKCodec.Create(data);
-        if (codec is not null && s_formats.Contains(codec.EncodedFormat))
-            Decode(pixels, codec, image);
+        // Skia has parsers for more formats, such as camera RAW, which must never see a user's bytes.
+        using var codec = IsSupported(bytes) ? SKCodec.Create(data) : null;
+        if (codec is not null)
+            Decode(pixels, codec, bytes, image);
         else if (isEncoded)
             throw new InvalidDataException("is a corrupt PNG or JPEG.");
         else
             throw new InvalidDataException($"has {bytes.Length} bytes. It is not PNG or JPEG, and a raw image would have {image.Width} × {image.Height} × {image.Channels} = {image.Bytes}.");
     }
 
+    /// <summary>Whether a file starts as PNG, JPEG, WebP, GIF or BMP does.</summary>
+    public static bool IsSupported(ReadOnlySpan<byte> bytes) =>
+        bytes.StartsWith((ReadOnlySpan<byte>)[0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a]) || IsJpeg(bytes)
+        || (bytes.Length > 14 && bytes.StartsWith("RIFF"u8) && bytes[8..].StartsWith("WEBPVP"u8))
+        || bytes.StartsWith("GIF87a"u8) || bytes.StartsWith("GIF89a"u8) || bytes.StartsWith("BM"u8);
+
     private static bool IsJpeg(ReadOnlySpan<byte> bytes) => bytes.Length > 3 && bytes[0] == 0xff && bytes[1] == 0xd8 && bytes[2] == 0xff;
 
     private static bool IsPng(ReadOnlySpan<byte> bytes) => bytes.Length > 8 && bytes[0] == 0x89 && bytes[1..4].SequenceEqual("PNG"u8);
 
-    private static void Decode(List<byte> pixels, SKCodec codec, ImageSpec image)
+    private static void Decode(List<byte> pixels, SKCodec codec, ReadOnlySpan<byte> bytes, ImageSpec image)
     {
         var (width, height) = (codec.Info.Width, codec.Info.Height);
         if ((long)width * height > MostPixels)
@@ -43,9 +47,13 @@ internal static class ImageCodec
         var isResized = (width, height) != (image.Width, image.Height);
         // Colours count as they are, however transparent.
         var hasAlpha = codec.Info.AlphaType != SKAlphaType.Opaque;
-        var isGrey = image.Channels == 1 && !hasAlpha && !isResized;
+        var is16Bit = IsPng(bytes) && Png16.Is(bytes);
+        // Skia decodes to grey only what is grey already.
+        var isGrey = image.Channels == 1 && codec.Info.ColorType == SKColorType.Gray8 && !hasAlpha && !isResized && !is16Bit;
         using var whole = new SKBitmap(new SKImageInfo(width, height, isGrey ? SKColorType.Gray8 : SKColorType.Rgba8888, hasAlpha ? SKAlphaType.Unpremul : SKAlphaType.Opaque));
-        if (codec.GetPixels(whole.Info, whole.GetPixels()) != SKCodecResult.Success)
+        if (is16Bit)
+            Decode16(bytes, whole, image.MaxValue);
+        else if (codec.GetPixels(whole.Info, whole.GetPixels()) != SKCodecResult.Success)
             throw new InvalidDataException($"is a corrupt {codec.EncodedFormat.ToString().ToUpperInvariant()}.");
         using var resized = isResized ? whole.Resize(whole.Info.WithSize(image.Width, image.Height), SKFilterQuality.Medium) : null;
         var bitmap = resized ?? whole;
@@ -62,6 +70,12 @@ internal static class ImageCodec
                 }
             }
         }
+    }
+
+    private static void Decode16(ReadOnlySpan<byte> png, SKBitmap to, int? maxValue)
+    {
+        using var pixels = to.PeekPixels();
+        Png16.Decode(png, pixels.GetPixelSpan<byte>(), maxValue);
     }
 
     // ITU-R 601, as most image libraries turn colours into grey.

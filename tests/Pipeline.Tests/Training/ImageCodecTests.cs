@@ -103,6 +103,48 @@ public class ImageCodecTests
     }
 
     [Fact]
+    public void AddTo_OpaqueColourPngAsOneChannel_IsGrey()
+    {
+        using var bitmap = new SKBitmap(3, 2, SKColorType.Rgba8888, SKAlphaType.Opaque);
+        bitmap.Erase(new SKColor(50, 100, 200));
+        var pixels = new List<byte>();
+
+        ImageCodec.AddTo(pixels, bitmap.Encode(SKEncodedImageFormat.Png, 100).ToArray(), Colour with { Channels = 1 });
+
+        Assert.Equal([96, 96, 96, 96, 96, 96], pixels);
+    }
+
+    // 12-bit values, written by libpng: grey with the filter Paeth; grey and alpha with Average; interlaced RGB with Sub; RGBA with Up.
+    [Theory]
+    [InlineData(1, "iVBORw0KGgoAAAANSUhEUgAAAAUAAAADEAAAAAAuzUZnAAAAKklEQVQImWNhYGAKYApgCmAOYOGewBTwOYDpwb8JLH8mMD3gnsAc8OkBAIWXCyT6"
+        + "yF5qAAAAAElFTkSuQmCC")]
+    [InlineData(1, "iVBORw0KGgoAAAANSUhEUgAAAAUAAAADEAQAAAChr9EwAAAARklEQVQImQXBwQ1AQBRF0Zd3xUg0p5S/MUgUoQTlKEEJln/HbpyDxOPJM6trd7r2"
+        + "lxfGw1sJ8YVoKVoIfHtvKUqIIcSb4gcOYRGc71n2ZwAAAABJRU5ErkJggg==")]
+    [InlineData(3, "iVBORw0KGgoAAAANSUhEUgAAAAUAAAADEAIAAAHzw756AAAAXUlEQVQImVXCSxWAIBAFUB8MflErGIUIE4EIRDACEV4EIhjBCHbwzN615150nT/6"
+        + "hCnFvJ8QDtf8YDjmtGah0Gg0CuE0lLEKAwMxlVj3Fmg0Yqlbw+30Va+vuh+vHynSHGlYhJ6+AAAAAElFTkSuQmCC")]
+    [InlineData(3, "iVBORw0KGgoAAAANSUhEUgAAAAUAAAADEAYAAAALphm7AAAAa0lEQVQImU3LOxECUQyG0X9uyAKby4CElYCElYAEJCABCZ8EpCCFkldBnxR0DNWp"
+        + "TpNsGma7t4OfVthjcVlex5s9h8+42+zttZ77cXu2dwuCRB4Uhbx+Jok8SQp5K4qOvAgCeRAU8v4XE/kXqyoxc2UhoVcAAAAASUVORK5CYII=")]
+    public void AddTo_16BitPng_IsScaledByMaxValueOrRefusedAsDark(int channels, string base64)
+    {
+        var (png, image, pixels) = (Convert.FromBase64String(base64), new ImageSpec("p", 5, 3, channels), new List<byte>());
+
+        ImageCodec.AddTo(pixels, png, image with { MaxValue = 4095 });
+
+        Assert.Equal(Enumerable.Range(0, 15 * channels).Select(i => (byte)((i % 15 * 37) + (i / 15 * 50))), pixels);
+        Assert.Contains("maxValue", Assert.Throws<InvalidDataException>(() => ImageCodec.AddTo([], png, image)).Message, StringComparison.Ordinal);
+        Assert.Throws<InvalidDataException>(() => ImageCodec.AddTo([], png.AsSpan(0, 60), image with { MaxValue = 4095 }));
+    }
+
+    [Theory]
+    [InlineData("49492A000800000000000000000000", false)] // TIFF and camera RAW
+    [InlineData("000001000100101000000100200000", false)] // ICO
+    [InlineData("52494646000000005741564566746D", false)] // WAV
+    [InlineData("474946383961010001000000000000", true)]
+    [InlineData("424D3A000000000000003600000028", true)]
+    public void IsSupported_FirstBytes_DecideWhatSkiaSees(string start, bool supported) =>
+        Assert.Equal(supported, ImageCodec.IsSupported(Convert.FromHexString(start)));
+
+    [Fact]
     public void AddTo_CutPng_IsRefused()
     {
         using var bitmap = new SKBitmap(3, 2, SKColorType.Rgba8888, SKAlphaType.Opaque);

@@ -39,12 +39,30 @@ public sealed class ImageFolderTests : IDisposable
         Assert.All(samples.Labels.Index(), label => Assert.InRange(samples.Pixels[(label.Index * 64) + 20], label.Item == 0 ? 0 : 230, label.Item == 0 ? 20 : 255));
     }
 
-    [Fact]
-    public void Read_ImagesWithoutClasses_SaysThatThereIsNoTable()
+    [Theory]
+    [InlineData("test/cats train/cats train/dogs/small", "cats cats dogs", "test train train")]
+    [InlineData("test train/cats", "- cats", "test train")]
+    [InlineData("car/red train/fast", "car train", null)]
+    [InlineData(".", "-", null)]
+    public async Task Read_SplitsAndFlatFolders_GiveTheClassOrNone(string folders, string labels, string? splits)
     {
-        Draw(".", "1.png", 4, 0);
+        foreach (var folder in folders.Split(' '))
+            Draw(folder, "1.png", 4, 0);
 
-        Assert.Contains("only 1.png", Assert.Throws<Embedded.Cli.CliException>(() => LocalDataset.Read("pets", _folder.Path)).Message, StringComparison.Ordinal);
+        await using var file = File.OpenRead(Assert.Single(LocalDataset.Read("pets", _folder.Path).Files).FullPath);
+        var rows = (await Parquet.Serialization.ParquetSerializer.DeserializeUntypedAsync(file)).Data;
+
+        Assert.Equal(labels, string.Join(' ', rows.Select(row => row.GetValueOrDefault("label") ?? "-")));
+        Assert.Equal(splits, rows[0].ContainsKey("split") ? string.Join(' ', rows.Select(row => row["split"])) : null);
+    }
+
+    [Fact]
+    public void Read_APictureAmongOtherFiles_IsNoDataset()
+    {
+        Draw(".", "logo.png", 4, 0);
+        File.WriteAllText(_folder["pets", "genes.fasta"], ">a");
+
+        Assert.Equal("genes.fasta", Assert.Single(LocalDataset.Read("pets", _folder.Path).Files).Path);
     }
 
     private void Draw(string folder, string name, int size, byte grey)

@@ -5,7 +5,8 @@ using Pipeline.Storage;
 namespace Pipeline.Embedded.Cli.Uploads;
 
 /// <summary>A folder that has a folder of images for each class, as PyTorch's <c>ImageFolder</c> takes it. It becomes a table with a row for each
-/// image: its bytes, the name of the class, and its path.</summary>
+/// image: its bytes, the name of the class, and its path. Class folders may lie in split folders, as in <c>train/cats</c>. Images
+/// outside of a class folder have no label.</summary>
 internal static class ImageFolder
 {
     // A row group is read as a whole.
@@ -13,11 +14,18 @@ internal static class ImageFolder
 
     private static readonly string[] s_extensions = [".png", ".jpg", ".jpeg", ".webp", ".gif", ".bmp"];
     private static readonly DataField s_image = new("image", typeof(byte[]), isNullable: false);
-    private static readonly DataField s_label = new("label", typeof(string), isNullable: false);
+    private static readonly DataField s_label = new("label", typeof(string), isNullable: true);
     private static readonly DataField s_file = new("file", typeof(string), isNullable: false);
+    private static readonly DataField s_split = new("split", typeof(string), isNullable: false);
+    private static readonly string[] s_splits = ["train", "training", "test", "testing", "val", "valid", "validation", "dev", "eval"];
 
-    /// <summary>Whether a file is an image of a class.</summary>
-    public static bool IsImage(string path) => path.Contains('/') && s_extensions.Contains(Path.GetExtension(path), StringComparer.OrdinalIgnoreCase);
+    /// <summary>The images of a folder: those in subfolders, or else those at its top if they are most of its files.</summary>
+    public static List<LocalDataset.DataFile> Among(IReadOnlyList<LocalDataset.DataFile> files)
+    {
+        var images = files.Where(file => s_extensions.Contains(Path.GetExtension(file.Path), StringComparer.OrdinalIgnoreCase)).ToList();
+        var nested = images.FindAll(image => image.Path.Contains('/'));
+        return nested.Count > 0 || 2 * images.Count <= files.Count ? nested : images;
+    }
 
     /// <summary>Makes the table, in a folder that lasts as long as the process.</summary>
     /// <param name="images">The images, in the order of their paths.</param>
@@ -38,11 +46,21 @@ internal static class ImageFolder
         return new LocalDataset.DataFile(path, Path.GetFileName(path), new FileInfo(path).Length);
     }
 
+    // 'train' alone may be a class, beside 'car'.
+    private static bool HasSplits(IReadOnlyList<LocalDataset.DataFile> images)
+    {
+        var paths = images.Select(image => image.Path.Split('/')).ToList();
+        var isSplit = paths.Select(parts => parts[0]).Distinct().Select(top => s_splits.Contains(top, StringComparer.OrdinalIgnoreCase)).ToList();
+        return (!isSplit.Contains(false) || isSplit.Count(split => split) > 1) && paths.Exists(parts => parts.Length > 2);
+    }
+
     private static async Task WriteAsync(IReadOnlyList<LocalDataset.DataFile> images, string path)
     {
+        var hasSplits = HasSplits(images);
+        Field[] fields = hasSplits ? [s_image, s_label, s_file, s_split] : [s_image, s_label, s_file];
         await using var content = File.Create(path);
         // Images are compressed already.
-        await using var writer = await ParquetWriter.CreateAsync(new global::Parquet.Schema.ParquetSchema(s_image, s_label, s_file), content, new ParquetOptions { CompressionMethod = CompressionMethod.None });
+        await using var writer = await ParquetWriter.CreateAsync(new global::Parquet.Schema.ParquetSchema(fields), content, new ParquetOptions { CompressionMethod = CompressionMethod.None });
         for (var first = 0; first < images.Count;)
         {
             var (group, bytes) = (new List<byte[]>(), 0L);
@@ -51,8 +69,10 @@ internal static class ImageFolder
             using var rows = writer.CreateRowGroup();
             var paths = images.Skip(first).Take(group.Count).Select(i => i.Path).ToList();
             await rows.WriteAsync(s_image, group);
-            await rows.WriteAsync(s_label, paths.ConvertAll(p => p[..p.IndexOf('/')]));
+            await rows.WriteAsync(s_label, paths.ConvertAll(p => p.Split('/')[..^1].ElementAtOrDefault(hasSplits ? 1 : 0)!));
             await rows.WriteAsync(s_file, paths);
+            if (hasSplits)
+                await rows.WriteAsync(s_split, paths.ConvertAll(p => p.Split('/')[0]));
             rows.CompleteValidate();
             first += group.Count;
         }

@@ -181,7 +181,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
     {
         var visible = all.Where(f => !f.IsHidden).ToLookup(
             f => IsData(f.FullPath) || (f.Path.EndsWith(".bin", StringComparison.Ordinal) && DeltaPath.IsOfLog($"dataset/{f.Path}")));
-        if (!visible[true].Any() && visible[false].Where(f => ImageFolder.IsImage(f.Path)).ToList() is { Count: > 0 } images)
+        if (!visible[true].Any() && ImageFolder.Among([.. visible[false]]) is { Count: > 0 } images)
             return new LocalDataset(shown, [ImageFolder.Pack(images)]) { Others = [.. visible[false].Except(images).Select(f => f.Path)] };
         // A Delta table comes with its log, which tells which files count.
         return new LocalDataset(shown, [.. visible[true], .. visible[true].Any() || all.Exists(f => f.IsLog) ? all.Where(f => f.IsLog && !Path.GetFileName(f.Path).StartsWith('.')) : []])
