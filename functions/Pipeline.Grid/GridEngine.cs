@@ -62,6 +62,7 @@ public sealed class GridEngine
         var assimilate = ready.Count >= Math.Min(_settings.UnitsPerFile, Math.Max(1, _settings.LiveUnits / 2)) || isLast ? ready.Take(_settings.UnitsPerFile).ToList() : [];
         var validate = views.SelectMany(v => v!.Validate).Order().Take(UnitsToValidate).ToList();
         var standstill = tally.InProgress + validate.Count + assimilate.Count == 0 ? views.Select(v => v!.Standstill).FirstOrDefault(reason => reason is not null) : null;
+        standstill ??= views.Select(v => v!.Awaited).FirstOrDefault(awaited => awaited is not null);
         return new GridStep(tally, validate, assimilate, tally.Assimilated == shape.Units, views.Min(v => v!.NextDeadline), Standstill: standstill);
     }
 

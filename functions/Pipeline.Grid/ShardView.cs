@@ -8,6 +8,9 @@ namespace Pipeline.Grid;
 /// <summary>What one shard tells of a job.</summary>
 internal sealed record ShardView(Tally Tally, IReadOnlyList<int> Validate, IReadOnlyList<int> Ready, DateTimeOffset? NextDeadline, string? Standstill = null)
 {
+    /// <summary>The host and deadline that the job waits for, once all units have been sent.</summary>
+    public string? Awaited { get; init; }
+
     /// <returns>Null where the job is not open.</returns>
     public static ShardView? Of(GridTransaction transaction, JobRun run)
     {
@@ -16,7 +19,10 @@ internal sealed record ShardView(Tally Tally, IReadOnlyList<int> Validate, IRead
         if (transaction.State.Index.Job(run.JobId) is not { } index)
             return new ShardView(job.Retired, [], [], null);
         var validate = index.WithFreshResults.Where(u => transaction.State.Units.Find(new UnitKey(run.JobId, u))!.AwaitsValidation(job.Setup.Policy.MinQuorum)).ToList();
-        return new ShardView(transaction.State.TallyOf(job), validate, [.. index.AwaitingAssimilation], index.Deadlines.Count == 0 ? null : index.Deadlines.Min.At, Scheduling.Standstill.Reason(transaction.State, job, transaction.Now));
+        return new ShardView(transaction.State.TallyOf(job), validate, [.. index.AwaitingAssimilation], index.Deadlines.Count == 0 ? null : index.Deadlines.Min.At, Scheduling.Standstill.Reason(transaction.State, job, transaction.Now))
+        {
+            Awaited = Stragglers.Awaited(transaction.State, job),
+        };
     }
 
     /// <summary>The units of a task that still await the validator, each with the ordinals of results of suspect hosts.</summary>

@@ -5,7 +5,8 @@ namespace Pipeline.Grid.Scheduling;
 
 /// <summary>
 /// Picks the next result for a host. Projects take turns by what they have been given so far, jobs of a project go by priority, and
-/// within a job units come first whose shared files the host has, and of those the ones that others have begun.
+/// within a job units come first whose shared files the host has, and of those the ones that others have begun. An idle host
+/// for which nothing is left gets a backup of an overdue result.
 /// </summary>
 internal sealed class Dispatcher(GridSettings settings)
 {
@@ -30,7 +31,7 @@ internal sealed class Dispatcher(GridSettings settings)
         while (assignments.Count < request.MaxTasks && assignments.Count < room && need.Seconds > 0)
         {
             host = state.Hosts.Find(host.Key.HostId)!;
-            if (Pick(state, host, need, transaction.Now) is not var (job, unit))
+            if ((Pick(state, host, need, transaction.Now) ?? AddBackup(transaction, host, need)) is not var (job, unit))
                 break;
             var result = unit.Results.First(r => r.State == ServerState.Unsent);
             if (!unit.Replicated && !Reliability.IsEnough(job.Setup, unit, result, host.Version(job.Setup.Application)))
@@ -58,6 +59,22 @@ internal sealed class Dispatcher(GridSettings settings)
                 if (unit is not null)
                     return (job, unit);
             }
+        }
+        return null;
+    }
+
+    private (JobRow Job, WorkUnit Unit)? AddBackup(GridTransaction transaction, HostRow host, Need need)
+    {
+        var (state, now) = (transaction.State, transaction.Now);
+        if (state.Index.InProgress(host.Key.HostId).Count >= Cores(host))
+            return null;
+        var jobs = state.Jobs.Rows.Where(j => need.Applications.Contains(j.Setup.Application) && HasQuota(host, j, now));
+        foreach (var job in jobs.OrderByDescending(j => j.Setup.Priority).ThenBy(j => j.Order))
+        {
+            if (Stragglers.Overdue(state, job, now).Take(Patience).FirstOrDefault(u => Fits(u, job, host, need)) is not { } unit)
+                continue;
+            transaction.Emit(new ResultsAdded(unit.JobId, unit.Setup.Number, 1));
+            return (job, state.Units.Find(unit.Key)!);
         }
         return null;
     }

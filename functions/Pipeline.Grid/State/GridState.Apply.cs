@@ -111,6 +111,8 @@ internal sealed partial class GridState
         }
         var version = host.Version(application);
         var seconds = Math.Max(0, (e.At - result.SentAt).TotalSeconds);
+        var job = Job(e.JobId);
+        Jobs.Set(e.JobId, job with { Reported = job.Reported + 1, TurnaroundSeconds = job.TurnaroundSeconds + seconds });
         var reported = version.Reported + 1;
         // What the host says it took cannot be more than the time that it had.
         var perFlop = Math.Min(seconds, e.ElapsedSeconds) / Math.Max(1, unit.Setup.Flops);

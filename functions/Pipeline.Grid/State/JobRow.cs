@@ -12,4 +12,10 @@ internal sealed record JobRow(JobSetup Setup, long Order)
 
     /// <summary>Counts of the units that are no longer kept.</summary>
     public Tally Retired { get; init; } = Tally.None;
+
+    /// <summary>Successful results so far.</summary>
+    public long Reported { get; init; }
+
+    /// <summary>The sum of their times from sending to reporting.</summary>
+    public double TurnaroundSeconds { get; init; }
 }

@@ -110,7 +110,8 @@ public sealed class GridJobTests
         var output = await hub.RunAsync(units: 60, ", \"adaptive\": false");
 
         Assert.Equal(Expected(60), (await hub.RowsAsync(output)).Order(StringComparer.Ordinal));
-        Assert.True(output.Statistics["resultsInvalid"] > 0 && output.Statistics["resultsFailed"] > 0 && output.Statistics["resultsWithoutReply"] > 0);
+        Assert.True(output.Statistics["resultsInvalid"] > 0 && output.Statistics["resultsFailed"] > 0);
+        Assert.InRange(hub.Now - GridRuns.Start, TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(30)); // By backups, before any deadline.
         Assert.Equal(0, (await hub.Scheduler.HostAsync(GridRuns.Host(0), CancellationToken.None))!.Valid);
     }
 
@@ -175,7 +176,8 @@ public sealed class GridJobTests
                 await hub.WorkAsync(GridRuns.Host(waits % 2 + 1), SquareApplication.Answer);
         };
 
-        var output = await hub.RunAsync(units: 1, ", \"adaptive\": false");
+        // No room for a backup.
+        var output = await hub.RunAsync(units: 1, """, "adaptive": false, "maxSuccessResults": 2, "maxTotalResults": 3 """);
 
         Assert.Equal((1, 1), (output.Rows, output.Statistics["resultsWithoutReply"]));
     }
