@@ -11,6 +11,9 @@ internal struct SplitMix
 
     public ulong Next() => Mix(_state += Golden);
 
+    /// <summary>Moves on by a count of numbers, or back.</summary>
+    public void Skip(long count) => _state += (ulong)count * Golden;
+
     /// <summary>A number from 0 up to, and without, 1.</summary>
     public double Uniform() => (Next() >> 11) * (1.0 / (1UL << 53));
 

@@ -19,7 +19,7 @@ internal sealed class WorkFiles(GridClient client, VolunteerFolder folder, Volun
         try
         {
             var work = task.Assignment;
-            folder.Trim(settings.DiskBytes - work.SharedFiles.Sum(file => file.Length), needed);
+            folder.Trim(settings.DiskBytes - Math.Max(work.DiskBytes, work.SharedFiles.Sum(file => file.Length)), needed);
             var paths = new Dictionary<string, string>(StringComparer.Ordinal);
             foreach (var file in work.SharedFiles)
             {
@@ -33,6 +33,8 @@ internal sealed class WorkFiles(GridClient client, VolunteerFolder folder, Volun
             {
                 MemoryBytes = work.MemoryBytes,
                 MaxResultBytes = work.MaxResultBytes,
+                DiskBytes = work.DiskBytes,
+                ScratchFolder = Path.Combine(task.Folder, "scratch"),
             };
         }
         finally

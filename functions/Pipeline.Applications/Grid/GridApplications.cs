@@ -12,5 +12,16 @@ public static class GridApplications
     public static IServiceCollection AddGridApplications(this IServiceCollection services) => services
         .AddSingleton<IGridApplication, AlignmentApplication>()
         .AddSingleton<IGridApplication, SignalApplication>()
-        .AddSingleton<IGridApplication>(provider => new ModuleApplication(provider.GetService<IModuleSandbox>()));
+        .AddSingleton<IGridApplication>(provider => new ModuleApplication(provider.GetService<IModuleSandbox>()))
+        .AddSingleton<IGridApplication>(provider =>
+            new ModuleApplication(provider.GetService<IModuleSandbox>()) { Version = ModuleApplication.FilesVersion });
+
+    /// <summary>The same applications, for a program without services.</summary>
+    internal static IGridApplication[] BuiltIn(IModuleSandbox sandbox) =>
+    [
+        new AlignmentApplication(),
+        new SignalApplication(),
+        new ModuleApplication(sandbox),
+        new ModuleApplication(sandbox) { Version = ModuleApplication.FilesVersion },
+    ];
 }

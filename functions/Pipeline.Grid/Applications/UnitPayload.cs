@@ -11,4 +11,10 @@ public sealed record UnitPayload(string UnitName, ReadOnlyMemory<byte> Input, IR
 
     /// <summary>Bytes that its result may have.</summary>
     public long MaxResultBytes { get; init; } = long.MaxValue;
+
+    /// <summary>Disk space that it may use, in bytes, its input and shared files included.</summary>
+    internal long DiskBytes { get; init; } = long.MaxValue;
+
+    /// <summary>A folder for this task alone, which need not exist yet.</summary>
+    internal string? ScratchFolder { get; init; }
 }

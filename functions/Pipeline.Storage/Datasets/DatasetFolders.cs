@@ -16,7 +16,7 @@ public static partial class DatasetFolders
 
     // Files that applications and programs read by name.
     private static readonly string[] s_filesByName =
-        [".fasta", ".fa", ".fna", ".faa", ".fastq", ".fq", ".mtx", ".nc", ".nc4", ".npy", ".safetensors", ".txt", ".wasm", ".wav"];
+        [".dat", ".fasta", ".fa", ".fna", ".faa", ".fastq", ".fq", ".mtx", ".nc", ".nc4", ".npy", ".safetensors", ".txt", ".wasm", ".wav"];
 
     /// <summary>The name under which a file's data is kept: that of Parquet.</summary>
     /// <param name="path">The path or name under which it was uploaded, which may be that of a text file or have no extension.</param>

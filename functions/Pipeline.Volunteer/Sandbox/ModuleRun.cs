@@ -29,10 +29,11 @@ internal sealed partial class ModuleRun : IGridComputation
     private string? _failure;
     private ReadOnlyMemory<byte> _result;
 
-    public ModuleRun(Engine engine, Func<Module> compile, ModuleUnit unit, UnitPayload payload)
+    public ModuleRun(Engine engine, Func<Module> compile, ModuleUnit unit, UnitPayload payload, ModuleCheckpoint? saved)
     {
         (_engine, _compile, _unit, _payload) = (engine, compile, unit, payload);
         _calls = new WasiCalls([unit.Module[(unit.Module.LastIndexOf('/') + 1)..], .. unit.Arguments], unit.Input, payload.UnitName, payload.MaxResultBytes);
+        (_calls.Saved, _worked) = (saved, saved?.Worked ?? default);
         _thread = new Thread(Run, ThreadStackBytes) { IsBackground = true, Name = "WebAssembly" };
     }
 
@@ -66,8 +67,8 @@ internal sealed partial class ModuleRun : IGridComputation
         return _isDone;
     }
 
-    /// <summary>Nothing: a program's stack cannot be saved, so that it begins anew.</summary>
-    public ReadOnlyMemory<byte> Checkpoint() => default;
+    /// <summary>What the module last wrote to its checkpoint file, if it has one: a program's stack cannot be saved.</summary>
+    public ReadOnlyMemory<byte> Checkpoint() => _calls.Saved?.Write();
 
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> Result() => _isDone ? _result : throw new InvalidOperationException("The module has not finished.");
@@ -127,6 +128,11 @@ internal sealed partial class ModuleRun : IGridComputation
         using var linker = new Linker(_engine);
         var module = _compile();
         _calls.Define(linker, module);
+        using var disk = _unit.Files is null ? null : new ModuleDisk(_unit, _payload);
+        if (disk is not null)
+            _calls.DefineFiles(linker, disk);
+        if (_unit.Files?.Checkpoint is { } checkpoint)
+            _calls.UseCheckpoint(checkpoint, () => _worked);
         Instance? instance = null;
         try
         {
@@ -152,6 +158,7 @@ internal sealed partial class ModuleRun : IGridComputation
     {
         _ when _calls.ExitCode is { } code => $"The module exited with code {code}.",
         _ when _calls.Fault is { } fault => fault,
+        { InnerException: InvalidDataException limit } => limit.Message,
         TrapException trap => $"The module trapped: {Words().Replace(trap.Type.ToString(), " $1").Trim().ToLowerInvariant()}.",
         _ => $"The module cannot run: {e.Message.ReplaceLineEndings(" ")}",
     };

@@ -8,14 +8,14 @@ using Caller = Wasmtime.Caller;
 namespace Pipeline.Embedded.Volunteer.Sandbox;
 
 /// <summary>
-/// All that a module can call: WASI preview 1 without files and network. It reads the work unit and writes the result. Its clock begins in the year
+/// All that a module can call: WASI preview 1 without network and links. It reads the work unit and writes the result. Its clock begins in the year
 /// 2000 and goes on by a microsecond with every look, and by what it sleeps; its random numbers come from the unit's name. So every host computes the same.
 /// </summary>
 /// <param name="arguments">The module's name and arguments.</param>
 /// <param name="input">Standard input.</param>
 /// <param name="seed">Where random numbers come from.</param>
 /// <param name="maxOutput">Bytes that standard output may have.</param>
-internal sealed class WasiCalls(IReadOnlyList<string> arguments, ReadOnlyMemory<byte> input, string seed, long maxOutput)
+internal sealed partial class WasiCalls(IReadOnlyList<string> arguments, ReadOnlyMemory<byte> input, string seed, long maxOutput)
 {
     private const string Preview1 = "wasi_snapshot_preview1";
     private const string Progress = "progress ";
@@ -25,22 +25,14 @@ internal sealed class WasiCalls(IReadOnlyList<string> arguments, ReadOnlyMemory<
     private const int LongInput = 1 << 16;
 
     private readonly byte[][] _arguments = [.. arguments.Select(argument => Encoding.UTF8.GetBytes(argument + "\0"))];
-    private readonly ArrayBufferWriter<byte> _output = new();
     private readonly StringBuilder _words = new();
     private readonly StringBuilder _line = new();
+    private ArrayBufferWriter<byte> _output = new();
     private long _clock = new DateTimeOffset(2000, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds() * 1_000_000;
     private Grid.SplitMix _random = new(BinaryPrimitives.ReadInt64LittleEndian(System.Security.Cryptography.SHA256.HashData(Encoding.UTF8.GetBytes(seed))), 0);
+    private long _draws;
     private int _read;
     private double _told;
-
-    private enum Errno
-    {
-        Success = 0,
-        BadFile = 8,
-        Invalid = 28,
-        NotSupported = 58,
-        IllegalSeek = 70,
-    }
 
     /// <summary>What was written to standard output.</summary>
     public ReadOnlySpan<byte> Output => _output.WrittenSpan;
@@ -104,7 +96,7 @@ internal sealed class WasiCalls(IReadOnlyList<string> arguments, ReadOnlyMemory<
         linker.DefineFunction(Preview1, "fd_prestat_get", (Caller _, int _, int _) => (int)Errno.BadFile);
     }
 
-    // Most of preview 1 is about files and sockets, of which there are none.
+    // Whatever is not defined later fails, such as sockets and links.
     private static void Refuse(Linker linker, Module module)
     {
         foreach (var import in module.Imports.OfType<FunctionImport>().Where(import => import.ModuleName == Preview1))
@@ -122,9 +114,12 @@ internal sealed class WasiCalls(IReadOnlyList<string> arguments, ReadOnlyMemory<
 
     private static int Answer(Caller caller, Action<Memory> action)
     {
-        action(caller.GetMemory("memory") ?? throw new InvalidDataException("The module exports no memory."));
+        action(MemoryOf(caller));
         return (int)Errno.Success;
     }
+
+    private static Memory MemoryOf(Caller caller) =>
+        caller.GetMemory("memory") ?? throw new InvalidDataException("The module exports no memory.");
 
     // Calls pass a list of parts of the memory, each as its address and length.
     private static int Each(Memory memory, int parts, int count, Func<Memory, long, int, int> use)
@@ -193,6 +188,7 @@ internal sealed class WasiCalls(IReadOnlyList<string> arguments, ReadOnlyMemory<
         while (!bytes.IsEmpty)
         {
             BinaryPrimitives.WriteUInt64LittleEndian(next, _random.Next());
+            _draws++;
             var length = Math.Min(next.Length, bytes.Length);
             next[..length].CopyTo(bytes);
             bytes = bytes[length..];

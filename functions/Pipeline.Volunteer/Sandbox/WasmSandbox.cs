@@ -25,7 +25,8 @@ internal sealed class WasmSandbox : IModuleSandbox
     private static readonly List<(string Path, Module Module)> s_compiled = [];
 
     /// <inheritdoc/>
-    public IGridComputation Open(string path, ModuleUnit unit, UnitPayload payload) => new ModuleRun(s_engine.Value, () => Compile(path), unit, payload);
+    public IGridComputation Open(string path, ModuleUnit unit, UnitPayload payload, ReadOnlyMemory<byte> checkpoint = default) =>
+        new ModuleRun(s_engine.Value, () => Compile(path), unit, payload, ModuleCheckpoint.Parse(checkpoint));
 
     // Files are named by their content, and unit after unit runs the same few.
     private static Module Compile(string path)

@@ -11,7 +11,7 @@ internal sealed class UploadCommand : Verb
     private readonly Argument<string> _path = new("PATH")
     {
         Description = "A table file, a quoted glob or a folder, such as a Delta table; subfolders named key=value become columns. "
-            + "Or a .mtx, .nc, .npy, .fasta, .txt, .wav or .wasm file, which specs refer to as DATASET/FILE",
+            + "Or a .dat, .mtx, .nc, .npy, .fasta, .txt, .wav or .wasm file, which specs refer to as DATASET/FILE",
     };
     private readonly Argument<string> _dataset = new("DATASET")
     {

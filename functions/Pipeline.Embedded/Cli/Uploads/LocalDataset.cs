@@ -127,6 +127,20 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
             ? new LocalDataset(Shown(full, workingFolder), [new DataFile(full, path[(path.IndexOf('/') + 1)..], new FileInfo(full).Length)])
             : null;
 
+    /// <summary>Looks for a folder of such files, as <see cref="FindFile"/> does for one.</summary>
+    /// <inheritdoc cref="FindFile"/>
+    public static LocalDataset? FindFiles(string path, string folder, string workingFolder)
+    {
+        if (Nearby(path, ObjectName.CheckPath, folder).FirstOrDefault(Directory.Exists) is not { } full)
+            return null;
+        var inner = string.Concat(path.Split('/').Skip(1).Select(part => part + "/"));
+        var files = List(full, full).Where(file => !file.IsHidden).ToLookup(file => DatasetFolders.IsFileByName(file.Path));
+        return new LocalDataset(Shown(full, workingFolder), [.. files[true].Select(file => file with { Path = inner + file.Path })])
+        {
+            Others = [.. files[false].Select(file => file.Path)],
+        };
+    }
+
     private static CliException NoTable(string path) =>
         new(CliFault.InvalidInput(
             $"{path} does not have a {TableFile.Formats} extension.",

@@ -17,6 +17,7 @@ internal static class NearbyData
             if (LocalDataset.FindFile(path, spec.Folder, context.Environment.WorkingFolder) is { } file)
                 await new DatasetUploader(client).UploadFileAsync(file, path[..path.IndexOf('/')], context);
         }
+        await UploadModuleFilesAsync(context, client, spec);
         var wanted = spec.Datasets();
         if (wanted.Count == 0)
             return;
@@ -36,6 +37,25 @@ internal static class NearbyData
                 await new DatasetUploader(client, spec.Text).UploadAsync(local, name, context);
             else if (there.Closed && await ChangedAsync(client, name, local, context.Interrupted) is { Files.Count: > 0 } changed)
                 await new DatasetUploader(client, spec.Text).UploadAsync(changed, name, context);
+        }
+    }
+
+    private static async Task UploadModuleFilesAsync(CliContext context, PipelineClient client, SpecFile spec)
+    {
+        var here = context.Environment.WorkingFolder;
+        foreach (var path in spec.ModulePaths("files").Where(path => path.Contains('/', StringComparison.Ordinal)))
+        {
+            if (LocalDataset.FindFile(path, spec.Folder, here) is { } file)
+                await new DatasetUploader(client).UploadFileAsync(file, path.Split('/')[0], context);
+        }
+        foreach (var path in spec.ModulePaths("folder").Select(path => path.TrimEnd('/')))
+        {
+            if (LocalDataset.FindFiles(path, spec.Folder, here) is not { } folder)
+                continue;
+            if (folder.Others.Count > 0)
+                context.Note($"Skipped {LocalDataset.Named(folder.Others)} in {folder.Source}. To pass a file as it is, end its name in .dat.");
+            if (folder.Files.Count > 0)
+                await new DatasetUploader(client).UploadFileAsync(folder, path.Split('/')[0], context);
         }
     }
 

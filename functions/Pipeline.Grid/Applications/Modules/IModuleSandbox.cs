@@ -7,5 +7,6 @@ internal interface IModuleSandbox
     /// <param name="path">The module's file.</param>
     /// <param name="unit">The work unit.</param>
     /// <param name="payload">What it was sent as, with its bounds.</param>
-    IGridComputation Open(string path, ModuleUnit unit, UnitPayload payload);
+    /// <param name="checkpoint">What an earlier run saved, if anything.</param>
+    IGridComputation Open(string path, ModuleUnit unit, UnitPayload payload, ReadOnlyMemory<byte> checkpoint = default);
 }

@@ -21,6 +21,10 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
     // What a unit takes, nobody knows but who wrote the module: the spec's bounds say it.
     private const double UsualFlops = 1e10;
     private const long UsualMemory = 256 << 20;
+    private const long UsualScratch = 256 << 20;
+
+    /// <summary>The version that has files. Jobs without files keep version 1, which every client runs.</summary>
+    public const int FilesVersion = 2;
 
     private IReadOnlyList<ModuleColumn> Columns { get; init; } = [ModuleColumn.Line];
 
@@ -28,7 +32,7 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
     public string Name => "wasm";
 
     /// <inheritdoc/>
-    public int Version => 1;
+    public int Version { get; init; } = 1;
 
     /// <inheritdoc/>
     public bool FailsAlike => true;
@@ -43,10 +47,19 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
     public void Check(GridSource source, ICollection<SpecFault> faults) => ModuleParameters.Read(source, faults);
 
     /// <inheritdoc/>
-    public IGridApplication For(GridSource source) => new ModuleApplication(sandbox) { Columns = ModuleParameters.Read(source, []).Columns };
+    public IGridApplication For(GridSource source)
+    {
+        var parameters = ModuleParameters.Read(source, []);
+        return new ModuleApplication(sandbox) { Columns = parameters.Columns, Version = parameters.Files is null ? 1 : FilesVersion };
+    }
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> FilesOf(GridSource source) => [ModuleParameters.Read(source, []).Module];
+    public IReadOnlyList<string> FilesOf(GridSource source)
+    {
+        var parameters = ModuleParameters.Read(source, []);
+        List<string> files = [parameters.Module, .. parameters.Files?.Shared ?? []];
+        return parameters.Folder is { } folder ? [.. files, folder + "/"] : files;
+    }
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<UnitDraft> SplitAsync(GridSource source, IObjectStore store, [EnumeratorCancellation] CancellationToken ct)
@@ -55,13 +68,25 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
         var parameters = ModuleParameters.Read(source, faults);
         if (faults.Count > 0)
             throw new SpecException(faults);
-        var module = await CheckModuleAsync(store, parameters.Module, ct);
-        var unit = new ModuleUnit(parameters.Module, parameters.Arguments, parameters.Columns, parameters.TimeLimit.TotalSeconds);
-        var number = 0;
-        await foreach (var input in InputsAsync(source, parameters, store, ct))
+        var disk = await CheckModuleAsync(store, parameters.Module, ct) + (parameters.Files is null ? 0 : UsualScratch);
+        List<string> shared = [parameters.Module, .. parameters.Files?.Shared ?? []];
+        foreach (var path in shared.Skip(1))
         {
-            var bytes = (unit with { Input = input }).Write();
-            yield return new UnitDraft(string.Create(CultureInfo.InvariantCulture, $"u{number++:D6}"), bytes, [parameters.Module], UsualFlops, UsualMemory, module + 2L * bytes.Length);
+            disk += (await store.FindAsync(DatasetFolders.Container, path, ct))?.Length
+                ?? throw new InvalidDataException($"There is no file '{path}' in '{DatasetFolders.Container}'. Upload it.");
+        }
+        var unit = new ModuleUnit(parameters.Module, parameters.Arguments, parameters.Columns, parameters.TimeLimit.TotalSeconds)
+        {
+            Files = parameters.Files,
+        };
+        var number = 0;
+        var units = parameters.Folder is { } folder
+            ? FolderAsync(folder, unit, shared, store, ct)
+            : InputsAsync(source, parameters, store, ct).Select(input => (Suffix: "", Unit: unit with { Input = input }));
+        await foreach (var (suffix, next) in units)
+        {
+            var (name, bytes) = (string.Create(CultureInfo.InvariantCulture, $"u{number++:D6}{suffix}"), next.Write());
+            yield return new UnitDraft(name, bytes, shared, UsualFlops, UsualMemory, disk + 2L * bytes.Length);
         }
     }
 
@@ -72,7 +97,8 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
         var unit = ModuleUnit.Parse(payload.Input);
         if (!payload.SharedFilePaths.TryGetValue(unit.Module, out var path))
             throw new InvalidDataException($"The work unit '{payload.UnitName}' is missing its module '{unit.Module}'.");
-        return (sandbox ?? throw new NotSupportedException("Modules run on volunteers' machines only.")).Open(path, unit, payload);
+        return (sandbox ?? throw new NotSupportedException("Modules run on volunteers' machines only."))
+            .Open(path, unit, payload, checkpoint);
     }
 
     /// <inheritdoc/>
@@ -87,6 +113,35 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
         var start = new byte[Math.Min(ModuleFile.StartBytes, info.Length)];
         var read = await store.ReadRangeAsync(DatasetFolders.Container, path, 0, start, null, ct);
         return ModuleFile.Fault(start.AsSpan(0, read)) is { } fault ? throw new InvalidDataException($"'{path}': {fault}") : info.Length;
+    }
+
+    // A unit's name ends in its file's path, so that the rows of the result say where they come from.
+    private static async IAsyncEnumerable<(string Suffix, ModuleUnit Unit)> FolderAsync(
+        string folder, ModuleUnit unit, List<string> shared, IObjectStore store, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var files = await store.ListAsync(DatasetFolders.Container, folder + "/", ct)
+            .Where(file => !DatasetFolders.IsHiddenFile(file.Path) && !shared.Contains(file.Path))
+            .OrderBy(file => file.Path, StringComparer.Ordinal).ToListAsync(ct);
+        if (files.Count == 0)
+            throw new InvalidDataException($"There are no files in the folder '{folder}' of '{DatasetFolders.Container}'. Upload them.");
+        if (files.Exists(file => ModuleFiles.IsOfTable(file.Path)))
+            throw new InvalidDataException($"The folder '{folder}' holds a table. Use 'input.dataset', or a folder of other files.");
+        if (files.Find(file => file.Length > RecordReader.MaxBytes) is { } large)
+        {
+            throw new InvalidDataException($"'{large.Path}' is {ByteSize.Format(large.Length)}; "
+                + $"the work unit limit is {ByteSize.Format(RecordReader.MaxBytes)}. Split it.");
+        }
+        foreach (var file in files)
+        {
+            var path = $"{ModuleFiles.InputFolder}/{ModuleFiles.NameOf(file.Path)}";
+            var suffix = string.Concat(file.Path[(folder.Length + 1)..].TakeLast(100).Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));
+            yield return ("-" + suffix, unit with
+            {
+                Arguments = [.. unit.Arguments.Select(text => text.Replace(ModuleFiles.InputPlaceholder, path, StringComparison.Ordinal))],
+                Files = unit.Files! with { Input = path },
+                Input = await store.ReadAllAsync(DatasetFolders.Container, file.Path, ct),
+            });
+        }
     }
 
     private static IAsyncEnumerable<byte[]> InputsAsync(GridSource source, ModuleParameters parameters, IObjectStore store, CancellationToken ct)

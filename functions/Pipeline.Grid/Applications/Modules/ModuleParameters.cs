@@ -14,6 +14,12 @@ internal sealed record ModuleParameters(
     /// <summary>Records begin with a line such as <c>&gt;name</c>.</summary>
     public const string Fasta = "fasta";
 
+    /// <summary>The module's files; null if it gets none.</summary>
+    public ModuleFiles? Files { get; init; }
+
+    /// <summary>The folder with one file per work unit; null for another input.</summary>
+    public string? Folder { get; init; }
+
     public static class Fields
     {
         public static readonly SpecTable Table = new();
@@ -34,6 +40,15 @@ internal sealed record ModuleParameters(
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, string>>> Columns = Table.TextMap("columns",
             "The columns of the tab-separated output: text, integer, number or boolean. By default, each line is one string.");
         public static readonly SpecField<TimeSpan> TimeLimit = Table.Time("timeLimit", TimeSpan.FromSeconds(1), TimeSpan.FromDays(7), TimeSpan.FromHours(1), "Time limit per work unit.");
+
+        public static readonly SpecField<string?> Folder = Table.Text("folder",
+            "A folder in the datasets container, instead of an input: each file is a work unit.", maxLength: ObjectName.MaxPathLength);
+        public static readonly SpecField<IReadOnlyList<string>> Files = Table.Texts("files",
+            "Files in the datasets container that every work unit can read, by their names.", ModuleFiles.MaxShared);
+        public static readonly SpecField<bool> Scratch = Table.Flag("scratch", false,
+            "Whether the module can write files, within diskBound. Implied by folder, files and checkpoint.");
+        public static readonly SpecField<string?> Checkpoint = Table.Text("checkpoint",
+            "The name of a file that the module writes, and finds again after a restart.", maxLength: 255);
     }
 
     public static ModuleParameters Read(GridSource source, ICollection<SpecFault> faults)
@@ -45,7 +60,12 @@ internal sealed record ModuleParameters(
             GridSpec.Check(module, "/parameters/module", ObjectName.CheckPath, found);
         var parameters = new ModuleParameters(
             module, spec.Read(Fields.Arguments)?.Split('\n') ?? [], spec.Read(Fields.Records), spec.Read(Fields.RecordsPerUnit), spec.Read(Fields.InputColumns),
-            ReadRange(spec.Read(Fields.Range)), ReadColumns(spec), spec.Read(Fields.TimeLimit));
+            ReadRange(spec.Read(Fields.Range)), ReadColumns(spec), spec.Read(Fields.TimeLimit))
+        {
+            Files = ModuleFiles.Read(spec, found),
+            Folder = spec.Read(Fields.Folder)?.TrimEnd('/'),
+        };
+        GridSpec.Check(parameters.Folder, "/parameters/folder", ObjectName.CheckPath, found);
         if (parameters.Arguments.Any(argument => argument.Contains('\0', StringComparison.Ordinal)))
             spec.Fault("arguments", "An argument cannot contain a NUL character.");
         CheckInput(source, spec, parameters.InputColumns.Count > 0);
@@ -78,9 +98,10 @@ internal sealed record ModuleParameters(
 
     private static void CheckInput(GridSource source, SpecReader spec, bool hasColumns)
     {
-        var inputs = (source.Dataset is null ? 0 : 1) + (source.File is null ? 0 : 1) + (spec.Has("range") ? 1 : 0);
+        var inputs = (source.Dataset is null ? 0 : 1) + (source.File is null ? 0 : 1) + (spec.Has("range") ? 1 : 0)
+            + (spec.Has("folder") ? 1 : 0);
         if (inputs != 1)
-            spec.Fault("range", $"Set exactly one of 'input.file', 'input.dataset' and 'parameters.range'; found {inputs}.");
+            spec.Fault("range", $"Set exactly one of 'input.file', 'input.dataset', 'parameters.folder' and 'parameters.range'; found {inputs}.");
         if (hasColumns != source.Dataset is not null)
             spec.Fault("inputColumns", source.Dataset is null
                 ? "Only a dataset has columns. Remove this field, or set 'input.dataset'."

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Grid.Applications.Modules;
 
 /// <summary>A work unit of a module: a line of JSON, and behind it the bytes that the module reads from standard input.</summary>
@@ -8,8 +10,12 @@ namespace Pipeline.Grid.Applications.Modules;
 internal sealed record ModuleUnit(string Module, IReadOnlyList<string> Arguments, IReadOnlyList<ModuleColumn> Columns, double Seconds)
 {
     /// <summary>Standard input.</summary>
-    [System.Text.Json.Serialization.JsonIgnore]
+    [JsonIgnore]
     public ReadOnlyMemory<byte> Input { get; init; }
+
+    /// <summary>Its files. Left out where there are none, as clients of version 1 refuse unknown fields.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ModuleFiles? Files { get; init; }
 
     public byte[] Write() => [.. UnitJson.Write(this), (byte)'\n', .. Input.Span];
 

@@ -111,6 +111,53 @@ public sealed class ModuleApplicationTests : IDisposable
         Assert.Equal(["collatz/collatz.wasm"], spec.Application.FilesOf(spec.Source));
     }
 
+    [Fact]
+    public async Task Split_WithoutFiles_IsWhatClientsOfVersionOneRead()
+    {
+        await WriteAsync("m/m.wasm", "\0asm\u0001\0\0\0"u8.ToArray());
+        var (newest, source) = (new ModuleApplication { Version = 2 }, Source(""" "range": { "from": 1, "to": 1 } """));
+
+        var draft = await newest.For(source).SplitAsync(source, _store, CancellationToken.None).SingleAsync();
+
+        Assert.Equal(1, newest.For(source).Version);
+        Assert.Equal(2, newest.For(Source(""" "range": { "from": 1, "to": 1 }, "scratch": true """)).Version);
+        using var header = JsonDocument.Parse(Encoding.UTF8.GetString(draft.Input.Span).Split('\n')[0]);
+        Assert.Equal(["module", "arguments", "columns", "seconds"], header.RootElement.EnumerateObject().Select(field => field.Name));
+    }
+
+    [Fact]
+    public void Check_WrongFiles_NamesEach()
+    {
+        var faults = new List<SpecFault>();
+
+        new ModuleApplication().Check(Source("""
+            "folder": "a/../b", "files": ["a/t.txt", "b/t.txt", "../x.txt", "a/p.parquet", "a/_delta_log/0.json"], "checkpoint": "../s"
+            """), faults);
+
+        Assert.Equal(
+            ["checkpoint", "files/1", "files/2", "files/3", "files/4", "folder"],
+            faults.Select(fault => fault.Pointer["/parameters/".Length..]).Distinct().Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void FilesOf_FolderAndFiles_AreSubjectToPolicies() =>
+        Assert.Equal(["m/m.wasm", "b/t.txt", "a/"], new ModuleApplication().FilesOf(Source(""" "folder": "a", "files": ["b/t.txt"] """)));
+
+    [Theory]
+    [InlineData("a/_hidden.txt", "There are no files")]
+    [InlineData("a/part.parquet", "holds a table")]
+    public async Task Split_AFolderWithoutPlainFiles_IsRefused(string file, string said)
+    {
+        await WriteAsync(file, [1]);
+
+        var thrown = await Assert.ThrowsAsync<InvalidDataException>(() => SplitAsync("""{ "folder": "a" }"""));
+
+        Assert.Contains(said, thrown.Message, StringComparison.Ordinal);
+    }
+
+    private static GridSource Source(string parameters) =>
+        new(null, null, JsonDocument.Parse($$"""{ "module": "m/m.wasm", {{parameters}} }""").RootElement);
+
     private static IGridApplication For(string columns) => new ModuleApplication().For(
         new GridSource(null, null, JsonDocument.Parse($$"""{ "module": "m/m.wasm", "range": { "from": 1, "to": 2 }, "columns": {{columns}} }""").RootElement));
 

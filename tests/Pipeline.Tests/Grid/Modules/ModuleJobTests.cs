@@ -41,6 +41,25 @@ public sealed class ModuleJobTests : IDisposable
         Assert.Contains("All 3 work units failed. One failed with: The module trapped: unreachable. Last output: no such gene", run.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Run_AFolderAndASharedFile_GivesAUnitPerFile()
+    {
+        Directory.CreateDirectory(_folder["data", "work", "in", "deep"]);
+        File.Copy(Modules.Files, _folder["data", "work", "files.wasm"]);
+        foreach (var name in (string[])["table.dat", "in/a.txt", "in/deep/b.dat"])
+            await File.WriteAllTextAsync(_folder["data", "work", name], name);
+        var run = await RunAsync("""
+            { "kind": "grid", "name": "files", "application": "wasm", "parameters": { "module": "work/files.wasm",
+              "folder": "work/in", "files": ["work/table.dat"], "arguments": ["cat {input}", "cat table.dat"] } }
+            """);
+
+        Assert.True(run.ExitCode == ExitCode.Ok, run.Error);
+        using var result = JsonDocument.Parse(run.Out);
+        Assert.Equal(
+            ["u000000-a_txt in/a.txt ok", "u000000-a_txt table.dat ok", "u000001-deep_b_dat in/deep/b.dat ok", "u000001-deep_b_dat table.dat ok"],
+            result.RootElement.GetProperty("rows").EnumerateArray().Select(row => $"{row[0]} {row[1]}").Order(StringComparer.Ordinal));
+    }
+
     private async Task<CliRun> RunAsync(string spec)
     {
         await File.WriteAllTextAsync(_folder["spec.json"], spec);
