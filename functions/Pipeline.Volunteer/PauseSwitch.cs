@@ -1,12 +1,13 @@
 namespace Pipeline.Embedded.Volunteer;
 
-/// <summary>Whether computing is paused: by a key, or by the pause file.</summary>
+/// <summary>Whether computing is paused: by a key, by the pause file, or by the volunteer's conditions.</summary>
 internal sealed class PauseSwitch
 {
     private readonly Lock _gate = new();
     private TaskCompletionSource? _resumed;
     private bool _byKey;
     private bool _byFile;
+    private bool _byConditions;
 
     public bool IsPaused
     {
@@ -23,6 +24,9 @@ internal sealed class PauseSwitch
     /// <summary>The file is there, or is not.</summary>
     public void SetByFile(bool paused) => Set(ref _byFile, paused);
 
+    /// <summary>The hours, idle time or battery forbid computing, or no longer do.</summary>
+    public void SetByConditions(bool paused) => Set(ref _byConditions, paused);
+
     /// <summary>Waits until nothing pauses any more.</summary>
     public Task WaitAsync(CancellationToken cancellationToken)
     {
@@ -35,7 +39,7 @@ internal sealed class PauseSwitch
         lock (_gate)
         {
             field = paused;
-            if (_byKey || _byFile)
+            if (_byKey || _byFile || _byConditions)
             {
                 _resumed ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             }

@@ -67,8 +67,11 @@ internal sealed class VolunteerAgent : IDisposable
         Task[] loops = [];
         try
         {
+            // First, so that no task starts while it is not allowed.
+            if (_settings.Conditions is { } conditions)
+                loops = [conditions.WatchAsync(_pause, _tell, _settings.Time, ending)];
             await StartAsync(ending);
-            loops = [WorkAsync(ending), ReportAsync(ending), HeartbeatsAsync(ending), WatchPauseFileAsync(ending)];
+            loops = [.. loops, WorkAsync(ending), ReportAsync(ending), HeartbeatsAsync(ending), WatchPauseFileAsync(ending)];
             // None of them ends but by what it throws.
             await await Task.WhenAny([.. loops, _fault.Task]);
         }
@@ -148,8 +151,12 @@ internal sealed class VolunteerAgent : IDisposable
     }
 
     private WorkRequest Ask(int tasks, IReadOnlyList<ApplicationVersion> trusted) => new(
-        tasks * 3_600.0 * _settings.CpuShare, tasks, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / Math.Max(1, _settings.Tasks), _settings.DiskBytes,
+        tasks * 3_600.0 * _settings.CpuShare, tasks, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / Math.Max(1, _settings.Tasks), FreeDisk(),
         trusted, _folder.CachedFiles(), [.. _held.Keys], _settings.WorkWait.TotalSeconds);
+
+    // Running tasks may fill their scratch folders. Shared files do not count, as the next task probably has the same.
+    private long FreeDisk() => Math.Max(0, _settings.DiskBytes - _held.Values.Where(task => task.Outcome is null)
+        .Sum(task => Math.Max(0, task.Assignment.DiskBytes - task.Assignment.SharedFiles.Sum(file => file.Length))));
 
     // Tasks that may still be taken up before the wanted number of results is reached.
     private int Remaining() => _settings.Count is { } count ? count - _reported - _held.Count : int.MaxValue;

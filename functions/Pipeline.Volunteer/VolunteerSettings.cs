@@ -17,6 +17,9 @@ internal sealed record VolunteerSettings(Uri Url, string Folder)
     /// <summary>While a file of this name exists, nothing is computed; null for none.</summary>
     public string? PauseFile { get; init; }
 
+    /// <summary>When computing is allowed; null for always.</summary>
+    public Availability.Conditions? Conditions { get; init; }
+
     /// <summary>The fingerprint that the project's key must have; null trusts the first that comes.</summary>
     public string? ProjectKey { get; init; }
 

@@ -16,7 +16,8 @@ public class ModuleTests
     ];
 
     // The others are executables and a template, which these tests do not load.
-    private static readonly string[] s_libraries = [.. s_projects.Except(["Pipeline.Azure", "Pipeline.Tool", "Pipeline.Templates"])];
+    private static readonly string[] s_libraries =
+        [.. s_projects.Except(["Pipeline.Azure", "Pipeline.Tool", "Pipeline.Volunteer.Cli", "Pipeline.Templates"])];
 
     public static TheoryData<string> Scenarios => [.. s_scenarios];
 

@@ -2,32 +2,18 @@ using System.CommandLine;
 using System.Globalization;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Embedded.Volunteer;
-using Pipeline.Grid.Applications.Modules;
-using Pipeline.Grid.Wire;
 
 namespace Pipeline.Embedded.Cli.Commands;
 
 /// <summary><c>volunteer</c>: computes for a project with what this machine has to spare.</summary>
 internal sealed class VolunteerCommand : Verb
 {
-    private const long DefaultDisk = 4L << 30;
-
-    private readonly Option<string?> _name = new("--name") { Description = "Name on the leaderboard [default: the user's name]", HelpName = "NAME" };
-    private readonly Option<string?> _cpu = new("--cpu") { Description = "Share of a CPU core per task [default: 100%]", HelpName = "PERCENT" };
-    private readonly Option<int?> _tasks = CommonArguments.Number("--tasks", "N", "Concurrent tasks [default: one per core]", 1, WireChecks.MaxTasks);
-    private readonly Option<string?> _folder = new("--folder") { Description = "Folder for account, inputs, checkpoints and results; one per project [default: .pipeline/volunteer]", HelpName = "DIR" };
-    private readonly Option<string?> _disk = new("--disk") { Description = "Maximum disk space [default: 4GB]", HelpName = "SIZE" };
-    private readonly Option<string?> _pauseFile = new("--pause-file") { Description = "Pause while this file exists", HelpName = "FILE" };
-    private readonly Option<string?> _projectKey = new("--project-key") { Description = "Fingerprint of the project's key [default: trust the first one seen]", HelpName = "SHA256" };
-    private readonly Option<int?> _count = CommonArguments.Number("--count", "N", "Stop after N results", 1, 1_000_000);
-    private readonly Option<int?> _checkpoint = CommonArguments.Number("--checkpoint", "SECONDS", "Time between checkpoints of a running task [default: 20]", 1, 3_600);
-    private readonly Option<bool> _noModules = new("--no-modules") { Description = "Run only built-in applications, no WebAssembly modules" };
-    private readonly Option<bool> _untilIdle = new("--until-idle") { Description = "Stop when there is no more work" };
+    private readonly VolunteerOptions _options = new(".pipeline/volunteer");
 
     public VolunteerCommand()
         : base("volunteer", "Contribute this machine's idle capacity to a grid project")
     {
-        foreach (var option in new Option[] { _name, _cpu, _tasks, _folder, _disk, _pauseFile, _projectKey, _checkpoint, _count, _noModules, _untilIdle })
+        foreach (var option in _options.All)
             Options.Add(option);
     }
 
@@ -43,7 +29,7 @@ internal sealed class VolunteerCommand : Verb
         using var folder = OpenFolder(settings.Folder);
         using var client = GridClient.Create(settings.Url, settings.Time);
         var (pause, display) = (new PauseSwitch(), new VolunteerDisplay(context));
-        var applications = context.Environment.GridApplications().Where(application => application is not ModuleApplication || !parsed.GetValue(_noModules)).ToList();
+        var applications = _options.Accepted(parsed, context.Environment.GridApplications());
         using var agent = new VolunteerAgent(settings, client, folder, applications, pause, display.Tell);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.Interrupted);
         var keys = WatchKeysAsync(context, pause, display, ended.Token);
@@ -85,25 +71,17 @@ internal sealed class VolunteerCommand : Verb
 
     private VolunteerSettings Read(CliContext context, ParseResult parsed)
     {
-        var here = context.Environment.WorkingFolder;
         var url = context.Settings.Url ?? RootClaim.Served(context.Settings.Root)?.Url
             ?? throw new CliException(CliFault.Usage("No project specified. Pass its address with --url, or run 'serve' on this folder."));
-        var untilIdle = parsed.GetValue(_untilIdle);
-        var usual = new VolunteerSettings(url, parsed.GetValue(_folder) is { } folder ? Path.GetFullPath(folder, here) : Path.Combine(context.Settings.Root, "volunteer"));
-        return usual with
+        var defaults = new VolunteerSettings(url, Path.Combine(context.Settings.Root, "volunteer")) { Time = context.Time };
+        try
         {
-            Name = DisplayName(parsed.GetValue(_name) ?? context.Environment.Variable("USER") ?? context.Environment.Variable("USERNAME")),
-            Tasks = parsed.GetValue(_tasks) ?? Environment.ProcessorCount,
-            CpuShare = Share(parsed.GetValue(_cpu)),
-            PauseFile = parsed.GetValue(_pauseFile) is { } file ? Path.GetFullPath(file, here) : null,
-            ProjectKey = Fingerprint(parsed.GetValue(_projectKey)),
-            Count = parsed.GetValue(_count),
-            UntilIdle = untilIdle,
-            CheckpointEvery = parsed.GetValue(_checkpoint) is { } seconds ? TimeSpan.FromSeconds(seconds) : usual.CheckpointEvery,
-            DiskBytes = Disk(parsed.GetValue(_disk)),
-            WorkWait = untilIdle ? TimeSpan.FromSeconds(2) : usual.WorkWait,
-            Time = context.Time,
-        };
+            return _options.Read(parsed, defaults, context.Environment.WorkingFolder, context.Environment.Variable);
+        }
+        catch (FormatException e)
+        {
+            throw new CliException(CliFault.Usage(e.Message), e);
+        }
     }
 
     private static VolunteerFolder OpenFolder(string path)
@@ -135,24 +113,4 @@ internal sealed class VolunteerCommand : Verb
             }
         }
     }
-
-    private static string DisplayName(string? text) => text is { Length: > 0 } ? text.Length > 50 ? text[..50] : text : "anonymous";
-
-    private static double Share(string? text)
-    {
-        if (text is null)
-            return 1;
-        return double.TryParse(text.TrimEnd('%'), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent) && percent is >= 1 and <= 100
-            ? percent / 100
-            : throw new CliException(CliFault.Usage($"--cpu must be a percentage between 1% and 100%; got '{text}'."));
-    }
-
-    private static string? Fingerprint(string? text) => text is null || GridNames.IsSha256(text.ToLowerInvariant())
-        ? text?.ToLowerInvariant()
-        : throw new CliException(
-            CliFault.Usage("--project-key must be the key's SHA-256 (64 hex digits), as returned by GET /api/grid/key."));
-
-    private static long Disk(string? text) => text is null ? DefaultDisk
-        : ByteSize.TryParse(text, out var bytes) && bytes >= 1 << 20 ? bytes
-        : throw new CliException(CliFault.Usage($"--disk must be a size of at least 1MB, such as 2GB; got '{text}'."));
 }

@@ -39,7 +39,7 @@ internal sealed class GridServer : IAsyncDisposable
     {
         scheduler ??= new TestScheduler();
         var host = await TestHost.StartAsync(
-            [typeof(GridFunctions), typeof(GridFileFunctions), typeof(GridAdminFunctions)],
+            [typeof(GridFunctions), typeof(GridFileFunctions), typeof(GridAdminFunctions), typeof(GridJoinFunctions)],
             (builder, configuration) =>
             {
                 builder.UseAccess(configuration);
