@@ -151,8 +151,8 @@ internal sealed class VolunteerAgent : IDisposable
     }
 
     private WorkRequest Ask(int tasks, IReadOnlyList<ApplicationVersion> trusted) => new(
-        tasks * 3_600.0 * _settings.CpuShare, tasks, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / Math.Max(1, _settings.Tasks), FreeDisk(),
-        trusted, _folder.CachedFiles(), [.. _held.Keys], _settings.WorkWait.TotalSeconds);
+        tasks * 3_600.0 * _settings.CpuShare, tasks, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / Math.Max(1, _settings.Tasks),
+        FreeDisk(), trusted, _folder.CachedFiles(), [.. _held.Keys], _settings.WorkWait.TotalSeconds);
 
     // Running tasks may fill their scratch folders. Shared files do not count, as the next task probably has the same.
     private long FreeDisk() => Math.Max(0, _settings.DiskBytes - _held.Values.Where(task => task.Outcome is null)

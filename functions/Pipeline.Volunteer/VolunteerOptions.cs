@@ -18,7 +18,8 @@ internal sealed class VolunteerOptions(string defaultFolder)
         Text("--folder", "DIR", $"Folder for account, inputs, checkpoints and results; one per project [default: {defaultFolder}]");
     private readonly Option<string?> _disk = Text("--disk", "SIZE", "Maximum disk space [default: 4GB]");
     private readonly Option<string?> _hours = Text("--hours", "FROM-TO", "Compute only in these hours of local time, such as 22:00-07:00");
-    private readonly Option<int?> _idle = Number("--idle", "MINUTES", "Compute only after this long without keyboard or mouse input", 1_440);
+    private readonly Option<int?> _idle =
+        Number("--idle", "MINUTES", "Compute only after this long without keyboard or mouse input", 1_440);
     private readonly Option<bool> _battery = new("--pause-on-battery") { Description = "Pause while the machine runs on battery" };
     private readonly Option<string?> _pauseFile = Text("--pause-file", "FILE", "Pause while this file exists");
     private readonly Option<string?> _projectKey =
@@ -26,11 +27,14 @@ internal sealed class VolunteerOptions(string defaultFolder)
     private readonly Option<int?> _count = Number("--count", "N", "Stop after N results", 1_000_000);
     private readonly Option<int?> _checkpoint =
         Number("--checkpoint", "SECONDS", "Time between checkpoints of a running task [default: 20]", 3_600);
-    private readonly Option<bool> _noModules = new("--no-modules") { Description = "Run only built-in applications, no WebAssembly modules" };
+    private readonly Option<bool> _noModules =
+        new("--no-modules") { Description = "Run only built-in applications, no WebAssembly modules" };
     private readonly Option<bool> _untilIdle = new("--until-idle") { Description = "Stop when there is no more work" };
 
     public IEnumerable<Option> All =>
-        [_name, _cpu, _tasks, _folder, _disk, _hours, _idle, _battery, _pauseFile, _projectKey, _checkpoint, _count, _noModules, _untilIdle];
+    [
+        _name, _cpu, _tasks, _folder, _disk, _hours, _idle, _battery, _pauseFile, _projectKey, _checkpoint, _count, _noModules, _untilIdle,
+    ];
 
     /// <summary>The applications that the volunteer accepts.</summary>
     public List<IGridApplication> Accepted(ParseResult parsed, IEnumerable<IGridApplication> applications) =>
@@ -66,7 +70,7 @@ internal sealed class VolunteerOptions(string defaultFolder)
         if (idle is not null && machine.IdleTime() is null)
         {
             throw new FormatException(
-                "--idle cannot measure input on this desktop. On Linux it needs GNOME, or xprintidle under X11. Use --hours or --cpu instead.");
+                "--idle cannot measure input on this desktop. On Linux it needs GNOME, or xprintidle under X11. Use --hours instead.");
         }
         return hours is null && idle is null && !battery ? null : new Conditions(hours, idle * TimeSpan.FromMinutes(1), battery, machine);
     }

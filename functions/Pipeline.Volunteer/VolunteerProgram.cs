@@ -3,7 +3,7 @@ using Pipeline.Grid.Applications;
 
 namespace Pipeline.Embedded.Volunteer;
 
-/// <summary>The command line of <c>pipeline-volunteer</c>. It prints one line per event, and exits with the codes of <c>pipeline</c>.</summary>
+/// <summary>The command line of <c>pipeline-volunteer</c>: one line per event, and the exit codes of <c>pipeline</c>.</summary>
 internal sealed class VolunteerProgram(IReadOnlyList<IGridApplication> applications, TextWriter output, TextWriter error)
 {
     private const int Unexpected = 1;
@@ -36,7 +36,8 @@ internal sealed class VolunteerProgram(IReadOnlyList<IGridApplication> applicati
         VolunteerFolder folder;
         try
         {
-            settings = _options.Read(parsed, Defaults(parsed.GetRequiredValue(_url)), Environment.CurrentDirectory, Environment.GetEnvironmentVariable);
+            settings = _options.Read(
+                parsed, Defaults(parsed.GetRequiredValue(_url)), Environment.CurrentDirectory, Environment.GetEnvironmentVariable);
             folder = VolunteerFolder.Open(settings.Folder);
         }
         catch (Exception e) when (e is FormatException or ArgumentException)
@@ -56,7 +57,8 @@ internal sealed class VolunteerProgram(IReadOnlyList<IGridApplication> applicati
     {
         var lines = TextWriter.Synchronized(output);
         using var client = GridClient.Create(settings.Url, settings.Time);
-        using var agent = new VolunteerAgent(settings, client, folder, accepted, new PauseSwitch(), what => lines.WriteLine(Printable(what.Text)));
+        using var agent = new VolunteerAgent(
+            settings, client, folder, accepted, new PauseSwitch(), what => lines.WriteLine(Printable(what.Text)));
         await lines.WriteLineAsync($"Computing for {settings.Url} in {settings.Folder}. Ctrl-C saves and quits.");
         try
         {
@@ -70,7 +72,8 @@ internal sealed class VolunteerProgram(IReadOnlyList<IGridApplication> applicati
         }
         catch (ServerRefusedException e) when (e.IsOfIdentity)
         {
-            return Fail(Unauthorized, $"{e.Message} If the project no longer recognises this host, remove {settings.Folder} to register again.");
+            return Fail(Unauthorized,
+                $"{e.Message} If the project no longer recognises this host, remove {settings.Folder} to register again.");
         }
         catch (Exception e) when (e is UntrustedWorkException or ServerRefusedException or InvalidDataException)
         {

@@ -7,7 +7,8 @@ internal sealed record Hours(TimeOnly From, TimeOnly To)
 {
     /// <summary>Reads <c>22:00-07:00</c> or <c>22-7</c>; null if the text is neither, or the period is empty.</summary>
     public static Hours? TryParse(string text) =>
-        text.Split('-') is [var first, var last] && Time(first) is { } from && Time(last) is { } to && from != to ? new Hours(from, to) : null;
+        text.Split('-') is [var first, var last] && Time(first) is { } from && Time(last) is { } to && from != to
+            ? new Hours(from, to) : null;
 
     public bool Contains(TimeOnly time) => time.IsBetween(From, To);
 

@@ -39,8 +39,10 @@ internal sealed class ModuleDisk : IDisposable
         }
         if (unit.Files.Input is not { } input)
             return;
-        var inputs = Add(Root, ModuleFiles.InputFolder, new Node(++_lastInode) { IsReadOnly = true, Children = new(StringComparer.Ordinal) });
-        Add(inputs, ModuleFiles.NameOf(input), new Node(++_lastInode) { IsReadOnly = true, Content = unit.Input, Length = unit.Input.Length });
+        var inputs = Add(Root, ModuleFiles.InputFolder,
+            new Node(++_lastInode) { IsReadOnly = true, Children = new(StringComparer.Ordinal) });
+        Add(inputs, ModuleFiles.NameOf(input),
+            new Node(++_lastInode) { IsReadOnly = true, Content = unit.Input, Length = unit.Input.Length });
     }
 
     public Node Root { get; }

@@ -196,7 +196,8 @@ internal sealed partial class WasiCalls
         return true;
     }
 
-    private int Transfer(Caller caller, int fd, int parts, int count, long? offset, int result, bool writes) => On(caller, fd, (memory, file) =>
+    private int Transfer(
+        Caller caller, int fd, int parts, int count, long? offset, int result, bool writes) => On(caller, fd, (memory, file) =>
     {
         if (file.Node.IsFolder || offset < 0)
             return file.Node.IsFolder ? Errno.IsDirectory : Errno.Invalid;
@@ -246,7 +247,8 @@ internal sealed partial class WasiCalls
     }
 
     // Device, inode, type, links, size and three times, which are the same on every host.
-    private static Errno Stat(Memory memory, Node node, int result) => Put(memory, result, 1, node.Inode, TypeOf(node), 1, node.Length, 0, 0, 0);
+    private static Errno Stat(Memory memory, Node node, int result) =>
+        Put(memory, result, 1, node.Inode, TypeOf(node), 1, node.Length, 0, 0, 0);
 
     private static int TypeOf(Node node) => node.IsFolder ? 3 : 4;
 

@@ -131,7 +131,8 @@ public class ImageCodecTests
         ImageCodec.AddTo(pixels, png, image with { MaxValue = 4095 });
 
         Assert.Equal(Enumerable.Range(0, 15 * channels).Select(i => (byte)((i % 15 * 37) + (i / 15 * 50))), pixels);
-        Assert.Contains("maxValue", Assert.Throws<InvalidDataException>(() => ImageCodec.AddTo([], png, image)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "maxValue", Assert.Throws<InvalidDataException>(() => ImageCodec.AddTo([], png, image)).Message, StringComparison.Ordinal);
         Assert.Throws<InvalidDataException>(() => ImageCodec.AddTo([], png.AsSpan(0, 60), image with { MaxValue = 4095 }));
     }
 

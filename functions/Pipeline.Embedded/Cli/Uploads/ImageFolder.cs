@@ -50,7 +50,8 @@ internal static class ImageFolder
     private static bool HasSplits(IReadOnlyList<LocalDataset.DataFile> images)
     {
         var paths = images.Select(image => image.Path.Split('/')).ToList();
-        var isSplit = paths.Select(parts => parts[0]).Distinct().Select(top => s_splits.Contains(top, StringComparer.OrdinalIgnoreCase)).ToList();
+        var isSplit = paths.Select(parts => parts[0]).Distinct()
+            .Select(top => s_splits.Contains(top, StringComparer.OrdinalIgnoreCase)).ToList();
         return (!isSplit.Contains(false) || isSplit.Count(split => split) > 1) && paths.Exists(parts => parts.Length > 2);
     }
 

@@ -53,7 +53,8 @@ internal static class NearbyData
             if (LocalDataset.FindFiles(path, spec.Folder, here) is not { } folder)
                 continue;
             if (folder.Others.Count > 0)
-                context.Note($"Skipped {LocalDataset.Named(folder.Others)} in {folder.Source}. To pass a file as it is, end its name in .dat.");
+                context.Note(
+                    $"Skipped {LocalDataset.Named(folder.Others)} in {folder.Source}. To pass a file as it is, end its name in .dat.");
             if (folder.Files.Count > 0)
                 await new DatasetUploader(client).UploadFileAsync(folder, path.Split('/')[0], context);
         }

@@ -101,7 +101,8 @@ internal sealed record ModuleParameters(
         var inputs = (source.Dataset is null ? 0 : 1) + (source.File is null ? 0 : 1) + (spec.Has("range") ? 1 : 0)
             + (spec.Has("folder") ? 1 : 0);
         if (inputs != 1)
-            spec.Fault("range", $"Set exactly one of 'input.file', 'input.dataset', 'parameters.folder' and 'parameters.range'; found {inputs}.");
+            spec.Fault("range",
+                $"Set exactly one of 'input.file', 'input.dataset', 'parameters.folder' and 'parameters.range'; found {inputs}.");
         if (hasColumns != source.Dataset is not null)
             spec.Fault("inputColumns", source.Dataset is null
                 ? "Only a dataset has columns. Remove this field, or set 'input.dataset'."

@@ -77,7 +77,8 @@ public sealed class JoinTests : IDisposable
     {
         using var text = new StringWriter();
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        var code = await new VolunteerProgram([new SumApplication()], text, text).RunAsync([.. args, "--folder", _folder.Path], timeout.Token);
+        var code = await new VolunteerProgram([new SumApplication()], text, text)
+            .RunAsync([.. args, "--folder", _folder.Path], timeout.Token);
         return (code, text.ToString());
     }
 }

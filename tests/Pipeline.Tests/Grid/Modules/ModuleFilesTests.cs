@@ -81,8 +81,7 @@ public sealed class ModuleFilesTests : IDisposable
     [InlineData("many", "limit of 10000 files")]
     public void Run_FillingTheDisk_EndsTheModule(string commands, string limit)
     {
-        Assert.StartsWith("The module exceeded", Assert.Throws<InvalidDataException>(() => Run(commands)).Message, StringComparison.Ordinal);
-        Assert.Contains(limit, Assert.Throws<InvalidDataException>(() => Run(commands)).Message, StringComparison.Ordinal);
+        Assert.Matches($"^The module exceeded .*{limit}", Assert.Throws<InvalidDataException>(() => Run(commands)).Message);
         Assert.False(Directory.Exists(_folder["scratch"]));
     }
 

@@ -56,7 +56,8 @@ public sealed class ModuleJobTests : IDisposable
         Assert.True(run.ExitCode == ExitCode.Ok, run.Error);
         using var result = JsonDocument.Parse(run.Out);
         Assert.Equal(
-            ["u000000-a_txt in/a.txt ok", "u000000-a_txt table.dat ok", "u000001-deep_b_dat in/deep/b.dat ok", "u000001-deep_b_dat table.dat ok"],
+            ["u000000-a_txt in/a.txt ok", "u000000-a_txt table.dat ok",
+                "u000001-deep_b_dat in/deep/b.dat ok", "u000001-deep_b_dat table.dat ok"],
             result.RootElement.GetProperty("rows").EnumerateArray().Select(row => $"{row[0]} {row[1]}").Order(StringComparer.Ordinal));
     }
 
