@@ -31,7 +31,7 @@ public sealed partial class GridJoinFunctions(GridGate gate, ProjectKeyStore key
         var isHttps = request.IsHttps || request.Headers["X-Forwarded-Proto"] == "https";
         string?[] hosts = [request.Headers["X-Forwarded-Host"], request.Host.Value];
         return Array.Find(hosts, host => host is not null && Authority().IsMatch(host)) is { } found
-            ? $"{(isHttps ? "https" : "http")}://{found}"
+            ? $"{(isHttps ? "https" : "http")}://{found}/"
             : "URL";
     }
 

@@ -35,7 +35,7 @@ public sealed class JoinTests : IDisposable
     }
 
     [Theory]
-    [InlineData("grid.example.org", "--url https://grid.example.org ")]
+    [InlineData("grid.example.org", "--url https://grid.example.org/ ")]
     [InlineData("a;b<c>", "--url https://127.0.0.1:")]
     public async Task Join_BehindAProxy_ShowsOnlyAnAddress(string host, string shown)
     {
