@@ -2,7 +2,7 @@ using System.Numerics;
 
 namespace Pipeline.Training;
 
-/// <summary>What is chosen once the data has been read: the encoding of features, the classes, and the fields that the spec leaves open.</summary>
+/// <summary>What is chosen once the data has been read: the encoding of features, the classes, and the open fields.</summary>
 internal sealed record TrainingChoices(
     IReadOnlyList<FeatureSpec> Features, IReadOnlyList<string> Classes, string Loss, IReadOnlyList<string> Metrics,
     int BatchSize, int Epochs, double LearningRate, StoppingSpec? Stopping)
@@ -29,7 +29,8 @@ internal sealed record TrainingChoices(
             throw new TrainingException(misfit, "Fix 'metrics'.");
 
         // A fine-tuned model encodes its features as its parent does.
-        var features = spec.Model.From is not null ? spec.Data.Features : [.. spec.Data.Features.Select((_, i) => Encode(spec, i, reports))];
+        var features = spec.Model.From is not null ? spec.Data.Features
+            : [.. spec.Data.Features.Select((_, i) => Encode(spec, i, reports))];
         var samples = reports.Sum(r => r.Count);
         var usualBatch = BatchSizeFor(samples, spec.Data with { Features = features }, spec.Slices);
         var batchSize = spec.Open.HasFlag(OpenFields.BatchSize) ? usualBatch : spec.BatchSize;
@@ -76,7 +77,10 @@ internal sealed record TrainingChoices(
         // Of many values, those that occur once, such as names, could only be memorised.
         var isMany = feature.Embedding == 0 && counts.Count > MaxOneHot;
         List<string> categories =
-            [.. counts.Where((t, i) => !isMany || t.Count > 1 || i == 0).Take(feature.MostCategories).Select(t => t.Text).Order(StringComparer.Ordinal)];
+        [
+            .. counts.Where((t, i) => !isMany || t.Count > 1 || i == 0).Take(feature.MostCategories)
+                .Select(t => t.Text).Order(StringComparer.Ordinal),
+        ];
         var embedding = spec.Model.Program is not null ? null
             : feature.Embedding != 0 ? feature.Embedding
             : categories.Count > MaxOneHot ? (int)Math.Min(Math.Round(2 * Math.Sqrt(categories.Count)), 32) : null;

@@ -71,6 +71,7 @@ public sealed record DataIndex(
             throw new TrainingException("There are no validation samples.",
                 spec.Data.ValidationWhere is not null
                     ? "Fix data.validation.where: no row matches it."
+                    : spec.Classifies() && spec.Data.ValidationFraction > 0 ? "No class has two rows. Fix data.label, or add rows."
                     : "Increase data.validation.fraction, or use a data.validation.dataset that has rows.");
 
         var choices = TrainingChoices.Of(spec, reports);
@@ -91,7 +92,9 @@ public sealed record DataIndex(
     }
 
     /// <summary>A spec with what only the data can tell.</summary>
-    internal TrainingSpec Complete(TrainingSpec spec) => Choices is not null ? Choices.Apply(spec) with { ClassWeights = ClassWeights } : spec with
+    internal TrainingSpec Complete(TrainingSpec spec) => WithCounts(Choices?.Apply(spec) ?? spec);
+
+    private TrainingSpec WithCounts(TrainingSpec spec) => spec with
     {
         ClassWeights = ClassWeights,
         Data = Categories is null ? spec.Data : spec.Data with { Features = [.. spec.Data.Features.Zip(Categories, (feature, texts) => feature with { Categories = texts })] },

@@ -27,7 +27,7 @@ internal sealed class InferredLabels(LabelSpec label)
         if (label.Inferred == LabelSpec.InferTask && (!isName || _counts.Count > MaxIntegerClasses))
             _counts = null;
         else if (!isName)
-            throw new TrainingException($"The label '{label.Column}' has the value {Name(value)}; classes are integers or strings.", Advice);
+            throw new TrainingException($"The label '{label.Column}' has the value {Name(value)}, which is not an integer.", Advice);
         else if (_counts.Count > LabelSpec.MaxClasses)
             throw TooMany(label);
     }

@@ -6,7 +6,8 @@ namespace Pipeline.Training;
 /// <summary>A model's card: what a person should know of it, in Markdown (Mitchell et al. 2019).</summary>
 internal static class ModelCard
 {
-    public static string Write(TrainingJob job, ModelDocument document, ModelLineage lineage, ModelMetrics metrics, IEnumerable<string> pictures)
+    public static string Write(
+        TrainingJob job, ModelDocument document, ModelLineage lineage, ModelMetrics metrics, IEnumerable<string> pictures)
     {
         var (spec, chosen, text) = (job.Spec, metrics.Final, new StringBuilder());
         text.Append(CultureInfo.InvariantCulture, $"# {document.Name}, version {document.Version}\n\n");

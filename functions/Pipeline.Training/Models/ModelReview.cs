@@ -50,7 +50,9 @@ internal static class ModelReview
         if (baseline is null || (Metrics.GreaterIsBetter(metric) ? value > baseline[metric] : value < baseline[metric]))
             return null;
         return $"The model is no better than always predicting the {(spec.Classifies() ? "majority class" : "mean")}: "
-            + $"{Metrics.Title(metric)} {Metrics.Show(metric, value)}, baseline {Metrics.Show(metric, baseline[metric])}. Check the features"
-            + (spec.Classifies() && spec.ClassWeights is null ? ", or set classWeights to 'balanced' if a class is rare." : " and the loss curve.");
+            + $"{Metrics.Title(metric)} {Metrics.Show(metric, value)}, baseline {Metrics.Show(metric, baseline[metric])}. "
+            + (spec.Classifies() && spec.ClassWeights is null
+                ? "Check the features, or set classWeights to 'balanced' if a class is rare."
+                : "Check the features and the loss curve.");
     }
 }

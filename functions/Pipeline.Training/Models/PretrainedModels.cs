@@ -48,7 +48,8 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
     {
         var (own, theirs) = (data.Features.Select(Name).ToList(), document.Data.Features.Select(Name).ToList());
         if ((data.Image is null) != (document.Data.Image is null))
-            throw new SpecException("/model/from", $"Model '{from}' was trained on {(data.Image is null ? "images" : "features")}. Use the same.");
+            throw new SpecException("/model/from",
+                $"Model '{from}' was trained on {(data.Image is null ? "images" : "features")}. Use the same.");
         if (data.Exclude is not null)
             throw new SpecException("/data/exclude", $"The features are those of model '{from}'. Remove 'exclude'.");
         List<SpecFault> faults =

@@ -21,7 +21,8 @@ internal sealed class EmbeddingLayer(int width, IReadOnlyList<(EmbeddingSpec Spe
 
     public override string Write(OnnxGraph graph, string input)
     {
-        var parts = tables.Select(t => graph.Add("Gather", [graph.Weight(t.Weight), graph.Cast(Pick(graph.Number<long>(t.Spec.Input)), DataType.Int64)]));
+        var parts = tables.Select(t =>
+            graph.Add("Gather", [graph.Weight(t.Weight), graph.Cast(Pick(graph.Number<long>(t.Spec.Input)), DataType.Int64)]));
         return graph.Add("Concat", [.. _others.Length == 0 ? parts : parts.Prepend(Pick(graph.Numbers(_others)))], ("axis", 1));
 
         string Pick(string positions) => graph.Add("Gather", [input, positions], ("axis", 1));

@@ -71,9 +71,7 @@ internal static class OnnxModel
             if (feature.Categories is { } categories)
             {
                 var encoded = Categories(graph, value, categories);
-                if (feature.Embedding > 0)
-                    encoded = [graph.Cast(graph.Add("ArgMax", [graph.Add("Concat", [.. encoded], ("axis", 1))], ("axis", 1)), DataType.Float)];
-                parts.AddRange(encoded);
+                parts.AddRange(feature.Embedding > 0 ? [Position(graph, encoded)] : encoded);
                 continue;
             }
             if (feature.Fill is { } fill)
@@ -88,6 +86,10 @@ internal static class OnnxModel
     }
 
     private static (string Column, DataType Type) InputOf(FeatureSpec feature) => (feature.Column, feature.Categories is null ? DataType.Double : DataType.String);
+
+    // Which of the one-hot inputs is set.
+    private static string Position(OnnxGraph graph, IEnumerable<string> oneHot) =>
+        graph.Cast(graph.Add("ArgMax", [graph.Add("Concat", [.. oneHot], ("axis", 1))], ("axis", 1)), DataType.Float);
 
     // An input for each text, and one for all others.
     private static IEnumerable<string> Categories(OnnxGraph graph, string value, IReadOnlyList<string> categories)

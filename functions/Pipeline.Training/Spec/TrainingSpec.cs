@@ -78,7 +78,8 @@ public sealed record TrainingSpec(
         public static readonly SpecField<SpecReader?> Model = Table.Section("model", ModelSpec.Fields.Table,
             "The network; by default mlp, or lenet for images.", shorthand: "preset");
         public static readonly SpecField<string?> Loss = Table.Choice("loss", Losses,
-            "The loss function: cross-entropy for several classes, bce for two, mse or huber for regression. By default it follows from the label.");
+            "The loss function: cross-entropy for several classes, bce for two, mse or huber for regression. "
+                + "By default it follows from the label.");
         public static readonly SpecField<IReadOnlyList<double>?> ClassWeights = Table.Numbers("classWeights", 0, 1e6, "balanced",
             "Class weights in the loss: one number per class, or 'balanced' to give rare classes as much weight as frequent ones.", maxCount: 10_000);
         public static readonly SpecField<SpecReader?> Optimizer = Table.Section("optimizer", OptimizerSpec.Fields.Table, "The optimiser; adam by default.", shorthand: "type");

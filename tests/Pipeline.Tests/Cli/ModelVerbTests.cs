@@ -22,7 +22,8 @@ public sealed class ModelVerbTests : IDisposable
         // Here the decks look like numbers, and nothing tells that the ages are.
         await File.WriteAllTextAsync(_folder["new.csv"], "age,deck\n,1\n,2\n");
 
-        var trained = await RunAsync(0, "train", "passengers.csv", "--label", "survived", "--exclude", "id", "--epochs", "5", "--output", "csv");
+        var trained = await RunAsync(
+            0, "train", "passengers.csv", "--label", "survived", "--exclude", "id", "--epochs", "5", "--output", "csv");
         await RunAsync(0, "predict", "passengers", "new.csv", "--save", "scored.csv");
 
         Assert.Matches(@"passengers,1,false,[^,]+,accuracy,1,0\.666", trained.Out);

@@ -43,7 +43,8 @@ public sealed class DefaultsTests : IDisposable
     [Fact]
     public async Task Plan_DefaultFeatures_AreTheUsableColumnsThatTheLabelDoesNotRead()
     {
-        _training.Write("d", "select i as id, i as \"a b\", 'x' as kind, date '2026-01-01' as day, [i] as list, i as y from range(20) r(i)");
+        _training.Write("d",
+            "select i as id, i as \"a b\", 'x' as kind, date '2026-01-01' as day, [i] as list, i as y from range(20) r(i)");
 
         var plan = await _training.PlanAsync(Spec(""", "exclude": ["ID"] """, label: "y > 5"));
 
@@ -82,7 +83,8 @@ public sealed class DefaultsTests : IDisposable
     {
         _training.Write("d", "select i as x, i / 2 as y, nullif(i, 95) as day from range(100) r(i)");
 
-        var job = await _training.StartAsync(Spec(""", "features": ["x"], "where": "x >= 10 or x = 0", "validation": { "where": "day >= 80" } """));
+        var job = await _training.StartAsync(
+            Spec(""", "features": ["x"], "where": "x >= 10 or x = 0", "validation": { "where": "day >= 80" } """));
 
         Assert.Equal(Enumerable.Range(80, 20).Where(i => i != 95).Select(i => (double)i), (await ValidationAsync(job)).Numbers.Order());
         Assert.Equal(72, job.Index.TrainingCount());
@@ -104,7 +106,8 @@ public sealed class DefaultsTests : IDisposable
     public async Task Open_APlanOfAnEarlierVersion_KeepsItsSplitAndItsSettings()
     {
         _training.Write("d", Rare);
-        var plan = JsonSerializer.SerializeToNode(await _training.PlanAsync(Spec(more: """, "loss": "bce", "seed": 2 """)), StoredJson.Options)!;
+        var plan = JsonSerializer.SerializeToNode(
+            await _training.PlanAsync(Spec(more: """, "loss": "bce", "seed": 2 """)), StoredJson.Options)!;
         Assert.True(plan["spec"]!.AsObject().Remove("open") && plan["spec"]!["data"]!.AsObject().Remove("stratify"));
         var run = new JobRun("old", "run");
         await _training.Get<JobPlans>().WriteAsync(run, plan.Deserialize<TrainingPlan>(StoredJson.Options)!, s_ct);
@@ -129,7 +132,8 @@ public sealed class DefaultsTests : IDisposable
         Assert.Equal((16, 1), (labels.Count, labels.Sum()));
         var version = await VersionAsync();
         Assert.Equal((15.0 / 16, 0, 0.5), (version.Baseline!["accuracy"], version.Baseline["f1-binary"], version.Baseline["auc"]));
-        Assert.Contains(version.Warnings!, w => w.Contains("no better than always predicting the majority class", StringComparison.Ordinal));
+        Assert.Contains(version.Warnings!,
+            w => w.Contains("no better than always predicting the majority class", StringComparison.Ordinal));
     }
 
     [Fact]

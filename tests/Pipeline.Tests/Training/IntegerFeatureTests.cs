@@ -57,6 +57,8 @@ public sealed class IntegerFeatureTests : IDisposable
         Assert.Contains("'storey' must be an integer", refused.Message, StringComparison.Ordinal);
     }
 
-    private Task<PredictionAnswer> PredictAsync(params (double Rooms, double Storey)[] rows) => _training.Get<PredictionService>().PredictAsync(
-        "flats", null, JsonSerializer.SerializeToElement(new { rows = rows.Select(r => new { rooms = r.Rooms, storey = r.Storey }) }), s_ct);
+    private Task<PredictionAnswer> PredictAsync(params (double Rooms, double Storey)[] rows) =>
+        _training.Get<PredictionService>().PredictAsync(
+            "flats", null,
+            JsonSerializer.SerializeToElement(new { rows = rows.Select(r => new { rooms = r.Rooms, storey = r.Storey }) }), s_ct);
 }

@@ -28,7 +28,8 @@ public class MetricsTests
         float[] labels = [1, 1, 1, 0, 0, 0, 0, 1], scores = [1, -1, -1, 1, -1, -1, -1, 1];
 
         Assert.Equal(value, Metrics.Of(metric, Predictions.Of("bce", 1, labels, scores, Scaling.None, 0)), 6);
-        Assert.Equal(withoutPositives, Metrics.Of(metric, Predictions.Of("bce", 1, labels, [.. scores.Select(s => s - 2)], Scaling.None, 0)), 6);
+        Assert.Equal(withoutPositives,
+            Metrics.Of(metric, Predictions.Of("bce", 1, labels, [.. scores.Select(s => s - 2)], Scaling.None, 0)), 6);
     }
 
     [Fact]

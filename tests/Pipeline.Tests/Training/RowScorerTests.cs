@@ -81,7 +81,8 @@ public sealed class RowScorerTests : IDisposable
     [Fact]
     public async Task Score_RowsThatTheModelCannotTake_ArePassedOnWithoutAPrediction()
     {
-        // The second gets the mean of x. Of the third the class is beyond what 'oneHot' allows, and over the fourth the feature itself fails.
+        // The second gets the mean of x.
+        // Of the third the class is beyond what 'oneHot' allows, and over the fourth the feature itself fails.
         await _training.PublishAsync(Quantity.Replace("\"y\"", "\"sqrt(y + 2)\"", StringComparison.Ordinal));
         _duck.Write("""
             select * from (values (1::bigint, 0.5::double, 0.5::double, 1::bigint), (2, null, 0.5, 1), (3, 0.5, 0.5, 2), (4, 0.5, -9, 1), (5, 0.5, 0.5, 1)) t(id, x, y, class)

@@ -22,7 +22,8 @@ internal sealed class TrainCommand : Verb
         Text("--validation", "ROWS", "The rows to hold out: a fraction, or a SQL condition [default: 0.1]");
     private readonly Option<string?> _loss = Text("--loss", "LOSS", "cross-entropy for classes; mse or huber for a regression");
     private readonly Option<string?> _model = Text("--model", "PRESET", "The network: logistic (linear) or mlp [default: mlp]");
-    private readonly Option<int?> _epochs = CommonArguments.Number("--epochs", "N", "Passes over the data [default: automatic]", 1, 100_000);
+    private readonly Option<int?> _epochs =
+        CommonArguments.Number("--epochs", "N", "Passes over the data [default: automatic]", 1, 100_000);
     private readonly TableOptions _table = new();
 
     public TrainCommand()
@@ -61,7 +62,7 @@ internal sealed class TrainCommand : Verb
         var version = job.Output!.Statistics["version"];
         var model = await ModelsCommand.FindAsync(app.Client, $"{name}/{version}", context.Interrupted);
         ModelText.Answer(context, model);
-        context.Note($"Trained {name}/{version} in {Shown.Count(job.Output.Statistics["epochs"], "epoch")}; for each, see: result {job.Id}");
+        context.Note($"Trained {name}/{version} in {Shown.Count(job.Output.Statistics["epochs"], "epoch")}. See: result {job.Id}");
         if (model.Promoted is { } promoted)
             context.Note($"Version {promoted} is still the default. To change that: models promote {name}/{version}");
     }

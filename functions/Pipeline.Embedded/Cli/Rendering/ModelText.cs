@@ -44,7 +44,8 @@ internal static class ModelText
     public static async Task NoteAsync(CliContext context, PipelineClient client, JobView job)
     {
         // models/{name}/{version}/README.md
-        if (job is not { Kind: "training", Output.Artifacts: [var card, ..] } || card.Split('/') is not [ModelFiles.Container, var name, _, _])
+        if (job is not { Kind: "training", Output.Artifacts: [var card, ..] }
+            || card.Split('/') is not [ModelFiles.Container, var name, _, _])
             return;
         try
         {
