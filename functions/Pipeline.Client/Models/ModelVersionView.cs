@@ -8,7 +8,8 @@ namespace Pipeline.Training;
 /// <param name="Metrics">Its metrics on the validation data.</param>
 /// <param name="Files">Its files, as <c>container/path</c>.</param>
 public sealed record ModelVersionView(
-    int Version, DateTimeOffset CreatedAt, string JobId, double Loss, IReadOnlyDictionary<string, double> Metrics, IReadOnlyList<string> Files)
+    int Version, DateTimeOffset CreatedAt, string JobId, double Loss, IReadOnlyDictionary<string, double> Metrics,
+        IReadOnlyList<string> Files)
 {
     /// <summary>The same metrics for always predicting the majority class, or the mean, of the training data; null if unknown.</summary>
     public IReadOnlyDictionary<string, double>? Baseline { get; init; }

@@ -39,7 +39,8 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
             await WriteAsync(ModelFiles.Container, folder + ModelFiles.Onnx, OnnxModel.Write(document, job.Network, weights.Weights, weights.Buffers), cancellationToken);
         var metrics = ModelReview.Add(new ModelMetrics(chosen, reports, ConfusionOf(job, predictions)), job, predictions);
         await WriteAsync(ModelFiles.Container, folder + ModelFiles.Metrics, Json(metrics), cancellationToken);
-        await WriteAsync(ModelFiles.Container, folder + ModelFiles.Card, System.Text.Encoding.UTF8.GetBytes(ModelCard.Write(job, document, lineage, metrics, images.Select(i => i.Name))), cancellationToken);
+        await WriteAsync(ModelFiles.Container, folder + ModelFiles.Card, System.Text.Encoding.UTF8.GetBytes(
+            ModelCard.Write(job, document, lineage, metrics, images.Select(i => i.Name))), cancellationToken);
         var artifacts = new List<string>();
         foreach (var (name, png) in images)
         {

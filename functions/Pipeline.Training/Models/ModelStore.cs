@@ -157,7 +157,8 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
         {
             var folder = ModelFiles.Folder(name, version);
             if (await ReadAsync<ModelMetrics>(folder + ModelFiles.Metrics, cancellationToken) is { } metrics && await ReadAsync<ModelLineage>(folder + ModelFiles.Lineage, cancellationToken) is { } lineage)
-                views.Add(new ModelVersionView(version, lineage.CreatedAt, lineage.JobId, metrics.Final.Loss, metrics.Final.Metrics, [.. files.Select(f => $"{ModelFiles.Container}/{f}")])
+                views.Add(new ModelVersionView(version, lineage.CreatedAt, lineage.JobId, metrics.Final.Loss, metrics.Final.Metrics,
+                    [.. files.Select(f => $"{ModelFiles.Container}/{f}")])
                 { Baseline = metrics.Baseline, Warnings = metrics.Warnings });
         }
         return new ModelView(name, await PromotedAsync(name, cancellationToken), views);

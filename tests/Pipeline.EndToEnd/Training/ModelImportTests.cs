@@ -37,7 +37,7 @@ public sealed class ModelImportTests(OneApp one) : IClassFixture<OneApp>
         await _app.UploadAsync("paints", "a.csv", Encoding.UTF8.GetBytes($"a,b,c,color\n{string.Join('\n', rows)}\n"));
 
         var result = await _app.RunAsync("""
-            { "kind": "batch", "name": "score", "tables": { "t": "paints" }, "sql": "select * from t", "score": { "model": "colors" } }
+            { "kind": "batch", "name": "score", "tables": { "t": "paints" }, "query": "from t", "score": { "model": "colors" } }
             """);
 
         var predictions = result.Rows.Select(row => (row[4].ToString(), Probability: (double?)JsonValue.Create(row[5]))).ToList();
@@ -79,7 +79,7 @@ public sealed class ModelImportTests(OneApp one) : IClassFixture<OneApp>
 
         AssertEqual("net", await PredictAsync("started"));
         var failed = await _app.EndAsync(await _app.SubmitAsync(Spec(5)));
-        Assert.Contains("No tensors fit '0.linear.weight' (5 × 3)", failed.Error!.Message, StringComparison.Ordinal);
+        Assert.Matches(@"No tensors fit '0\.[\w.]+' \(5 × 3\)", failed.Error!.Message);
 
         static string Spec(int units) => $$"""
             { "kind": "training", "name": "started", "epochs": 1, "optimizer": { "type": "sgd", "learningRate": 1e-9 },

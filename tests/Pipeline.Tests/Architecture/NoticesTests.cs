@@ -18,6 +18,7 @@ public class NoticesTests
         ["K4os.Compression.LZ4.Streams"] = "MIT",
         ["K4os.Hash.xxHash"] = "MIT",
         ["librdkafka.redist"] = "BSD-2-Clause and others, for librdkafka",
+        ["Microsoft.ML.OnnxRuntime.Managed"] = "MIT",
         ["System.Security.Cryptography.ProtectedData"] = "MIT",
     };
 

@@ -160,7 +160,8 @@ public sealed class BadInputTests : IDisposable
     {
         _training.WriteMoons();
 
-        var thrown = await Assert.ThrowsAsync<SpecException>(() => _training.PlanAsync(MoonSpec.Of().Replace("\"y\"]", "{ \"column\": \"y\", \"oneHot\": 10000 }]", StringComparison.Ordinal)
+        var thrown = await Assert.ThrowsAsync<SpecException>(() =>
+            _training.PlanAsync(MoonSpec.Of().Replace("\"y\"]", "{ \"column\": \"y\", \"oneHot\": 10000 }]", StringComparison.Ordinal)
             .Replace("\"batchSize\": 32", "\"batchSize\": 1000000", StringComparison.Ordinal)));
 
         var fault = Assert.Single(thrown.Faults);

@@ -61,7 +61,8 @@ internal static class ImageFolder
         Field[] fields = hasSplits ? [s_image, s_label, s_file, s_split] : [s_image, s_label, s_file];
         await using var content = File.Create(path);
         // Images are compressed already.
-        await using var writer = await ParquetWriter.CreateAsync(new global::Parquet.Schema.ParquetSchema(fields), content, new ParquetOptions { CompressionMethod = CompressionMethod.None });
+        await using var writer = await ParquetWriter.CreateAsync(new global::Parquet.Schema.ParquetSchema(fields), content,
+            new ParquetOptions { CompressionMethod = CompressionMethod.None });
         for (var first = 0; first < images.Count;)
         {
             var (group, bytes) = (new List<byte[]>(), 0L);
