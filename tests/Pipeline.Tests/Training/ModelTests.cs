@@ -61,7 +61,7 @@ public sealed class ModelTests : IDisposable
 
     [Theory]
     [InlineData("""{"a":{"dtype":"F32","shape":[4],"data_offsets":[0,16]}}""")]
-    [InlineData("""{"a":{"dtype":"F16","shape":[1],"data_offsets":[0,2]}}""")]
+    [InlineData("""{"a":{"dtype":"U16","shape":[1],"data_offsets":[0,2]}}""")]
     [InlineData("""{"a":{"dtype":"F32","shape":[1],"data_offsets":[-4,0]}}""")]
     [InlineData("""{"a":{"dtype":"F32","shape":[9223372036854775807,4],"data_offsets":[0,4]}}""")]
     [InlineData("""{"a":{"dtype":"F32","shape":"x","data_offsets":[0,4]}}""")]
@@ -74,6 +74,18 @@ public sealed class ModelTests : IDisposable
         Encoding.UTF8.GetBytes(header).CopyTo(bytes, 8);
 
         Assert.Throws<InvalidDataException>(() => SafeTensors.Read(bytes));
+    }
+
+    [Theory]
+    [InlineData("F16", "00BE")]
+    [InlineData("BF16", "C0BF")]
+    [InlineData("F64", "000000000000F8BF")]
+    public void Read_OtherFloatTypes_AreConverted(string type, string hex)
+    {
+        var header = $$$"""{"a":{"dtype":"{{{type}}}","shape":[1],"data_offsets":[0,{{{hex.Length / 2}}}]}}""";
+        byte[] bytes = [.. BitConverter.GetBytes((long)header.Length), .. Encoding.UTF8.GetBytes(header), .. Convert.FromHexString(hex)];
+
+        Assert.Equal(-1.5f, Assert.Single(SafeTensors.Read(bytes)["a"].Values));
     }
 
     [Fact]
