@@ -9,6 +9,10 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     private const int ParallelDeletes = 16;
     private const int DeletesAtOnce = 160;
 
+    // A cached version counts as the latest while its commit exists and the next one does not, so the log must have no gap. Its newest
+    // files are therefore deleted one by one, oldest first. Doing that for all of a long log would take minutes.
+    private const int OrderedDeletes = 500;
+
     private static readonly TimeSpan SignOfLife = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
 
@@ -47,7 +51,10 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         await Task.Delay(settlesFor, ct);
         var hides = DeltaPath.Commit(last.Dataset, last.Version);
         var log = await store.ListAsync(DatasetFolders.Container, $"{last.Dataset}/{DeltaPath.Log}/", ct).Select(f => f.Path).Where(p => p != hides).ToListAsync(ct);
-        if (await RemoveAsync(last, log, ct) is not { } end || await HoldAsync(end, ct) is not { } held) return;
+        log.Sort(StringComparer.Ordinal);
+        if (await RemoveAsync(last, log.SkipLast(OrderedDeletes), ct) is not { } shortened) return;
+        if (await RemoveAsync(shortened, log.TakeLast(OrderedDeletes), ct, parallelism: 1) is not { } end) return;
+        if (await HoldAsync(end, ct) is not { } held) return;
         await store.DeleteAsync(DatasetFolders.Container, DeltaPath.Commit(held.Dataset, held.Version), ct);
         listing.Log.Forget(held.Dataset);
     }
@@ -62,13 +69,15 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     }
 
     // The latest commit that says so; null where another one has taken over.
-    private async Task<DeltaSnapshot?> RemoveAsync(DeltaSnapshot marked, IEnumerable<string> paths, CancellationToken ct)
+    private async Task<DeltaSnapshot?> RemoveAsync(
+        DeltaSnapshot marked, IEnumerable<string> paths, CancellationToken ct, int parallelism = ParallelDeletes)
     {
         foreach (var some in paths.Chunk(DeletesAtOnce))
         {
             if (await HoldAsync(marked, ct) is not { } held) return null;
             marked = held;
-            await Parallel.ForEachAsync(some, new ParallelOptions { MaxDegreeOfParallelism = ParallelDeletes, CancellationToken = ct }, async (path, token) =>
+            var options = new ParallelOptions { MaxDegreeOfParallelism = parallelism, CancellationToken = ct };
+            await Parallel.ForEachAsync(some, options, async (path, token) =>
             {
                 if (IsSilent(held)) throw new StorageException($"Timed out deleting dataset '{marked.Dataset}'. Delete it again to remove the rest.") { MayHeal = true };
                 await store.DeleteAsync(DatasetFolders.Container, path, token);

@@ -34,6 +34,27 @@ public sealed class TableDeletionTests : IDisposable
         Assert.Empty(await _bed.Store.Inner.ListAsync("datasets", "", default).ToListAsync());
     }
 
+    [Fact]
+    public async Task Delete_ThatDiesWithinTheLog_HidesTheTableFromAnInstanceThatCachedIt()
+    {
+        using var other = new DatasetBed(_time, _bed.Folder);
+        await ChangeAsync(other, 2);
+        var cached = (await other.Listing.Log.FindAsync("d", default))!;
+        await ChangeAsync(_bed, 4);
+        var next = DeltaPath.Commit("d", cached.Version + 1);
+        _bed.Store.Before = async call =>
+        {
+            if (call.Operation != StoreOperation.Delete || call.Path != DeltaPath.Commit("d", cached.Version)) return;
+            // A parallel delete of the next commit gets time to overtake this one.
+            for (var i = 0; i < 20 && await _bed.Store.Inner.FindAsync("datasets", next, default) is not null; i++) await Task.Delay(10);
+            throw new FaultyStore.KilledException();
+        };
+
+        await Assert.ThrowsAsync<FaultyStore.KilledException>(() => _bed.Tables.DeleteAsync("d", default));
+
+        Assert.Null(await other.Listing.Log.FindAsync("d", default));
+    }
+
     // One that was paused for longer than others wait finds the next dataset of that name.
     [Fact]
     public async Task Delete_AfterAnotherOneHasTakenOver_LeavesTheNextDatasetAlone()
