@@ -9,7 +9,7 @@ public sealed class DailyTests
         using var sample = new SampleFolder();
         var spec = SampleFolder.Sample("daily", "deliveries.json");
         await sample.RunAsync("run", spec, "--set", "day=2026-11-30");
-        await sample.RunAsync("upload", SampleFolder.Sample("daily", "2026-12-01.csv"), "arrivals");
+        await sample.RunAsync("upload", SampleFolder.Sample("daily", "2026-12-01.csv"), "reports");
 
         await sample.RunAsync("run", spec, "--set", "day=2026-12-01");
 
