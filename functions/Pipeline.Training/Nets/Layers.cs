@@ -48,6 +48,8 @@ internal sealed class ConvolutionLayer(string name, int weight, int? bias, Layer
 /// <summary>The greatest or the mean value of each window.</summary>
 internal sealed class PoolingLayer(string name, LayerSpec spec) : Layer(name)
 {
+    public bool IsMax2x2 => spec is { Type: "max-pool", Kernel: 2, Stride: 2 };
+
     public override Tensor Forward(Tensor input, Pass pass) => spec.Type == "max-pool"
         ? max_pool2d(input, [spec.Kernel, spec.Kernel], [spec.Stride, spec.Stride])
         : avg_pool2d(input, [spec.Kernel, spec.Kernel], [spec.Stride, spec.Stride]);

@@ -52,7 +52,12 @@ internal sealed class Network
         var asTheyAre = pass with { Training = false };
         input = Embedding?.Forward(input, pass) ?? input;
         foreach (var (index, layer) in _layers.Index())
-            input = layer.Forward(input, index < Frozen.Layers ? asTheyAre : pass);
+        {
+            var current = index < Frozen.Layers ? asTheyAre : pass;
+            input = layer is PoolingLayer { IsMax2x2: true } && MaxPool2x2.Supports(input)
+                ? current.Pool(input)
+                : layer.Forward(input, current);
+        }
         return input;
     }
 

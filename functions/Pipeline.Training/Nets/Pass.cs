@@ -9,6 +9,7 @@ namespace Pipeline.Training;
 /// <param name="Seed">What dropout follows from.</param>
 internal sealed record Pass(IList<Tensor> Weights, IReadOnlyList<Tensor> Buffers, bool Training, ulong Seed = 0)
 {
+    private readonly Stack<(Tensor Input, Tensor Output, Tensor Corners)> _pooled = [];
     private ulong _drawn;
 
     /// <summary>The tensors that gradients are asked for, where these are not <see cref="Weights"/> themselves.</summary>
@@ -19,4 +20,33 @@ internal sealed record Pass(IList<Tensor> Weights, IReadOnlyList<Tensor> Buffers
 
     /// <summary>A generator of its own for each layer that asks.</summary>
     public Generator NextGenerator() => new(SeededRandom.Mix(Seed, ++_drawn));
+
+    /// <summary>Pools with <see cref="MaxPool2x2"/>. This cuts autograd's graph, so no connection may bypass the layer.</summary>
+    public Tensor Pool(Tensor input)
+    {
+        var (output, corners) = MaxPool2x2.Forward(input);
+        if (Training && input.requires_grad)
+            _pooled.Push((input, output.requires_grad_(true), corners));
+        return output;
+    }
+
+    /// <summary>The gradients of a loss, propagated back through the parts of the graph between the cuts of <see cref="Pool"/>.</summary>
+    public IList<Tensor> Gradients(Tensor loss, IList<Tensor> weights)
+    {
+        var gradients = new Tensor[weights.Count];
+        (Tensor Output, IList<Tensor>? Gradient) part = (loss, null);
+        while (true)
+        {
+            var isCut = _pooled.TryPop(out var cut);
+            var found = autograd.grad([part.Output], isCut ? [.. weights, cut.Output] : weights, part.Gradient, allow_unused: true);
+            for (var i = 0; i < gradients.Length; i++)
+            {
+                if (gradients[i] is null or { IsInvalid: true })
+                    gradients[i] = found[i];
+            }
+            if (!isCut)
+                return gradients;
+            part = (cut.Input, [MaxPool2x2.Backward(found[^1], cut.Corners)]);
+        }
+    }
 }

@@ -58,7 +58,7 @@ internal sealed class Replica : Predictor
         return ConvolutionKernels.Run(Network, shape[0], learns: true, () =>
         {
             var sum = Losses.Sum(_spec, Network.Forward(input, pass), targets, Network.Program);
-            return (sum, autograd.grad([sum], pass.Learnt ?? [.. pass.Weights.Skip(Network.Frozen.Tensors)], allow_unused: true), pass.Statistics);
+            return (sum, pass.Gradients(sum, pass.Learnt ?? [.. pass.Weights.Skip(Network.Frozen.Tensors)]), pass.Statistics);
         });
     }
 
