@@ -18,7 +18,6 @@ internal sealed class TimerTriggerBinding : TriggerBinding
         try
         {
             Schedule = TimerSchedule.Parse(_text);
-            IsFrequent = Schedule.IsFrequent;
         }
         catch (FormatException e)
         {
@@ -34,8 +33,6 @@ internal sealed class TimerTriggerBinding : TriggerBinding
     public bool RunOnStartup { get; }
 
     public override TriggerKind Kind => TriggerKind.Timer;
-
-    public override bool IsFrequent { get; }
 
     public override string Type => "timerTrigger";
 

@@ -39,13 +39,12 @@ internal sealed class TriggerRunner(
 
     private async Task<Exception?> TryAsync(HostedFunction function, object triggerData, object reason, int retries, CancellationToken cancelled)
     {
-        var level = function.Trigger.IsFrequent ? LogLevel.Debug : LogLevel.Information;
-        var logs = logger.IsEnabled(level);
+        var logs = logger.IsEnabled(LogLevel.Debug);
         try
         {
-            if (logs) logger.Log(level, "{Function} started: {Reason}", function.Name, reason);
+            if (logs) logger.LogDebug("{Function} started: {Reason}", function.Name, reason);
             await invoker.InvokeAsync(function, triggerData, cancelled, prepare: context => context.Retries = retries);
-            if (logs) logger.Log(level, "{Function} finished: {Reason}", function.Name, reason);
+            if (logs) logger.LogDebug("{Function} finished: {Reason}", function.Name, reason);
             return null;
         }
         // Every trigger meets it again and again until the store is back: where it was met says nothing.

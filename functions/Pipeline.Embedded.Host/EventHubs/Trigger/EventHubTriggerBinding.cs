@@ -49,8 +49,6 @@ internal sealed class EventHubTriggerBinding : TriggerBinding
 
     public override string Type => "eventHubTrigger";
 
-    public override bool IsFrequent => true;
-
     public override string? Disabled => Hub.Length == 0 ? $"the setting {_missing} specifies no event hub" : null;
 
     public override string Detail => Hub.Length == 0 ? "" : $"{Hub} ({ConsumerGroup})";
