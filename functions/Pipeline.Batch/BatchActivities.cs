@@ -14,7 +14,16 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
 
     /// <summary>Plans the job and writes the plan.</summary>
     [Function(nameof(PlanBatch))]
-    public async Task<BatchShape> PlanBatch([ActivityTrigger] JobRun run, CancellationToken cancellationToken)
+    public Task<BatchShape> PlanBatch([ActivityTrigger] JobRun run, CancellationToken cancellationToken) =>
+        JobTask.ObserveAsync(run.JobId, "plan", async report =>
+        {
+            var shape = await PlanAsync(run, cancellationToken);
+            if (shape.Error is { } error)
+                report(error);
+            return shape;
+        });
+
+    private async Task<BatchShape> PlanAsync(JobRun run, CancellationToken cancellationToken)
     {
         var watch = Stopwatch.StartNew();
         DataFlow.EnterJob(run.JobId);

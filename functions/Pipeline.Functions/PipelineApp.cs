@@ -8,6 +8,7 @@ using Pipeline.Batch;
 using Pipeline.Governance;
 using Pipeline.Grid;
 using Pipeline.Jobs;
+using Pipeline.Monitoring;
 using Pipeline.Simulation;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -34,6 +35,7 @@ public static class PipelineApp
         builder.Services.AddSingleton<IFunctionMetadataTransformer, StreamEventBindings>();
         builder.Services.AddSingleton<IFunctionMetadataTransformer, HubRetryMetadata>();
         AddServices(builder.Services, configuration);
+        builder.UseMonitoring(configuration);
     }
 
     /// <summary>Registers what the functions work with, and nothing of a host.</summary>

@@ -3,6 +3,7 @@ using Pipeline.Batch;
 using Pipeline.Governance;
 using Pipeline.Grid;
 using Pipeline.Jobs;
+using Pipeline.Monitoring;
 using Pipeline.Simulation;
 using Pipeline.Streams;
 using Pipeline.Training;
@@ -27,6 +28,7 @@ internal static class PipelineModules
         typeof(GridEngineServices).Assembly,
         typeof(GovernanceServices).Assembly,
         typeof(UploadServices).Assembly,
+        typeof(MonitoringServices).Assembly,
     ];
 
     /// <summary>Their public types, which include every class with functions.</summary>

@@ -4,6 +4,7 @@ using Azure.Monitor.OpenTelemetry.Exporter;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry.Resources;
+using Pipeline.Monitoring;
 
 namespace Pipeline;
 
@@ -48,7 +49,9 @@ public static class Telemetry
         services.AddOpenTelemetry()
             .ConfigureResource(resource => resource.AddService(configuration["WEBSITE_SITE_NAME"] is { Length: > 0 } site ? site : "pipeline"))
             .WithMetrics(metrics => metrics.AddMeter(PipelineMeter.Name, "System.Runtime").AddAzureMonitorMetricExporter(Export))
-            .WithTracing(tracing => tracing.AddSource("Microsoft.Azure.Functions.Worker", "Azure.*").AddAzureMonitorTraceExporter(Export));
+            .WithTracing(tracing => tracing
+                .AddSource(JobTraces.SourceName, "Microsoft.Azure.Functions.Worker", "Azure.*")
+                .AddAzureMonitorTraceExporter(Export));
         return services;
 
         void Export(AzureMonitorExporterOptions options)

@@ -22,21 +22,24 @@ public sealed class GridActivities(GridEngine engine, IObjectStore store, TimePr
 
     /// <summary>Compares results.</summary>
     [Function(nameof(ValidateGridUnits))]
-    public Task<int> ValidateGridUnits([ActivityTrigger] GridUnits task, CancellationToken cancellationToken) => engine.ValidateAsync(task, cancellationToken);
+    public Task<int> ValidateGridUnits([ActivityTrigger] GridUnits task, CancellationToken cancellationToken) =>
+        JobTask.ObserveAsync(task.Job.JobId, "validate", _ => engine.ValidateAsync(task, cancellationToken));
 
     /// <summary>Writes a part of the result.</summary>
     [Function(nameof(AssimilateGridUnits))]
-    public async Task<PartReport> AssimilateGridUnits([ActivityTrigger] GridUnits task, CancellationToken cancellationToken)
-    {
-        try
+    public Task<PartReport> AssimilateGridUnits([ActivityTrigger] GridUnits task, CancellationToken cancellationToken) =>
+        JobTask.ObserveAsync(task.Job.JobId, "assimilate", async report =>
         {
-            return await engine.AssimilateAsync(task, cancellationToken);
-        }
-        catch (Exception e) when (GridFaults.Describe(e, "assimilate") is { } error)
-        {
-            return new PartReport(null, 0, 0, null, Error: error);
-        }
-    }
+            try
+            {
+                return await engine.AssimilateAsync(task, cancellationToken);
+            }
+            catch (Exception e) when (GridFaults.Describe(e, "assimilate") is { } error)
+            {
+                report(error);
+                return new PartReport(null, 0, 0, null, Error: error);
+            }
+        });
 
     /// <summary>Closes the job.</summary>
     [Function(nameof(CloseGrid))]

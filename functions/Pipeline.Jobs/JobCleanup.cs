@@ -20,7 +20,7 @@ public sealed class JobCleanup(IObjectStore store, IEnumerable<IJobRemains> rema
         await context.CallActivityAsync(nameof(RemoveJobFiles), jobId, options);
     }
 
-    /// <summary>Removes a job's working state and result. Its spec and policy, the cancellation mark and a workflow's graph stay.</summary>
+    /// <summary>Removes a job's working state and result. Its spec, policy, log, cancellation mark and workflow graph stay.</summary>
     [Function(nameof(RemoveJobFiles))]
     public async Task RemoveJobFiles([ActivityTrigger] string jobId, CancellationToken cancellationToken)
     {
@@ -35,7 +35,7 @@ public sealed class JobCleanup(IObjectStore store, IEnumerable<IJobRemains> rema
         {
             await foreach (var blob in store.ListAsync(container, folder, cancellationToken))
             {
-                if (!keep.Contains(blob.Path))
+                if (!keep.Contains(blob.Path) && !blob.Path.StartsWith(JobFiles.Log(jobId), StringComparison.Ordinal))
                     await store.DeleteAsync(container, blob.Path, cancellationToken);
             }
         }

@@ -32,6 +32,12 @@ public static class JobFiles
     /// <summary>The columns of a wide result, in <see cref="Container"/>: see <see cref="ResultSchemas"/>.</summary>
     internal static string Columns(string jobId) => $"{jobId}/columns.json";
 
+    /// <summary>The folder, in <see cref="Container"/>, of the job's log.</summary>
+    internal static string Log(string jobId) => $"{jobId}/log/";
+
+    /// <summary>The W3C <c>traceparent</c> of the job's tasks, in <see cref="Container"/>; only where traces are exported.</summary>
+    internal static string Trace(string jobId) => $"{jobId}/traceparent";
+
     /// <summary>Names the job's last run, in <see cref="Container"/>: see <see cref="Jobs.LastRun"/>.</summary>
     public static string LastRun(string jobId) => $"{jobId}/last-run";
 

@@ -21,6 +21,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>Where the app runs.</summary>
     internal Topology Topology { get; init; } = Topology.Distributed;
 
+    /// <summary>Records accepted jobs; null for none.</summary>
+    internal IJobObserver? Observer { get; init; }
+
     // Serves the requests that wait for a job to change.
     private JobWait Wait => LazyInitializer.EnsureInitialized(ref field, () => new JobWait(Topology, time));
 
@@ -76,6 +79,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             throw Exists(id);
         if (resumed is not null)
             await WorkflowFiles.WriteAsync(store, WorkflowFiles.Resumed(id), resumed, cancellationToken);
+        if (Observer is not null)
+            await Observer.AcceptedAsync(id, spec.Kind, cancellationToken);
     }
 
     /// <summary>The kind of a spec that was read here.</summary>

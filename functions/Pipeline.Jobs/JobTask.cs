@@ -5,6 +5,16 @@ namespace Pipeline.Jobs;
 /// <summary>Runs the tasks of jobs.</summary>
 internal static class JobTask
 {
+    private static readonly AsyncLocal<IJobObserver?> s_observer = new();
+
+    /// <summary>Sets the observer of the tasks that the calling asynchronous method runs.</summary>
+    public static void SetObserver(IJobObserver observer) => s_observer.Value = observer;
+
+    /// <summary>Runs a task that handles cancellation and errors itself.</summary>
+    /// <inheritdoc cref="IJobObserver.ObserveAsync"/>
+    public static Task<T> ObserveAsync<T>(string jobId, string name, Func<Action<JobError>, Task<T>> run) =>
+        s_observer.Value is { } observer ? observer.ObserveAsync(jobId, name, run) : run(_ => { });
+
     /// <summary>Runs a task until its job is cancelled. What cannot heal comes back as data, so that it is not tried again and keeps its
     /// form; what can is thrown, and the retry policy of the orchestration has it tried again.</summary>
     /// <param name="store">Where the mark of a cancelled job comes.</param>
@@ -15,7 +25,16 @@ internal static class JobTask
     /// <param name="describe">Tells failures that cannot heal, such as <see cref="JobFaults.Describe"/>.</param>
     /// <param name="failed">Makes an error the task's result.</param>
     /// <param name="cancellationToken">The host stops.</param>
-    public static async Task<T> GuardAsync<T>(
+    public static Task<T> GuardAsync<T>(
+        IObjectStore store, TimeProvider time, string jobId, string name, Func<CancellationToken, Task<T>> work,
+        Func<Exception, string, JobError?> describe, Func<JobError, T> failed, CancellationToken cancellationToken) =>
+        ObserveAsync(jobId, name, report => RunAsync(store, time, jobId, name, work, describe, error =>
+        {
+            report(error);
+            return failed(error);
+        }, cancellationToken));
+
+    private static async Task<T> RunAsync<T>(
         IObjectStore store, TimeProvider time, string jobId, string name, Func<CancellationToken, Task<T>> work,
         Func<Exception, string, JobError?> describe, Func<JobError, T> failed, CancellationToken cancellationToken)
     {

@@ -7,6 +7,7 @@ using Pipeline.Embedded.Cli.Sending;
 using Pipeline.Embedded.Volunteer;
 using Pipeline.Governance;
 using Pipeline.Jobs;
+using Pipeline.Monitoring;
 using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Training;
@@ -27,6 +28,7 @@ namespace Pipeline.Embedded.Cli;
 [JsonSerializable(typeof(WorkflowSteps))]
 [JsonSerializable(typeof(ClusterView))]
 [JsonSerializable(typeof(MemberTaskList))]
+[JsonSerializable(typeof(JobLog))]
 [JsonSerializable(typeof(AuditPage))]
 [JsonSerializable(typeof(UserList))]
 [JsonSerializable(typeof(UserKey))]

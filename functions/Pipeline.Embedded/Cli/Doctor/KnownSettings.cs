@@ -14,6 +14,7 @@ internal static class KnownSettings
         "PipelineCompactionMinFiles", "PipelineCompactionTargetSize", "PipelineCompactionGrace", "PipelineDatasetRetention", "PipelineStreamCommitInterval",
         "PipelineGridShards", "PipelineGridDailyResults", "PipelineGridResultsInProgress", "PipelineGridMaxPending", "PipelineGridLiveUnits", "PipelineGridUnitsPerFile",
         "PipelineGridAddressRequestsPerSecond", "PipelineGridHostRequestsPerSecond", "PipelineGridRegistrationsPerMinute", "PipelineGridRequestsAtOnce",
+        "PipelineNotifyWebhook", "PipelineNotifySecret",
         "PipelineGridTitle", "PipelineGridDescription", "PipelineGridDownloadUrl",
         "PipelineGridWaitsAtOnce", "PipelineGridTransfersAtOnce", "PipelineGridProjectKey", "PipelinePseudonymKey", "AzureWebJobsDisableHomepage",
     ];

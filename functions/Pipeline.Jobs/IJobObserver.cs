@@ -1,0 +1,14 @@
+namespace Pipeline.Jobs;
+
+/// <summary>Records jobs and their tasks in logs, metrics and traces. Its own failures never fail a job.</summary>
+internal interface IJobObserver
+{
+    /// <summary>A job was accepted, and is about to start.</summary>
+    Task AcceptedAsync(string jobId, string kind, CancellationToken cancellationToken);
+
+    /// <summary>Runs one attempt of a task.</summary>
+    /// <param name="jobId">The job.</param>
+    /// <param name="name">The task, as errors call it.</param>
+    /// <param name="run">The task. It calls its argument if it returns an error instead of throwing one.</param>
+    Task<T> ObserveAsync<T>(string jobId, string name, Func<Action<JobError>, Task<T>> run);
+}

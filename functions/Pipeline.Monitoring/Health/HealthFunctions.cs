@@ -1,0 +1,27 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Azure.Functions.Worker;
+using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Pipeline.Monitoring;
+
+/// <summary>The health check for load balancers and uptime monitors.</summary>
+public sealed class HealthFunctions(IServiceProvider services)
+{
+    /// <summary>Returns 200, or 503 while the store or the task hub is unavailable. It needs no key and gives no details.</summary>
+    [Function("GetHealth")]
+    [OpenToAll]
+    [Answers(200, typeof(HealthView))]
+    [MayFail(ProblemTypes.StorageUnavailable)]
+    public async Task<IActionResult> GetAsync(
+        [HttpTrigger(AuthorizationLevel.Anonymous, "get", Route = "api/health")] HttpRequest request,
+        [DurableClient] DurableTaskClient client) =>
+        await services.GetRequiredService<HealthProbe>().IsHealthyAsync(client)
+            ? Responses.Ok(new HealthView("Healthy"))
+            : Responses.Problem(ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable, "Unhealthy. See the app's log.");
+}
+
+/// <summary>The answer of a healthy app.</summary>
+/// <param name="Status">Always "Healthy".</param>
+internal sealed record HealthView(string Status);

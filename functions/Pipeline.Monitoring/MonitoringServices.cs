@@ -1,0 +1,56 @@
+using Microsoft.Azure.Functions.Worker;
+using Microsoft.Azure.Functions.Worker.Middleware;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Pipeline.Jobs;
+
+namespace Pipeline.Monitoring;
+
+/// <summary>Registers monitoring.</summary>
+internal static class MonitoringServices
+{
+    /// <summary>The container of stream histories, the notification cursor and the health probe.</summary>
+    public const string Container = "monitoring";
+
+    /// <summary>Adds the services, and the middleware that observes tasks.</summary>
+    /// <exception cref="InvalidOperationException">A setting is invalid.</exception>
+    public static void UseMonitoring(this IFunctionsWorkerApplicationBuilder builder, IConfiguration configuration)
+    {
+        var otlp = OtlpSettings.Read(configuration);
+        builder.Services
+            .AddMetrics()
+            .AddSingleton(otlp)
+            .AddSingleton(NotificationSettings.Read(configuration))
+            .AddSingleton<HealthProbe>()
+            .AddSingleton<JobQueries>()
+            .AddSingleton<StreamStates>()
+            .AddSingleton<AppMetrics>()
+            .AddSingleton<TaskMetrics>()
+            .AddSingleton<PrometheusEndpoint>()
+            .AddSingleton<StreamHistoryStore>()
+            .AddSingleton<Notifier>()
+            .AddSingleton<JobTraces>()
+            .AddSingleton<JobLogStore>()
+            .AddSingleton<JobLogWriter>()
+            .AddHostedService(provider => provider.GetRequiredService<JobLogWriter>())
+            .AddSingleton<ILoggerProvider, TaskLoggerProvider>()
+            .AddSingleton<IJobObserver, JobObserver>();
+        if (otlp.IsEnabled)
+            OtlpExport.Add(builder.Services, otlp);
+        builder.UseWhen<TaskMiddleware>(IsActivity);
+    }
+
+    private static bool IsActivity(FunctionContext context) => context.FunctionDefinition.InputBindings.Values
+        .Any(binding => string.Equals(binding.Type, "activityTrigger", StringComparison.OrdinalIgnoreCase));
+
+    private sealed class TaskMiddleware(IJobObserver observer) : IFunctionsWorkerMiddleware
+    {
+        public async Task Invoke(FunctionContext context, FunctionExecutionDelegate next)
+        {
+            JobTask.SetObserver(observer);
+            await next(context);
+        }
+    }
+}

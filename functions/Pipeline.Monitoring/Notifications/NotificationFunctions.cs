@@ -1,0 +1,18 @@
+using Microsoft.Azure.Functions.Worker;
+using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Pipeline.Monitoring;
+
+/// <summary>The timer of notifications.</summary>
+public sealed class NotificationFunctions(IServiceProvider services)
+{
+    /// <summary>Reports failures to the webhook, if there is one.</summary>
+    [Function("SendNotifications")]
+    public Task SendAsync(
+        [TimerTrigger("10 * * * * *", UseMonitor = false)] TimerInfo timer,
+        [DurableClient] DurableTaskClient client,
+        CancellationToken cancellationToken) => services.GetRequiredService<NotificationSettings>().Target is { } target
+            ? services.GetRequiredService<Notifier>().NotifyAsync(client, target, cancellationToken)
+            : Task.CompletedTask;
+}

@@ -1,0 +1,31 @@
+using Microsoft.Extensions.Logging;
+using Pipeline.Streams;
+
+namespace Pipeline.Monitoring;
+
+/// <summary>Reads the state of all streams.</summary>
+internal sealed partial class StreamStates(StreamService streams, ILogger<StreamStates> logger)
+{
+    /// <summary>The states by stream name; null for a stream whose state cannot be read now.</summary>
+    public async Task<IReadOnlyDictionary<string, StreamStateView?>> ReadAsync(CancellationToken cancellationToken)
+    {
+        var states = new Dictionary<string, StreamStateView?>(StringComparer.Ordinal);
+        foreach (var stream in (await streams.ListAsync(cancellationToken)).Streams)
+        {
+            try
+            {
+                states[stream.Name] = await streams.StateAsync(stream.Name, cancellationToken);
+            }
+            catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+            {
+                states[stream.Name] = null;
+                LogUnreadable(e, stream.Name);
+            }
+        }
+        return states;
+    }
+
+    // StreamWatch warns of it once a minute.
+    [LoggerMessage(1, LogLevel.Debug, "Could not read the state of stream '{Stream}'")]
+    private partial void LogUnreadable(Exception error, string stream);
+}

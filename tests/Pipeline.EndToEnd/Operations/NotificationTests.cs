@@ -1,0 +1,79 @@
+using System.Text;
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Jobs;
+using Pipeline.Monitoring;
+using Pipeline.Streams;
+using Pipeline.Tests.Storage;
+using Pipeline.Tests.Streams.Sinks;
+
+namespace Pipeline.EndToEnd.Operations;
+
+public sealed class NotificationTests
+{
+    private const string Secret = "shared-secret";
+
+    [Fact]
+    public async Task FailedJob_IsSentSignedAndOnce_AlsoAfterARestart()
+    {
+        using var root = new TemporaryFolder();
+        await using var receiver = await Receiver.StartAsync();
+        await using (var app = await StartAsync(receiver, root.Path))
+        {
+            await app.RunAsync("good", MonitoredApp.Passing);
+            await app.RunAsync("first", MonitoredApp.Failing);
+            await app.TickAsync();
+            await app.RunAsync("second", MonitoredApp.Failing);
+        }
+
+        await using var restarted = await StartAsync(receiver, root.Path);
+        await restarted.TickAsync();
+        await restarted.TickAsync();
+
+        Assert.Equal(
+            [("job.failed", "first", "boom"), ("job.failed", "second", "boom")], Sent(receiver).Select(n => (n.Type, n.Subject, n.Message!)));
+        Assert.All(receiver.Calls, call => Assert.True(WebhookSignature.IsValid(
+            call.Signature, Secret, Encoding.UTF8.GetBytes(call.Body), DateTimeOffset.UtcNow, TimeSpan.FromHours(1))));
+    }
+
+    [Fact]
+    public async Task ReceiverThatIsDown_GetsTheSameCallLater()
+    {
+        await using var receiver = await Receiver.StartAsync();
+        receiver.Status = _ => 503;
+        await using var app = await StartAsync(receiver);
+        await app.RunAsync("j", MonitoredApp.Failing);
+
+        await app.TickAsync();
+        Assert.Empty(receiver.Taken);
+        receiver.Status = _ => 200;
+        await app.TickAsync();
+
+        Assert.Equal(Assert.Single(Sent(receiver)).Id, Assert.Single(receiver.Calls.Select(call => call.Key).Distinct()));
+    }
+
+    [Fact]
+    public async Task ScheduleThatCannotStart_AndStreamAlarm_AreSentOnce()
+    {
+        await using var receiver = await Receiver.StartAsync();
+        await using var app = await StartAsync(receiver);
+        await app.SendAsync(HttpMethod.Post, "api/jobs", """{ "kind": "batch", "name": "yearly", "schedule": "0 0 1 1 *", "query": "select 1" }""");
+        await app.Test.Host.Services.GetRequiredService<ScheduleStore>().ChangeAsync(
+            "yearly", schedule => schedule! with { Last = new ScheduledRun(DateTimeOffset.UtcNow, null, JobStatus.Failed, "No dataset.") }, default);
+        // The sink cannot add numbers to this column.
+        await app.SendAsync(HttpMethod.Put, "api/datasets/numbers/files/a.json", """{"n":{"a":1}}""");
+        await app.SendAsync(HttpMethod.Post, "api/datasets/numbers/complete");
+        await app.StreamAsync(state => state.Alarms.Count > 0, "1", "2", "3");
+
+        await app.TickAsync();
+        await app.TickAsync();
+
+        Assert.Equal([("schedule.failed", "yearly"), ("stream.alarm", "numbers")], Sent(receiver).Select(n => (n.Type, n.Subject)).Order());
+    }
+
+    private static Task<MonitoredApp> StartAsync(Receiver receiver, string? root = null) => MonitoredApp.StartAsync(
+        root, ("PipelineWebhookHosts", "127.0.0.1"), ("PipelineNotifyWebhook", receiver.Url.AbsoluteUri), ("PipelineNotifySecret", Secret));
+
+    private static IEnumerable<Notification> Sent(Receiver receiver) =>
+        receiver.Taken.Select(call => JsonSerializer.Deserialize<Notification>(call.Body, Responses.Json)!);
+}
