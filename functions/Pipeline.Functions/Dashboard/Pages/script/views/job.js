@@ -5,18 +5,19 @@ import { h, morph, stay } from "../dom.js";
 import { ago, bytes, compact, count, duration, moment } from "../format.js";
 import { act, bar, card, confirm, empty, facts, fault, hasEnded, head, pill, table, toast } from "../parts/common.js";
 import { dag } from "../parts/dag.js";
+import { logLines, timeline } from "../parts/job-log.js";
 import { json, pretty } from "../parts/json.js";
 import { memberTasks } from "../parts/member-tasks.js";
 import { ofJob, resultBody } from "../parts/result.js";
 import { elapsed, share, tone } from "./jobs.js";
 
-const TOP = 1000;
+const TOP = 1000, LOG_TOP = 10000;
 // Panels of kinds of jobs, which other views show, too.
 const panels = { training: "../parts/curves.js", simulation: "../parts/player.js", workflow: "../parts/steps.js" };
 
 export default async (root, context, { id }) => {
   const address = `api/jobs/${path(id)}`;
-  const known = { job: null, result: null, rows: null, plan: null, spec: null, failure: null, panel: null, ran: null };
+  const known = { job: null, result: null, rows: null, plan: null, spec: null, failure: null, panel: null, ran: null, log: null };
   const ask = (where, options = {}) => call(where, { ...options, signal: context.signal });
 
   // The stages that a job tells, or else those of its plan with what its progress says of them.
@@ -97,12 +98,14 @@ export default async (root, context, { id }) => {
         h("section", { class: "card", "aria-label": "Progress" }, h("div", { class: "body stack" }, figures(job), bar(share(job), tone(job)), job.progress?.note && h("p", { class: "hint" }, job.progress.note))),
         known.panel?.nodes(job),
         all && card("Plan", known.plan?.summary, dag(all, job.status, failedStage(job, all)), did(all), known.plan?.notes?.length ? h("div", { class: "body" }, h("ul", { class: "hint" }, known.plan.notes.map(note => h("li", {}, note)))) : null),
+        known.log && timeline(known.log, hasEnded(job.status) ? Date.parse(job.updatedAt) : Date.now()),
         h("div", { class: "columns", key: "outcome" },
           known.result && h("div", { key: "result", class: job.tasks?.slowest.length ? "two-thirds" : null }, card("Result", `${count(known.result.rowCount)} rows · ${known.result.columns.length} columns`, stay(known.rows))),
           job.tasks?.slowest.length ? h("div", { key: "slow", class: known.result ? "third" : "half" }, slowest(job)) : null),
         known.ran?.tasks.length > 0 && h("details", { class: "card", key: "members" },
           h("summary", { class: "body" }, `Tasks by member (${known.ran.truncated ? "newest " : ""}${count(known.ran.tasks.length)})`),
           memberTasks("Tasks by member", known.ran.tasks)),
+        known.log && logLines(known.log, job.id),
         known.spec && h("details", { class: "card", key: "spec" }, h("summary", { class: "body" }, "Submitted spec"), json(known.spec)),
       ),
     ]);
@@ -117,9 +120,20 @@ export default async (root, context, { id }) => {
     draw();
   };
 
+  // A long log is read less often. Other instances write theirs with a delay, so it may still grow after the job has ended.
+  let nextLog = 0;
+  const refreshLog = async () => {
+    if (Date.now() < nextLog) return;
+    const started = Date.now(), sinceEnd = hasEnded(known.job.status) ? started - Date.parse(known.job.updatedAt) : 0;
+    // The rest of the page does not depend on the log, which a data policy may withhold.
+    known.log = await ask(`${address}/logs?top=${LOG_TOP}`).catch(error => error.name === "AbortError" ? Promise.reject(error) : known.log);
+    nextLog = sinceEnd > 150000 ? Infinity : Date.now() + Math.max(sinceEnd / 2, 10 * (Date.now() - started));
+    draw();
+  };
+
   const refresh = context.every(1000, async () => {
     try {
-      if (known.job && hasEnded(known.job.status) && (known.result || !known.job.output)) return await refreshMembers();
+      if (known.job && hasEnded(known.job.status) && (known.result || !known.job.output)) return await Promise.all([refreshMembers(), refreshLog()]);
       const job = await ask(address);
       known.job = job;
       known.failure = null;
@@ -142,6 +156,7 @@ export default async (root, context, { id }) => {
         if (!job.tasks && job.kind !== "workflow") known.plan = await ask("api/jobs/plan", { method: "POST", json: spec })
           .catch(() => null);
       }
+      await refreshLog();
     } catch (error) {
       if (error.name === "AbortError") throw error;
       known.failure = error.status ? error : null;

@@ -11,11 +11,15 @@ import { firstRows, numeric } from "../parts/rows.js";
 const WINDOWS = 40, KEPT = 600, LINES = 8;
 // What was seen of each stream while this page was open; it outlasts a look at another view.
 const seen = new Map();
+const RANGES = [[10, "10 min"], [60, "1 h"], [1440, "24 h"]];
+
+const point = (at, { eventsPerSecond, lag, watermark }) =>
+  ({ at, rate: eventsPerSecond, lag: lag ?? NaN, behind: watermark ? (at - Date.parse(watermark)) / 1000 : NaN });
 
 export default (root, context, { id }) => {
   const address = `api/streams/${path(id)}`;
-  const known = { view: null, state: null, windows: null, alerts: null, letters: null, failure: null };
-  const chosen = { mode: "chart", column: null };
+  const known = { view: null, state: null, windows: null, alerts: null, letters: null, history: [], failure: null };
+  const chosen = { mode: "chart", column: null, minutes: 60 };
   const past = seen.get(id) ?? seen.set(id, []).get(id);
   const ask = (where, options = {}) => call(where, { ...options, signal: context.signal });
 
@@ -75,8 +79,12 @@ export default (root, context, { id }) => {
     : h("p", { class: "body hint" },
       known.letters ? "None. Events that cannot be read are stored here with the reason; the stream continues without them." : "Loading"));
 
+  // The app's samples, one a minute, wherever the page has none of its own.
+  const series = () => [...known.history.filter(old => !past.some(own => Math.abs(own.at - old.at) < 5000)), ...past]
+    .filter(({ at }) => at > Date.now() - chosen.minutes * 60000).sort((a, b) => a.at - b.at);
+
   const draw = () => {
-    const { view, state } = known;
+    const { view, state } = known, points = series();
     morph(root, [
       h("p", { class: "crumb" }, h("a", { href: "#/streams" }, "Streams")),
       head(id, view && h("span", { class: "actions" }, pill(state?.status ?? view.status), h("span", { class: "tag" }, view.hub), `generation ${view.generation}`),
@@ -109,10 +117,11 @@ export default (root, context, { id }) => {
           ["Events", compact(state.counters.events)], ["Late", compact(state.counters.late)],
           ["Dead letters", compact(state.counters.deadLettered)], ["Open keys", compact(state.keys), bytes(state.bytes)]))),
         known.windows && windowsCard(),
+        h("div", { class: "actions", key: "range" }, tabs("Time range", RANGES, chosen.minutes, minutes => { chosen.minutes = minutes; draw(); })),
         h("div", { class: "columns" },
-          h("div", { class: "third" }, card("Throughput", "events/s", h("div", { class: "body" }, lines([{ name: "events/s", points: past.map(point => [point.at, point.rate]) }], { label: "Events per second", x: "time", zero: true, height: 200 })))),
-          h("div", { class: "third" }, card("Lag", "events", h("div", { class: "body" }, lines([{ name: "lag", points: past.map(point => [point.at, point.lag]), colour: "var(--c2)" }], { label: "Pending events", x: "time", zero: true, height: 200 })))),
-          h("div", { class: "third" }, card("Watermark", "seconds behind now", h("div", { class: "body" }, lines([{ name: "behind", points: past.map(point => [point.at, point.behind]), colour: "var(--c3)" }], { label: "Watermark lag in seconds", x: "time", height: 200 }))))),
+          h("div", { class: "third" }, card("Throughput", "events/s", h("div", { class: "body" }, lines([{ name: "events/s", points: points.map(p => [p.at, p.rate]) }], { label: "Events per second", x: "time", zero: true, height: 200 })))),
+          h("div", { class: "third" }, card("Lag", "events", h("div", { class: "body" }, lines([{ name: "lag", points: points.map(p => [p.at, p.lag]), colour: "var(--c2)" }], { label: "Pending events", x: "time", zero: true, height: 200 })))),
+          h("div", { class: "third" }, card("Watermark", "seconds behind now", h("div", { class: "body" }, lines([{ name: "behind", points: points.map(p => [p.at, p.behind]), colour: "var(--c3)" }], { label: "Watermark lag in seconds", x: "time", height: 200 }))))),
         h("div", { class: "columns" }, h("div", { class: "half" }, alertsCard()), h("div", { class: "half" }, lettersCard())),
         partitions(state),
         view?.plan && h("details", { class: "card", key: "plan" }, h("summary", { class: "body" }, "Plan and spec"), h("div", { class: "body" }, h("ul", { class: "hint" }, view.plan.map(line => h("li", {}, line)))), view.spec && json(view.spec))),
@@ -122,14 +131,17 @@ export default (root, context, { id }) => {
   const turn = context.every(1000, async () => {
     try {
       known.state = await ask(`${address}/state`);
-      const { state } = known;
-      past.push({ at: Date.now(), rate: state.eventsPerSecond, lag: state.lag ?? NaN, behind: state.watermark ? (Date.now() - Date.parse(state.watermark)) / 1000 : NaN });
+      past.push(point(Date.now(), known.state));
       if (past.length > KEPT) past.shift();
       known.failure = null;
     } catch (error) {
       if (error.name === "AbortError") throw error;
       known.failure = error.status ? error : null;
     }
+    draw();
+  });
+  context.every(60000, async () => {
+    known.history = (await ask(`${address}/history`)).samples.map(sample => point(Date.parse(sample.at), sample));
     draw();
   });
   // What takes longer to read, less often.
