@@ -50,6 +50,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
     private TriggerState? _triggerState;
     private readonly LocalHubNamespace _namespace = new();
     private EventHubsEndpoint? _eventHubs;
+    private Uri? _tlsAddress;
     private bool _hubRuns;
     private Task? _stopping;
 
@@ -57,7 +58,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
     {
         _options = options;
         BaseAddress = options.Url;
-        var builder = WebServer.CreateBuilder(options.Url, options.ShutdownTimeout);
+        var builder = WebServer.CreateBuilder(options.Url, options.ShutdownTimeout, options.Certificate);
         HostConfiguration.Fill(builder.Configuration, options);
         _settings = new HostSettings(builder.Configuration);
         HostLogging.Add(builder.Logging, options, _settings);
@@ -122,6 +123,9 @@ public sealed class EmbeddedHost : IAsyncDisposable
     /// <summary>What is hosted, by trigger and name.</summary>
     public IReadOnlyList<FunctionInfo> Functions =>
         [.. _catalog.All.Select(function => new FunctionInfo(function.Name, function.Trigger.Kind, Detail(function), function.EntryPoint, function.Disabled))];
+
+    /// <summary>The address in links: the one at which others reach the app.</summary>
+    internal Uri PublicAddress => _options.Proxy?.PublicUrl ?? _tlsAddress ?? BaseAddress;
 
     /// <summary>How a browser signs in without a key.</summary>
     internal SignIn SignIn { get; }
@@ -233,6 +237,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
 
         var instances = new DurableInstances(_hub, Urls, _options.TimeProvider);
         var durable = new DurableEndpoints(instances, new DurableEntities(_hub), _keys, _loggers.CreateLogger<DurableEndpoints>());
+        _options.Proxy?.Use(_app);
         _app.UseFunctionRoutes(routes =>
         {
             functions.Map(routes, _catalog.Enabled);
@@ -240,7 +245,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
             SignIn.Map(routes);
         });
         var hidden = Task.Run(() => functions.WarnOfHidden(_catalog.Enabled, Services.GetRequiredService<ParameterPolicyFactory>()), cancellationToken);
-        BaseAddress = await WebServer.StartAsync(_app, _options.Url, cancellationToken);
+        (BaseAddress, _tlsAddress) = await WebServer.StartAsync(_app, _options.Url, cancellationToken);
         await StartTriggersAsync(cancellationToken);
         await hidden;
     }
@@ -251,7 +256,8 @@ public sealed class EmbeddedHost : IAsyncDisposable
         _triggers = new TriggerListeners(_catalog, _invoker, Services, abort);
         if (_member is not null)
         {
-            await _member.StartAsync(BaseAddress, _eventHubs, lost => new(_catalog, _invoker, Services, abort, lost), cancellationToken);
+            await _member.StartAsync(
+                _tlsAddress ?? BaseAddress, _eventHubs, lost => new(_catalog, _invoker, Services, abort, lost), cancellationToken);
         }
         else if (_catalog.Enabled.Any(function => function.Trigger.Kind is TriggerKind.Blob or TriggerKind.Timer))
         {
@@ -350,7 +356,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         await Task.Delay(s_grace, CancellationToken.None);
     }
 
-    private DurableUrls Urls() => new(_hub.Client, BaseAddress, _settings.HubName, _keys.Durable);
+    private DurableUrls Urls() => new(_hub.Client, PublicAddress, _settings.HubName, _keys.Durable);
 
     private TaskHubOptions HubOptions()
     {
@@ -376,6 +382,6 @@ public sealed class EmbeddedHost : IAsyncDisposable
     }
 
     private string Detail(HostedFunction function) => function.Trigger is HttpTriggerBinding http
-        ? $"[{http.MethodList}] {BaseAddress}{http.Template}"
+        ? $"[{http.MethodList}] {PublicAddress}{http.Template}"
         : function.Trigger.Detail;
 }

@@ -3,6 +3,7 @@ using Microsoft.Azure.Functions.Worker;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Pipeline.Embedded.Cluster;
+using Pipeline.Embedded.Http;
 
 namespace Pipeline.Embedded.Hosting;
 
@@ -70,4 +71,10 @@ public sealed record EmbeddedHostOptions
 
     /// <summary>Makes the host a member of the cluster in <c>AzureWebJobsStorage</c>; null for one machine.</summary>
     internal MemberOptions? Member { get; init; }
+
+    /// <summary>Makes the port of <see cref="Url"/> speak TLS; null for plain HTTP.</summary>
+    internal ServerCertificate? Certificate { get; init; }
+
+    /// <summary>How clients reach the app; null if at the address that it listens on.</summary>
+    internal ReverseProxy? Proxy { get; init; }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -9,9 +10,11 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.ApplicationParts;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Pipeline.Embedded.Hosting;
 
 namespace Pipeline.Embedded.Http;
@@ -21,7 +24,7 @@ internal static class WebServer
 {
     /// <summary>A builder of a web application that listens on an address.</summary>
     /// <exception cref="EmbeddedHostException">It is not an address to listen on.</exception>
-    public static WebApplicationBuilder CreateBuilder(Uri url, TimeSpan shutdownTimeout)
+    public static WebApplicationBuilder CreateBuilder(Uri url, TimeSpan shutdownTimeout, ServerCertificate? certificate = null)
     {
         if (!url.IsAbsoluteUri || url.Scheme != Uri.UriSchemeHttp || url.PathAndQuery != "/")
         {
@@ -35,7 +38,9 @@ internal static class WebServer
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxRequestBodySize = PipelineApp.MaxBodyBytes;
-            Listen(kestrel, url);
+            Listen(kestrel, url, certificate is null ? _ => { } : endpoint => UseTls(endpoint, certificate));
+            // For commands on this machine, whose address the certificate does not name.
+            if (certificate is not null) kestrel.Listen(IPAddress.Loopback, 0);
         });
         builder.Services.AddRouting();
         // MVC is here for its results' executors; with a part manager given, it does not go looking for controllers.
@@ -71,9 +76,9 @@ internal static class WebServer
     }
 
     /// <summary>Starts listening.</summary>
-    /// <returns>The address, with the port that was taken.</returns>
+    /// <returns>The address for this machine, and the one with TLS if there is one; with the ports that were taken.</returns>
     /// <exception cref="EmbeddedHostException">The address cannot be listened on.</exception>
-    public static async Task<Uri> StartAsync(WebApplication app, Uri url, CancellationToken cancellationToken)
+    public static async Task<(Uri Local, Uri? Tls)> StartAsync(WebApplication app, Uri url, CancellationToken cancellationToken)
     {
         try
         {
@@ -90,20 +95,34 @@ internal static class WebServer
             throw new EmbeddedHostException($"Cannot listen on {url}: {e.Message}", e);
         }
 
-        var bound = app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First();
+        var bound = app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses
+            .Select(address => new Uri(address.Replace("[::]", "localhost"))).ToList();
         // 0.0.0.0 and [::] are addresses to listen on, not to call.
         var host = IPAddress.TryParse(url.Host.Trim('[', ']'), out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any))
             ? "localhost"
             : url.Host;
-        return new UriBuilder(url) { Host = host, Port = new Uri(bound.Replace("[::]", "localhost")).Port }.Uri;
+        var main = new UriBuilder(bound[0]) { Host = host }.Uri;
+        return main.Scheme == Uri.UriSchemeHttps ? (bound[^1], main) : (main, null);
     }
 
-    private static void Listen(KestrelServerOptions kestrel, Uri url)
+    private static void UseTls(ListenOptions endpoint, ServerCertificate certificate)
     {
-        if (IPAddress.TryParse(url.Host.Trim('[', ']'), out var address)) kestrel.Listen(address, url.Port);
+        var logger = endpoint.ApplicationServices.GetRequiredService<ILogger<ServerCertificate>>();
+        endpoint.UseHttps(new TlsHandshakeCallbackOptions
+        {
+            OnConnection = _ => ValueTask.FromResult(new SslServerAuthenticationOptions
+            {
+                ServerCertificateContext = certificate.Current(reason => logger.LogWarning("{Reason} The previous one stays.", reason)),
+            }),
+        });
+    }
+
+    private static void Listen(KestrelServerOptions kestrel, Uri url, Action<ListenOptions> configure)
+    {
+        if (IPAddress.TryParse(url.Host.Trim('[', ']'), out var address)) kestrel.Listen(address, url.Port, configure);
         // A free port can be taken on one address only, so that 'localhost' with port 0 means IPv4's.
-        else if (url.IsLoopback && url.Port == 0) kestrel.Listen(IPAddress.Loopback, 0);
-        else if (url.IsLoopback) kestrel.ListenLocalhost(url.Port);
+        else if (url.IsLoopback && url.Port == 0) kestrel.Listen(IPAddress.Loopback, 0, configure);
+        else if (url.IsLoopback) kestrel.ListenLocalhost(url.Port, configure);
         else throw new EmbeddedHostException(
             $"'{url.Host}' is not a valid listen address. Use 127.0.0.1, localhost, an address of this machine, or 0.0.0.0 for all.");
     }

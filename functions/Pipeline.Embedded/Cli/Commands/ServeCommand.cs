@@ -26,6 +26,7 @@ internal sealed class ServeCommand : Verb
     };
 
     private readonly MemberArguments _member = new();
+    private readonly TlsArguments _tls = new();
 
     private readonly Option<int?> _slots = CommonArguments.Number(
         "--slots", "N", "Max concurrent tasks [default: 4 per core, at least 8; with --cluster 1 per core, at least 2]", 1, 1000);
@@ -37,6 +38,7 @@ internal sealed class ServeCommand : Verb
         Options.Add(_port);
         Options.Add(_listen);
         Options.Add(_slots);
+        _tls.AddTo(this);
         _member.AddTo(this);
         Options.Add(_worker);
     }
@@ -61,6 +63,8 @@ internal sealed class ServeCommand : Verb
         var options = context.Settings.App with
         {
             Member = member,
+            Proxy = _tls.ReadProxy(parsed),
+            Certificate = _tls.ReadCertificate(context, parsed),
             Settings = settings,
             Url = Address(parsed.GetRequiredValue(_listen), parsed.GetValue(_port) ?? UsualPort),
             EventHubsPort = EventHubsOptions.UsualPort,
@@ -71,18 +75,18 @@ internal sealed class ServeCommand : Verb
         app.Announce();
         if (!context.Settings.Quiet)
         {
-            context.Out.WriteLine($"Dashboard: {app.Host.BaseAddress}{app.Host.SignIn.Fragment}");
+            context.Out.WriteLine($"Dashboard: {app.Host.PublicAddress}{app.Host.SignIn.Fragment}");
             context.Out.WriteLine("This link signs in one browser. A new link is then printed for the next.");
             // The file with the keys is in a volume there, out of sight.
             if (context.Environment.Variable("DOTNET_RUNNING_IN_CONTAINER") == "true")
                 context.Out.WriteLine($"Key: {app.Host.FunctionKey}");
             context.Out.WriteLine("");
             app.Host.SignIn.Used += () =>
-                context.Out.WriteLine($"A browser has signed in. Link for the next one: {app.Host.BaseAddress}{app.Host.SignIn.Fragment}");
+                context.Out.WriteLine($"A browser has signed in. Link for the next one: {app.Host.PublicAddress}{app.Host.SignIn.Fragment}");
             app.Host.WriteFunctions(context.Out.Writer);
             if (app.Host.Member is { } joined)
                 context.Out.WriteLine($"Joined the cluster as {joined.Name}, with roles {string.Join(", ", joined.Roles.Names())}.");
-            context.Out.WriteLine($"Serving {context.Settings.Root} at {app.Host.BaseAddress} (keys in {Path.Combine(context.Settings.Root, HostKeys.FileName)}; Ctrl-C stops)");
+            context.Out.WriteLine($"Serving {context.Settings.Root} at {app.Host.PublicAddress} (keys in {Path.Combine(context.Settings.Root, HostKeys.FileName)}; Ctrl-C stops)");
         }
         await UntilInterruptedAsync(context.Interrupted);
         context.Note("Stopping; running activities may finish (Ctrl-C again quits immediately)");
