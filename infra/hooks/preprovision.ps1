@@ -1,25 +1,43 @@
-# In a new environment, has the app itself find out who calls, registers it in Microsoft Entra, and makes function keys that have no role of
-# their own readers'. Tells one that was there before. Run by azd before it provisions.
+# Chooses the sign-in defaults of a new environment, each unless it is set, and registers the app in Microsoft Entra. A registration that
+# failed is retried on the next run. Run by azd before it provisions.
 $ErrorActionPreference = 'Stop'
 Set-StrictMode -Version Latest
 
-if ($env:PIPELINE_DEFAULT_ROLE -or $env:GITHUB_ACTIONS) {
+# A workflow takes all variables from the repository.
+if ($env:GITHUB_ACTIONS) {
     exit 0
 }
 
+$pending = $env:PIPELINE_ENTRA_PENDING -eq 'true'
 if (-not $env:AZURE_FUNCTION_APP_NAME) {
-    azd env set PIPELINE_DEFAULT_ROLE reader
-    azd env set PIPELINE_SIGN_IN app
-    if (-not $env:PIPELINE_ENTRA_CLIENT_ID) {
-        try {
-            $client = & (Join-Path $PSScriptRoot 'register.ps1') "pipeline-$env:AZURE_ENV_NAME"
-            azd env set PIPELINE_ENTRA_CLIENT_ID $client
-            Write-Output "Microsoft Entra sign-in is enabled, and you have the operator role. To give others access, assign them an app role in pipeline-$env:AZURE_ENV_NAME."
-        } catch {
-            Write-Output "Could not register the app in Microsoft Entra; sign-in will use keys. To add a registration, see infra/README.md#sign-in. $_"
-        }
-    }
-    Write-Output "The function key 'default' will have the operator role."
-} else {
+    if (-not $env:PIPELINE_DEFAULT_ROLE) { azd env set PIPELINE_DEFAULT_ROLE reader }
+    if (-not $env:PIPELINE_SIGN_IN) { azd env set PIPELINE_SIGN_IN app }
+    if (-not $env:PIPELINE_OPERATOR_KEYS) { Write-Output "The function key 'default' will have the operator role." }
+    $pending = $true
+} elseif (-not $env:PIPELINE_DEFAULT_ROLE) {
     Write-Output "Every unlisted function key has the operator role. To limit all keys except 'default' to the reader role, run: azd env set PIPELINE_DEFAULT_ROLE reader"
 }
+
+if (-not $pending -or $env:PIPELINE_ENTRA_CLIENT_ID) {
+    exit 0
+}
+
+$name = "pipeline-$env:AZURE_ENV_NAME"
+azd env set PIPELINE_ENTRA_PENDING true
+try {
+    $client = & (Join-Path $PSScriptRoot 'register.ps1') $name
+    $hasRole = $LASTEXITCODE -eq 0
+} catch {
+    Write-Output "$_"
+    Write-Output "Could not register the app in Microsoft Entra; sign-in will use keys. The next 'azd up' tries again. See infra/README.md#sign-in."
+    exit 0
+}
+
+azd env set PIPELINE_ENTRA_CLIENT_ID $client
+azd env set PIPELINE_ENTRA_PENDING false
+if ($hasRole) {
+    Write-Output "Microsoft Entra sign-in is enabled, and you have the operator role. To give others access, assign them an app role in $name."
+} else {
+    Write-Output "Microsoft Entra sign-in is enabled, but you have no role yet. Ask an administrator for the app role Operator in $name."
+}
+exit 0

@@ -1,23 +1,38 @@
 #!/bin/sh
-# In a new environment, has the app itself find out who calls, registers it in Microsoft Entra, and makes function keys that have no role of
-# their own readers'. Tells one that was there before. Run by azd before it provisions.
+# Chooses the sign-in defaults of a new environment, each unless it is set, and registers the app in Microsoft Entra. A registration that
+# failed is retried on the next run. Run by azd before it provisions.
 set -eu
 
-if [ -n "${PIPELINE_DEFAULT_ROLE:-}" ] || [ -n "${GITHUB_ACTIONS:-}" ]; then
+# A workflow takes all variables from the repository.
+[ -z "${GITHUB_ACTIONS:-}" ] || exit 0
+
+pending=${PIPELINE_ENTRA_PENDING:-false}
+if [ -z "${AZURE_FUNCTION_APP_NAME:-}" ]; then
+  [ -n "${PIPELINE_DEFAULT_ROLE:-}" ] || azd env set PIPELINE_DEFAULT_ROLE reader
+  [ -n "${PIPELINE_SIGN_IN:-}" ] || azd env set PIPELINE_SIGN_IN app
+  [ -n "${PIPELINE_OPERATOR_KEYS:-}" ] || echo "The function key 'default' will have the operator role."
+  pending=true
+elif [ -z "${PIPELINE_DEFAULT_ROLE:-}" ]; then
+  echo "Every unlisted function key has the operator role. To limit all keys except 'default' to the reader role, run: azd env set PIPELINE_DEFAULT_ROLE reader"
+fi
+
+if [ "$pending" != true ] || [ -n "${PIPELINE_ENTRA_CLIENT_ID:-}" ]; then
   exit 0
 fi
-if [ -z "${AZURE_FUNCTION_APP_NAME:-}" ]; then
-  azd env set PIPELINE_DEFAULT_ROLE reader
-  azd env set PIPELINE_SIGN_IN app
-  if [ -z "${PIPELINE_ENTRA_CLIENT_ID:-}" ]; then
-    if client=$(sh "$(dirname "$0")/register.sh" "pipeline-$AZURE_ENV_NAME"); then
-      azd env set PIPELINE_ENTRA_CLIENT_ID "$client"
-      echo "Microsoft Entra sign-in is enabled, and you have the operator role. To give others access, assign them an app role in pipeline-$AZURE_ENV_NAME."
-    else
-      echo "Could not register the app in Microsoft Entra; sign-in will use keys. To add a registration, see infra/README.md#sign-in."
-    fi
-  fi
-  echo "The function key 'default' will have the operator role."
+
+name=pipeline-$AZURE_ENV_NAME
+azd env set PIPELINE_ENTRA_PENDING true
+status=0
+client=$(sh "$(dirname "$0")/register.sh" "$name") || status=$?
+if [ -z "$client" ]; then
+  echo "Could not register the app in Microsoft Entra; sign-in will use keys. The next 'azd up' tries again. See infra/README.md#sign-in."
+  exit 0
+fi
+
+azd env set PIPELINE_ENTRA_CLIENT_ID "$client"
+azd env set PIPELINE_ENTRA_PENDING false
+if [ "$status" -eq 0 ]; then
+  echo "Microsoft Entra sign-in is enabled, and you have the operator role. To give others access, assign them an app role in $name."
 else
-  echo "Every unlisted function key has the operator role. To limit all keys except 'default' to the reader role, run: azd env set PIPELINE_DEFAULT_ROLE reader"
+  echo "Microsoft Entra sign-in is enabled, but you have no role yet. Ask an administrator for the app role Operator in $name."
 fi

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Registers the app in Microsoft Entra under a name, with its roles, lets the Azure CLI sign people in to it, and makes whoever runs this an
-# operator. Prints the registration's client id. Run by preprovision.sh for new environments; running it again changes nothing.
+# operator. Prints the registration's client id; exits with 2 if only the role could not be assigned. Running it again changes nothing.
 set -eu
 
 name=${1:?Specify the name of the app registration.}
@@ -8,16 +8,51 @@ infra=$(cd "$(dirname "$0")/.." && pwd)
 graph=https://graph.microsoft.com/v1.0
 operator=0b9a4c7e-3d52-4f7b-8a61-2f0f6b0e1c03
 
+fail() { echo "register: $1" >&2; exit 1; }
+
+# Entra replicates new objects with a delay, during which requests that name them fail. Only the last attempt shows its error.
+retry() {
+  for _ in 1 2 3 4 5 6 7 8 9 10 11; do
+    "$@" 2>/dev/null && return 0
+    sleep "${PIPELINE_HOOK_PAUSE_SECONDS:-10}"
+  done
+  "$@"
+}
+
+# Prints a value; fails if there is none.
+get() { value=$(az "$@" --only-show-errors --output tsv) && [ -n "$value" ] && echo "$value"; }
+
 send() { az rest --only-show-errors --output none --method "$1" --url "$graph/$2" --headers Content-Type=application/json --body "$3"; }
 
-client=$(az ad app create --only-show-errors --display-name "$name" --sign-in-audience AzureADMyOrg --query appId --output tsv)
-[ -n "$client" ]
-send PATCH "applications(appId='$client')" "{\"identifierUris\": [\"api://$client\"]}"
-send PATCH "applications(appId='$client')" "@$infra/entra-app.json"
-send PATCH "applications(appId='$client')" "@$infra/entra-clients.json"
-principal=$(az ad sp list --filter "appId eq '$client'" --query '[0].id' --output tsv)
-[ -n "$principal" ] || principal=$(az ad sp create --only-show-errors --id "$client" --query id --output tsv)
-me=$(az ad signed-in-user show --query id --output tsv)
-send POST "servicePrincipals/$principal/appRoleAssignedTo" "{\"principalId\": \"$me\", \"resourceId\": \"$principal\", \"appRoleId\": \"$operator\"}" 2>/dev/null \
-  || echo "The operator role was not assigned: you already have it, or lack permission to assign roles." >&2
+service_principal() { get ad sp list --filter "appId eq '$client'" --query '[0].id' || get ad sp create --id "$client" --query id; }
+
+has_role() {
+  get rest --url "$graph/$assignments" --query "value[?principalId=='$me' && appRoleId=='$operator'].id" >/dev/null
+}
+
+assign_role() {
+  has_role && return 0
+  send POST "$assignments" "{\"principalId\": \"$me\", \"resourceId\": \"$principal\", \"appRoleId\": \"$operator\"}" && has_role
+}
+
+# The app accepts tokens from the subscription's tenant, and az registers in the tenant of its own default subscription.
+if [ -n "${AZURE_SUBSCRIPTION_ID:-}" ]; then
+  wanted=$(get account show --subscription "$AZURE_SUBSCRIPTION_ID" --query tenantId) \
+    || fail "az has no access to subscription $AZURE_SUBSCRIPTION_ID. Run 'az login'."
+  [ "$(get account show --query tenantId)" = "$wanted" ] \
+    || fail "az uses another tenant than the subscription. Run: az account set --subscription $AZURE_SUBSCRIPTION_ID"
+fi
+
+client=$(get ad app create --display-name "$name" --sign-in-audience AzureADMyOrg --query appId) \
+  || fail "could not create the registration."
+application=$(retry get ad app list --app-id "$client" --query '[0].id') || fail "could not find the new registration $client."
+retry send PATCH "applications/$application" "{\"identifierUris\": [\"api://$client\"]}"
+retry send PATCH "applications/$application" "@$infra/entra-app.json"
+retry send PATCH "applications/$application" "@$infra/entra-clients.json"
+principal=$(retry service_principal) || fail "could not create the enterprise application."
+assignments=servicePrincipals/$principal/appRoleAssignedTo
 echo "$client"
+if ! { me=$(get ad signed-in-user show --query id) && retry assign_role; }; then
+  echo "register: could not assign you the operator role." >&2
+  exit 2
+fi

@@ -7,6 +7,28 @@ namespace Pipeline.Tests.Infra;
 [Trait("Tier", "Full")]
 public sealed class HookTests : IDisposable
 {
+    private const string FakeAz = """
+        #!/bin/sh
+        echo "$*" >> "$CALLS"
+        case "$*" in *"$PIPELINE_TEST_FAILING"*) [ "$(grep -c -e "$PIPELINE_TEST_FAILING" "$CALLS")" -gt "$FAILURES" ] || exit 1 ;; esac
+        case "$*" in
+          *'keys list'*) echo key-of-default ;;
+          'ad app create'*) echo client-of-test ;;
+          'ad app list'*) echo object-of-test ;;
+          'ad sp create'*) echo principal-of-test ;;
+          'ad signed-in-user'*) echo me ;;
+          'ad app show'*) echo https://old ;;
+          'account show --subscription other'*) echo other-tenant ;;
+          'account show'*) echo tenant ;;
+          *'--method POST'*) touch "$CALLS.assigned" ;;
+          *appRoleId==*) [ ! -e "$CALLS.assigned" ] || echo assignment ;;
+        esac
+        """;
+
+    private static readonly string[] s_registered = ["ENTRA_PENDING true", "ENTRA_CLIENT_ID client-of-test", "ENTRA_PENDING false"];
+
+    public static TheoryData<string> PreProvisionScripts => ["preprovision.sh", "preprovision.ps1"];
+
     /// <summary>The script for a POSIX shell, and the one for PowerShell.</summary>
     public static TheoryData<string> Scripts => ["postdeploy.sh", "postdeploy.ps1"];
 
@@ -97,21 +119,80 @@ public sealed class HookTests : IDisposable
     }
 
     [SkippableTheory]
-    [InlineData("preprovision.sh")]
-    [InlineData("preprovision.ps1")]
+    [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_NewEnvironment_GetsTheLeastRoleAndAnOldOneIsTold(string script)
     {
-        var (_, told, none) = Run(script, failures: 0, ("GITHUB_ACTIONS", ""), ("AZURE_FUNCTION_APP_NAME", "func-test"));
-        var (_, _, chosen) = Run(script, failures: 0, ("GITHUB_ACTIONS", ""), ("PIPELINE_DEFAULT_ROLE", "operator"));
-        var (exit, output, calls) = Run(script, failures: 0, ("GITHUB_ACTIONS", ""), ("AZURE_ENV_NAME", "new"));
+        var (_, told, none) = PreProvision(script, failures: 0, ("AZURE_FUNCTION_APP_NAME", "func-test"));
+        var (exit, output, calls) = PreProvision(script, failures: 0, ("AZURE_SUBSCRIPTION_ID", "own"));
 
         Assert.True(exit == 0, output);
-        Assert.Equal(["env set PIPELINE_DEFAULT_ROLE reader", "env set PIPELINE_SIGN_IN app", "env set PIPELINE_ENTRA_CLIENT_ID client-of-test"], calls.Where(call => call.StartsWith("env", StringComparison.Ordinal)));
-        Assert.Contains(calls, call => call.Contains("ad app create", StringComparison.Ordinal) && call.Contains("--display-name pipeline-new", StringComparison.Ordinal));
-        Assert.Contains(calls, call => call.Contains("POST", StringComparison.Ordinal) && call.Contains("servicePrincipals/principal-of-test/appRoleAssignedTo", StringComparison.Ordinal));
+        Assert.Equal(["DEFAULT_ROLE reader", "SIGN_IN app", .. s_registered], Variables(calls));
+        Assert.Contains(calls, call => call.Contains("ad app create --display-name pipeline-new", StringComparison.Ordinal));
+        Assert.Single(calls, call => call.Contains("POST", StringComparison.Ordinal)
+            && call.Contains("servicePrincipals/principal-of-test/appRoleAssignedTo", StringComparison.Ordinal));
+        Assert.Contains("you have the operator role", output, StringComparison.Ordinal);
         Assert.Contains("has the operator role", told, StringComparison.Ordinal);
         Assert.Empty(none);
-        Assert.Empty(chosen);
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(PreProvisionScripts))]
+    public void PreProvision_VariablesThatAreSet_DoNotSuppressTheOthers(string script)
+    {
+        var (_, _, withRole) = PreProvision(script, failures: 0, ("PIPELINE_DEFAULT_ROLE", "none"));
+        var (_, _, withSignIn) = PreProvision(script, failures: 0, ("PIPELINE_SIGN_IN", "host"), ("PIPELINE_ENTRA_CLIENT_ID", "none"));
+
+        Assert.Equal(["SIGN_IN app", .. s_registered], Variables(withRole));
+        Assert.Equal(["env set PIPELINE_DEFAULT_ROLE reader"], withSignIn);
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(PreProvisionScripts))]
+    public void PreProvision_RegistrationThatFailed_IsRetriedWhenTheAppExists(string script)
+    {
+        var (exit, output, calls) = PreProvision(script, failures: 99, ("PIPELINE_TEST_FAILING", "ad app create"));
+        var (_, _, later) = PreProvision(
+            script, failures: 0, ("AZURE_FUNCTION_APP_NAME", "func-test"), ("PIPELINE_DEFAULT_ROLE", "reader"),
+                ("PIPELINE_ENTRA_PENDING", "true"));
+
+        Assert.True(exit == 0, output);
+        Assert.Contains("tries again", output, StringComparison.Ordinal);
+        Assert.Equal("ENTRA_PENDING true", Variables(calls).Last());
+        Assert.Equal(s_registered, Variables(later));
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(PreProvisionScripts))]
+    public void PreProvision_NewObjectsThatAreNotFoundAtFirst_AreWaitedFor(string script)
+    {
+        foreach (var step in new[] { "ad app list", "PATCH", "ad sp create", "POST" })
+        {
+            var (_, output, calls) = PreProvision(script, failures: 3, ("PIPELINE_TEST_FAILING", step));
+
+            Assert.Contains("you have the operator role", output, StringComparison.Ordinal);
+            Assert.Equal(step == "PATCH" ? 6 : 4, calls.Count(call => call.Contains(step, StringComparison.Ordinal)));
+        }
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(PreProvisionScripts))]
+    public void PreProvision_RoleThatCannotBeAssigned_IsNotClaimed(string script)
+    {
+        var (exit, output, calls) = PreProvision(script, failures: 99, ("PIPELINE_TEST_FAILING", "POST"));
+
+        Assert.True(exit == 0, output);
+        Assert.Contains("you have no role yet", output, StringComparison.Ordinal);
+        Assert.Contains("ENTRA_CLIENT_ID client-of-test", Variables(calls));
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(PreProvisionScripts))]
+    public void PreProvision_AzInAnotherTenant_RegistersNothing(string script)
+    {
+        var (_, output, calls) = PreProvision(script, failures: 0, ("AZURE_SUBSCRIPTION_ID", "other"));
+
+        Assert.Contains("az account set --subscription other", output, StringComparison.Ordinal);
+        Assert.DoesNotContain(calls, call => call.StartsWith("ad ", StringComparison.Ordinal));
     }
 
     [SkippableTheory]
@@ -144,6 +225,13 @@ public sealed class HookTests : IDisposable
         }
     }
 
+    private static IEnumerable<string> Variables(List<string> calls) =>
+        calls.Where(call => call.StartsWith("env set ", StringComparison.Ordinal)).Select(call => call["env set PIPELINE_".Length..]);
+
+    private (int Exit, string Output, List<string> Calls) PreProvision(string script, int failures,
+        params (string, string)[] environment) =>
+        Run(script, failures, [("GITHUB_ACTIONS", ""), ("AZURE_ENV_NAME", "new"), .. environment]);
+
     private (int Exit, string Output, List<string> Calls) Run(string script, int failures, params (string Name, string Value)[] environment) =>
         script.EndsWith(".ps1", StringComparison.Ordinal)
             ? PowerShellScript.Run(Path.Combine(Repository.Root, "infra", "hooks", script), failures, environment)
@@ -158,9 +246,12 @@ public sealed class HookTests : IDisposable
 
         var log = Path.Combine(_folder.FullName, "calls");
         File.Delete(log);
-        foreach (var tool in new[] { "az", "azd" }.Select(name => Path.Combine(_folder.FullName, name)).Where(tool => !File.Exists(tool)))
+        File.Delete($"{log}.assigned");
+        foreach (var (name, text) in new[] { ("az", FakeAz), ("azd", "#!/bin/sh\necho \"$*\" >> \"$CALLS\"\n") })
         {
-            File.WriteAllText(tool, $"#!/bin/sh\necho \"$*\" >> '{log}'\ncase \"$*\" in *'keys list'*) echo key-of-default ;; *'ad app create'*) echo client-of-test ;; *'ad sp create'*) echo principal-of-test ;; *'signed-in-user'*) echo me ;; *'ad app show'*) echo https://old ;; esac\n[ \"$(wc -l < '{log}')\" -gt {failures} ]\n");
+            var tool = Path.Combine(_folder.FullName, name);
+            if (File.Exists(tool)) continue;
+            File.WriteAllText(tool, text.ReplaceLineEndings("\n"));
             File.SetUnixFileMode(tool, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         }
 
@@ -171,6 +262,7 @@ public sealed class HookTests : IDisposable
         }
 
         start.Environment["PATH"] = $"{_folder.FullName}:{Environment.GetEnvironmentVariable("PATH")}";
+        (start.Environment["CALLS"], start.Environment["FAILURES"]) = (log, $"{failures}");
         start.Environment["PIPELINE_HOOK_PAUSE_SECONDS"] = "0";
         foreach (var (name, value) in environment)
         {

@@ -14,18 +14,27 @@ internal static class PowerShellScript
         function Start-Sleep([int] $Seconds) { $global:Slept += $Seconds }
         function azd { $global:Calls.Add($args -join ' ') }
         function az {
-            switch -wildcard ($args -join ' ') {
+            $line = $args -join ' '
+            $global:Calls.Add($line)
+            $global:LASTEXITCODE = 0
+            if ($line -like "*$env:PIPELINE_TEST_FAILING*" -and $global:Failures-- -gt 0) { $global:LASTEXITCODE = 1; return }
+            switch -wildcard ($line) {
                 '*keys list*' { 'key-of-default' }
                 'ad app create*' { 'client-of-test' }
                 'ad sp create*' { 'principal-of-test' }
                 'ad signed-in-user*' { 'me' }
                 'ad app show*' { 'https://old' }
+                'ad app list*' { 'object-of-test' }
+                'account show --subscription other*' { 'other-tenant'; break }
+                'account show*' { 'tenant' }
+                '*--method POST*' { $global:Assigned = $true }
+                '*appRoleId==*' { if ($global:Assigned) { 'assignment' } }
             }
-            $global:Calls.Add($args -join ' '); $global:LASTEXITCODE = if ($global:Calls.Count -gt $global:Failures) { 0 } else { 1 }
         }
         """;
 
-    /// <summary>Runs it with these variables of the environment, and no others of azd or the app; az fails the first times.</summary>
+    /// <summary>Runs it with these variables of the environment, and no others of azd or the app; az fails the first
+    /// times, counting only the calls that contain PIPELINE_TEST_FAILING.</summary>
     public static (int Exit, string Output, List<string> Calls) Run(string path, int failures, IReadOnlyList<(string Name, string Value)> environment)
     {
         Parser.ParseFile(path, out _, out var errors);
@@ -39,6 +48,7 @@ internal static class PowerShellScript
             space.SessionStateProxy.SetVariable("global:Calls", calls);
             space.SessionStateProxy.SetVariable("global:Failures", failures);
             space.SessionStateProxy.SetVariable("global:Slept", 0);
+            space.SessionStateProxy.SetVariable("global:Assigned", false);
             using var shell = PowerShell.Create(space);
             shell.AddScript(Commands).Invoke();
             shell.Commands.Clear();
