@@ -37,7 +37,7 @@ public sealed class GridFunctions(
         [HttpTrigger(AuthorizationLevel.Anonymous, "post", Route = "api/grid/volunteers")] HttpRequest request,
         CancellationToken cancellationToken) => gate.AnybodyAsync(request, async () =>
     {
-        limits.CountRegistration(limits.AddressOf(request));
+        limits.CountRegistration(ClientAddress.Of(request.HttpContext));
         var wish = await GridGate.ReadAsync<VolunteerRequest>(request, WireChecks.Check, cancellationToken);
         return GridGate.Ok(await registry.RegisterVolunteerAsync(wish, cancellationToken), StatusCodes.Status201Created);
     });
@@ -52,7 +52,7 @@ public sealed class GridFunctions(
         [HttpTrigger(AuthorizationLevel.Anonymous, "post", Route = "api/grid/hosts")] HttpRequest request,
         CancellationToken cancellationToken) => gate.VolunteerAsync(request, async volunteerId =>
     {
-        limits.CountRegistration(limits.AddressOf(request));
+        limits.CountRegistration(ClientAddress.Of(request.HttpContext));
         limits.CountRegistration(volunteerId);
         var facts = await GridGate.ReadAsync<HostRequest>(request, WireChecks.Check, cancellationToken);
         var key = await keys.GetAsync(cancellationToken);

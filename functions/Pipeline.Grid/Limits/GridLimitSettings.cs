@@ -11,7 +11,7 @@ namespace Pipeline.Grid.Limits;
 /// <param name="WaitsAtOnce">Requests that wait for work to come up; further ones are answered without waiting.</param>
 /// <param name="TransfersAtOnce">Uploads in hand, and as many downloads: each holds a buffer of some megabytes.</param>
 /// <param name="TransfersAtOnceOfHost">Uploads, and downloads, of one host.</param>
-/// <param name="BehindAzure">Whether the platform's front end stands before the app, so that its word on the caller's address counts.</param>
+/// <param name="BehindAzure">Whether the app runs on Azure, where an open request is billed.</param>
 public sealed record GridLimitSettings(
     double RequestsPerSecondOfAddress,
     double RequestsPerSecondOfHost,
@@ -29,8 +29,8 @@ public sealed record GridLimitSettings(
     /// <exception cref="InvalidOperationException">One is not a number, or none that makes sense.</exception>
     public static GridLimitSettings Read(IConfiguration configuration)
     {
-        // Azure sets it in every one of its instances, and nobody outside can.
-        var behindAzure = !string.IsNullOrEmpty(configuration["WEBSITE_INSTANCE_ID"]);
+        // Set on every plan. WEBSITE_INSTANCE_ID is absent on Flex Consumption.
+        var behindAzure = !string.IsNullOrEmpty(configuration["WEBSITE_SITE_NAME"]);
         return new GridLimitSettings(
             Number(configuration, "PipelineGridAddressRequestsPerSecond", Default.RequestsPerSecondOfAddress),
             Number(configuration, "PipelineGridHostRequestsPerSecond", Default.RequestsPerSecondOfHost),

@@ -21,14 +21,11 @@ public sealed class GridLimits(GridLimitSettings settings, TimeProvider time)
     private readonly Slots _uploads = new(settings.TransfersAtOnce, settings.TransfersAtOnceOfHost);
     private readonly Slots _downloads = new(settings.TransfersAtOnce, settings.TransfersAtOnceOfHost);
 
-    /// <summary>The caller's address, as far as it can be known.</summary>
-    internal string AddressOf(HttpRequest request) => ClientAddress.Of(request.HttpContext, settings.BehindAzure);
-
     /// <summary>Lets a request in; disposing the answer lets go of it.</summary>
     /// <exception cref="GridBusyException">Its address asks too much, or too much is in hand.</exception>
     internal IDisposable Enter(HttpRequest request)
     {
-        Take(_addresses, AddressOf(request), "requests from this address");
+        Take(_addresses, ClientAddress.Of(request.HttpContext), "requests from this address");
         return _requests.TryTake("") ?? throw Full("requests");
     }
 

@@ -109,7 +109,7 @@ public sealed partial class RouteWalkTests(WholeApp app) : IClassFixture<WholeAp
         var headers = answer.Headers;
         if (!Has("X-Content-Type-Options", "nosniff")) yield return "nosniff";
         if (!Has("X-Frame-Options", "DENY") || !Has("Content-Security-Policy", "frame-ancestors 'none'")) yield return "frame-ancestors";
-        if (!Has("Referrer-Policy", "no-referrer")) yield return "Referrer-Policy";
+        if (!Has("Referrer-Policy", "same-origin")) yield return "Referrer-Policy";
         if (headers.CacheControl is null) yield return "Cache-Control";
 
         bool Has(string name, string value) => headers.TryGetValues(name, out var values) && values.Any(v => v.Contains(value, StringComparison.Ordinal));

@@ -12,8 +12,8 @@ namespace Pipeline.Tests.Infra;
 [Trait("Tier", "Full")]
 public partial class SettingsTests
 {
-    // What the platform itself sets.
-    private static readonly string[] ByThePlatform = ["WEBSITE_AUTH_ENABLED", "WEBSITE_INSTANCE_ID", "WEBSITE_SITE_NAME"];
+    // What the platform itself sets. Flex Consumption has no WEBSITE_INSTANCE_ID (azure-functions-host, EnvironmentExtensions.cs).
+    private static readonly string[] ByThePlatform = ["WEBSITE_AUTH_ENABLED", "WEBSITE_SITE_NAME"];
 
     [Fact]
     public void Code_SettingsAndContainers_AreFound()

@@ -67,19 +67,16 @@ public sealed class GridLimitTests
     }
 
     [Theory]
-    [InlineData(false, "203.0.113.9", "10.0.0.1", "10.0.0.1")]
-    [InlineData(true, "203.0.113.9:4711", "10.0.0.1", "203.0.113.9")]
-    [InlineData(true, "1.2.3.4, 203.0.113.9", "10.0.0.1", "203.0.113.9")]
-    [InlineData(true, "nonsense", "10.0.0.1", "10.0.0.1")]
-    [InlineData(true, null, "::ffff:10.0.0.1", "10.0.0.1")]
-    [InlineData(false, null, "2001:db8:1:2:3:4:5:6", "20010DB800010002/64")]
-    public void ClientAddress_ForwardedHeader_CountsOnlyWhereThePlatformWritesIt(bool onAzure, string? forwarded, string remote, string expected)
+    [InlineData("203.0.113.9", "10.0.0.1", "10.0.0.1")]
+    [InlineData(null, "::ffff:10.0.0.1", "10.0.0.1")]
+    [InlineData(null, "2001:db8:1:2:3:4:5:6", "20010DB800010002/64")]
+    public void ClientAddress_ForwardedHeader_IsIgnored(string? forwarded, string remote, string expected)
     {
         var http = new DefaultHttpContext();
         http.Connection.RemoteIpAddress = IPAddress.Parse(remote);
         if (forwarded is not null)
-            http.Request.Headers[ClientAddress.Forwarded] = forwarded;
-        Assert.Equal(expected, ClientAddress.Of(http, onAzure));
+            http.Request.Headers["X-Forwarded-For"] = forwarded;
+        Assert.Equal(expected, ClientAddress.Of(http));
     }
 
     [Fact]
@@ -110,7 +107,8 @@ public sealed class GridLimitTests
         var statuses = new List<HttpStatusCode>();
         for (var i = 0; i < 8; i++)
         {
-            using var request = new HttpRequestMessage(HttpMethod.Get, "api/grid/key") { Headers = { { ClientAddress.Forwarded, $"203.0.113.{i}" } } };
+            using var request = new HttpRequestMessage(HttpMethod.Get, "api/grid/key");
+            request.Headers.Add("X-Forwarded-For", $"203.0.113.{i}");
             using var response = await server.Http.SendAsync(request);
             statuses.Add(response.StatusCode);
         }

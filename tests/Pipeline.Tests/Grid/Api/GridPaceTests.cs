@@ -10,7 +10,7 @@ namespace Pipeline.Tests.Grid.Api;
 /// <summary>Where every open request is paid for, volunteers are not kept waiting, and are told to come seldom; on a laptop they hear at once.</summary>
 public sealed class GridPaceTests
 {
-    private static readonly Dictionary<string, string?> s_azure = new() { ["WEBSITE_INSTANCE_ID"] = "0123456789abcdef" };
+    private static readonly Dictionary<string, string?> s_azure = new() { ["WEBSITE_SITE_NAME"] = "func-pipeline" };
 
     [Fact]
     public async Task Work_OnAzure_IsAnsweredAtOnceWithWhenToAskAgain()
