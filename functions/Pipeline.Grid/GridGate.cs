@@ -16,8 +16,6 @@ public sealed class GridGate(GridLimits limits, VolunteerRegistry registry)
     /// <summary>Bytes that the JSON body of a request may have.</summary>
     public const int MaxBodyBytes = 512 * 1024;
 
-    private const string Bearer = "Bearer ";
-
     /// <summary>Serves anybody.</summary>
     internal Task<IActionResult> AnybodyAsync(HttpRequest request, Func<Task<IActionResult>> handler) => GuardAsync(async () =>
     {
@@ -75,11 +73,7 @@ public sealed class GridGate(GridLimits limits, VolunteerRegistry registry)
         Content = System.Text.Json.JsonSerializer.Serialize(value, GridJson.Options),
     };
 
-    private static GridToken Token(HttpRequest request)
-    {
-        var header = request.Headers.Authorization.ToString();
-        return (header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? GridToken.Parse(header[Bearer.Length..].Trim()) : null) ?? GridToken.Nobody;
-    }
+    private static GridToken Token(HttpRequest request) => GridToken.Parse(VolunteerToken.Of(request)) ?? GridToken.Nobody;
 
     // Whose token it is was asked before the request came here; a host's and a volunteer's open different routes.
     private static IActionResult OtherToken(string whose) =>

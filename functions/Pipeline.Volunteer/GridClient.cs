@@ -19,6 +19,9 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
     // For an answer, and for each piece of a file: large ones may take as long as they come.
     private static readonly TimeSpan s_answerWithin = TimeSpan.FromSeconds(100);
 
+    private volatile string? _token;
+    private volatile bool _sendsBearer = true;
+
     public Uri Address => http.BaseAddress!;
 
     /// <summary>A client without a token.</summary>
@@ -31,7 +34,7 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
     }
 
     /// <summary>Sends this token from now on.</summary>
-    public void UseToken(string token) => http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+    public void UseToken(string token) => _token = token;
 
     public Task<VolunteerAnswer> RegisterVolunteerAsync(VolunteerRequest request, CancellationToken cancellationToken) => PostAsync<VolunteerRequest, VolunteerAnswer>("api/grid/volunteers", request, cancellationToken);
 
@@ -100,12 +103,9 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
     {
         using var limit = new CancellationTokenSource(s_answerWithin, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
-        using var request = new HttpRequestMessage(method, path) { Content = body?.Invoke() };
-        if (from is { } first)
-            request.Headers.Range = new RangeHeaderValue(first, null);
         try
         {
-            using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
+            using var response = await SendAsync(method, path, body, from, either.Token);
             // There is nothing behind the end of what is here: it is all here.
             if (response.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable && from is not null)
                 return default!;
@@ -120,6 +120,34 @@ internal sealed class GridClient(HttpClient http, TimeProvider time) : IDisposab
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
             throw new ServerAwayException($"The app at {Address} did not respond within {s_answerWithin.TotalSeconds} seconds.", inner: e);
+        }
+    }
+
+    // Earlier servers read only Authorization, so the token goes in both headers until something in front of the app rejects that one.
+    private async Task<HttpResponseMessage> SendAsync(
+        HttpMethod method, string path, Func<HttpContent>? body, long? from, CancellationToken cancellationToken)
+    {
+        var (token, asBearer) = (_token, _sendsBearer);
+        var response = await AttemptAsync(asBearer);
+        if (token is null || !asBearer || response.StatusCode != HttpStatusCode.Unauthorized
+            || response.Content.Headers.ContentType?.MediaType == "application/problem+json")
+            return response;
+        response.Dispose();
+        response = await AttemptAsync(bearer: false);
+        if (response.IsSuccessStatusCode)
+            _sendsBearer = false;
+        return response;
+
+        async Task<HttpResponseMessage> AttemptAsync(bool bearer)
+        {
+            using var request = new HttpRequestMessage(method, path) { Content = body?.Invoke() };
+            if (from is { } first)
+                request.Headers.Range = new RangeHeaderValue(first, null);
+            if (token is not null)
+                request.Headers.Add(VolunteerToken.Header, token);
+            if (token is not null && bearer)
+                request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
+            return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
         }
     }
 

@@ -7,9 +7,6 @@ namespace Pipeline.Api;
 /// <summary>Finds out who makes a request.</summary>
 internal sealed class Callers
 {
-    private const int LongestToken = 512;
-    private const string Bearer = "Bearer ";
-
     private readonly AccessSettings _settings;
     private readonly KnownKeys _keys;
     private readonly IVolunteerTokens _volunteers;
@@ -28,7 +25,7 @@ internal sealed class Callers
     public async Task<KeyFinding> FindAsync(HttpContext http, Role role, bool hostHasChecked)
     {
         if (role == Role.Volunteer)
-            return new KeyFinding(Token(http.Request) is { } token && await _volunteers.FindAsync(token, http.RequestAborted) is { } id ? Caller.Volunteer(id) : null, "Send the volunteer's token as Authorization: Bearer TOKEN.");
+            return new KeyFinding(VolunteerToken.Of(http.Request) is { } token && await _volunteers.FindAsync(token, http.RequestAborted) is { } id ? Caller.Volunteer(id) : null, "Send the volunteer's token as Authorization: Bearer TOKEN.");
 
         var key = KeyOf(http.Request);
         var byKey = await _keys.FindAsync(key, hostHasChecked && !_settings.AppSignsIn, http.RequestAborted);
@@ -65,10 +62,4 @@ internal sealed class Callers
     // Browsers send the cookie of a signed-in user along with what other sites' pages ask for; they also say that it is so.
     private static bool IsFromElsewhere(HttpRequest request) =>
         !HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Site"].ToString() is "cross-site" or "same-site";
-
-    private static string? Token(HttpRequest request)
-    {
-        var header = request.Headers.Authorization.ToString();
-        return header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) && header.AsSpan(Bearer.Length).Trim() is { Length: > 0 and <= LongestToken } token ? token.ToString() : null;
-    }
 }

@@ -19,7 +19,7 @@ public sealed class SecretScrubber
         """
         (?<keep1>\b(?:AccountKey|SharedAccessKey|SharedAccessSignature|sig|password|pwd|client_?secret|access_token|refresh_token|id_token|api[_-]?key)\s*=\s*)[^;&\s"',]+
         |(?<keep2>[?&]code=)[^&\s"']+
-        |(?<keep3>\bx-functions-key["']?\s*[:=,]\s*["'\[]?)[^\s"',;\]]+
+        |(?<keep3>\bx-(?:functions-key|pipeline-token)["']?\s*[:=,]\s*["'\[]?)[^\s"',;\]]+
         |(?<keep4>\b(?:Bearer|Basic|SharedAccessSignature)\s)[A-Za-z0-9+/_.~=%&-]{8,}
         |(?<keep5>"(?:accountKey|sharedAccessKey|functionKey|masterKey|durableKey|clientSecret|secret|password|token)"\s*:\s*")[^"]+
         |(?<keep6>://[^/\s:@]+:)[^/\s@]+(?<keep7>@)
