@@ -10,7 +10,10 @@ namespace Pipeline.Client;
 public partial class PipelineClient
 {
     // Below what any host takes in one request.
-    private const int PartBytes = 64 << 20;
+    private const int MaxFileBytes = 64 << 20;
+
+    // Azure ends a request after 230 seconds, in which a part takes 0.6 Mbit/s.
+    private const int PartBytes = 16 << 20;
 
     /// <summary>Creates a dataset from a file, or appends the file to it, and waits until its rows are available.</summary>
     /// <param name="dataset">The dataset's name.</param>
@@ -41,7 +44,7 @@ public partial class PipelineClient
         DatasetUpload upload, string path, string file, Action<long> onBytes, CancellationToken cancellationToken)
     {
         var length = new FileInfo(file).Length;
-        if (length <= PartBytes)
+        if (length <= MaxFileBytes)
         {
             using var body = new FileUpload(file, 0, length, bytes => onBytes(bytes));
             return await UploadFileAsync(upload, path, body, null, cancellationToken).ConfigureAwait(false);
@@ -76,7 +79,9 @@ public partial class PipelineClient
         // Version 1.0 of the app knows only 'wait'.
         var own = new[] { upload.Replaces ? "wait=1" : null, sha256 is null ? null : $"sha256={sha256}" }.OfType<string>();
         var query = Query([.. upload.ToQuery(), .. own, .. upload.Text.ToQuery()]);
-        return SendAsync(HttpMethod.Put, FilePath(upload.Dataset, path) + query, file, ClientJson.Default.UploadedFile, cancellationToken);
+        return SendLongAsync(
+            HttpMethod.Put, FilePath(upload.Dataset, path) + query, file,
+            (response, token) => ReadAsync(response, ClientJson.Default.UploadedFile, token), cancellationToken);
     }
 
     /// <summary>Shows what an upload would make of a file, or of the beginning of a text file.</summary>
@@ -130,7 +135,29 @@ public partial class PipelineClient
 
     /// <summary>Deletes a dataset, or one of its files.</summary>
     public Task DeleteDatasetAsync(string dataset, string? path = null, CancellationToken cancellationToken = default) =>
-        SendAsync(HttpMethod.Delete, path is null ? DatasetPath(dataset) : FilePath(dataset, path), null, cancellationToken);
+        SendLongAsync(
+            HttpMethod.Delete, path is null ? DatasetPath(dataset) : FilePath(dataset, path), null, (_, _) => Task.FromResult(true),
+            cancellationToken);
+
+    // The app may continue the request in the background. Its operation then returns 202 until it has the response.
+    private async Task<T> SendLongAsync<T>(
+        HttpMethod method, string path, HttpContent? body, Func<HttpResponseMessage, CancellationToken, Task<T>> read,
+        CancellationToken cancellationToken)
+    {
+        var (result, operation) = await ExchangeAsync(method, path, body, ReadOrFollowAsync, cancellationToken, prefersAsync: true)
+            .ConfigureAwait(false);
+        while (operation is not null)
+        {
+            (result, operation) = await ExchangeAsync(
+                HttpMethod.Get, $"api/operations/{operation}", null, ReadOrFollowAsync, cancellationToken).ConfigureAwait(false);
+        }
+        return result!;
+
+        async Task<(T? Result, string? Operation)> ReadOrFollowAsync(HttpResponseMessage response, CancellationToken token) =>
+            response is { StatusCode: HttpStatusCode.Accepted, Headers.Location.OriginalString: { } location }
+                ? (default, Segment(location[(location.LastIndexOf('/') + 1)..], "operation id"))
+                : (await read(response, token).ConfigureAwait(false), null);
+    }
 
     private protected string DatasetPath(string name) => $"api/datasets/{Segment(name, "dataset name")}";
 

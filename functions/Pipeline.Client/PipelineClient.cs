@@ -87,7 +87,8 @@ public partial class PipelineClient : IDisposable
         ExchangeAsync(method, path, body, (response, token) => ReadAsync(response, type, token), cancellationToken);
 
     private protected async Task<T> ExchangeAsync<T>(
-        HttpMethod method, string path, HttpContent? body, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellationToken)
+        HttpMethod method, string path, HttpContent? body, Func<HttpResponseMessage, CancellationToken, Task<T>> read,
+        CancellationToken cancellationToken, bool prefersAsync = false)
     {
         var isFile = body is not (null or ReadOnlyMemoryContent);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -95,6 +96,8 @@ public partial class PipelineClient : IDisposable
             limit.CancelAfter(AnswerWithin);
         using var request = new HttpRequestMessage(method, path) { Content = body };
         request.Headers.Accept.ParseAdd("application/json");
+        if (prefersAsync)
+            request.Headers.Add("Prefer", "respond-async");
         // An app that refuses a file says so before its bytes are sent.
         request.Headers.ExpectContinue = isFile;
         try

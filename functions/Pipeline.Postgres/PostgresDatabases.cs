@@ -32,6 +32,7 @@ internal sealed class PostgresDatabases(IConfiguration configuration, TimeProvid
         {
             if (_servers.TryGetValue(connection, out var known)) return known;
             var setting = IDatabases.ConnectionString(configuration, connection) ?? throw new StorageException(Unknown(connection));
+            if (KeyVaultReference.Error($"{IDatabases.Section}__{connection}", setting) is { } error) throw new StorageException(error);
             return _servers[connection] = new PostgresServer(connection, setting, time);
         }
     }

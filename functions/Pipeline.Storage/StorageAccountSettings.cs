@@ -30,6 +30,8 @@ internal sealed record StorageAccountSettings(string Name, string? ConnectionStr
     /// <exception cref="StorageException">The settings make no sense.</exception>
     public BlobServiceClient CreateClient(int? retries = null)
     {
+        if (KeyVaultReference.Error(Name, ConnectionString) is { } error)
+            throw new StorageException(error);
         var options = BlobObjectStore.ClientOptions();
         if (retries is { } most)
             options.Retry.MaxRetries = most;

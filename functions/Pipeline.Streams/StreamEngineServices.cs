@@ -36,6 +36,7 @@ internal static class StreamEngineServices
             .AddSingleton<StateStore>()
             .AddSingleton<StateCompactor>()
             .AddSingleton<BacklogSlots>()
+            .AddSingleton(BatchInterval.Read(configuration))
             .AddSingleton<ReferenceTables>()
             .AddSingleton<StreamCompiler>()
             .AddSingleton<ISpecKinds, StreamSpecKind>()

@@ -10,6 +10,10 @@ namespace Pipeline.Uploads;
 /// <summary>The HTTP API of datasets.</summary>
 public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader reader, DatasetWriter writer, DatasetRemover remover, FileParts parts, ImportReceipts receipts, Imports imports)
 {
+    // Larger work may outlast a request on Azure, so it runs in the background if the client can wait for that.
+    private const long MaxInlineBytes = 256L << 20;
+    private const long MaxInlineObjects = 2_000;
+
     /// <summary>Lists the datasets.</summary>
     [Function("ListDatasets")]
     [RequiresRole(Role.Reader)]
@@ -55,12 +59,23 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     /// <summary>Deletes a dataset with all its versions and auxiliary files.</summary>
     [Function("DeleteDataset")]
     [RequiresRole(Role.Operator)]
+    [Answers(202, Headers = [OperationFunctions.Location])]
     [Answers(204)]
     [MayFail(ProblemTypes.InvalidRequest)]
-    public async Task<IActionResult> DeleteAsync(
+    public async Task<IActionResult> DeleteOrStartAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/datasets/{name}")] HttpRequest request,
         string name,
+        [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
+    {
+        if (client is not null && OperationFunctions.Threshold(request, MaxInlineObjects) is { } threshold
+            && await remover.HasMoreAsync(name, (int)threshold, cancellationToken))
+            return await OperationFunctions.StartAsync(request, client, new DatasetOperation(name), cancellationToken);
+        return await DeleteAsync(request, name, cancellationToken);
+    }
+
+    /// <summary>Deletes a dataset within the request.</summary>
+    public async Task<IActionResult> DeleteAsync(HttpRequest request, string name, CancellationToken cancellationToken)
     {
         await remover.RemoveAsync(name, cancellationToken);
         return new NoContentResult();
@@ -133,6 +148,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [Query("top", "Maximum number of rows.", 1, 1_000, 20)]
     [TakesTable]
     [Takes("application/octet-stream")]
+    [BuffersBody]
     [Answers(200, typeof(TablePreview))]
     [MayFail(ProblemTypes.InvalidRequest)]
     public static async Task<IActionResult> PreviewAsync(
@@ -152,7 +168,9 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         0, 1, 0)]
     [TakesTable]
     [Takes("application/octet-stream")]
+    [BuffersBody]
     [Answers(201, typeof(UploadedFile))]
+    [Answers(202, Headers = [OperationFunctions.Location])]
     [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
     public async Task<IActionResult> UploadAsync(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "api/datasets/{name}/files/{*path}")] HttpRequest request,
@@ -162,40 +180,16 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         CancellationToken cancellationToken)
     {
         path = FilePaths.Of(request, path);
-        string? hint = null;
-        IReadOnlyList<string>? columns = null;
-        var options = new UploadOptions(
-            TakesTableAttribute.Read(request.Query), Responses.Number(request.Query, "wait", 0, 1) == 1, found => hint = found)
-        {
-            Id = UploadId.Read(request.Query),
-            OnColumns = names => columns = names,
-            Replaces = Responses.Number(request.Query, "replace", 0, 1) == 1,
-        };
-        if (request.Query["sha256"].ToString() is not { Length: > 0 } sha256)
-            return Uploaded(await writer.WriteAsync(name, path, request.Body, options, cancellationToken));
-        await using var whole = await parts.OpenAsync(name, sha256, cancellationToken);
-        ObjectInfo written;
-        try
-        {
-            // A large text is the work of a job, which begins when the upload is closed; without a task hub there are no jobs.
-            var isLater = client is not null && TableFile.Is(path);
-            if (isLater) await receipts.ExpectAsync(DatasetWriter.TargetOf(name, path), options.Text, options.IsHeld, cancellationToken);
-            written = isLater ? await writer.KeepAsync(name, path, whole, cancellationToken)
-                : await writer.WriteLargeAsync(name, path, whole, options, cancellationToken);
-        }
-        catch (InvalidDataException e)
-        {
-            await parts.RemoveAsync(name, sha256, cancellationToken);
-            throw new SpecException("",
-                $"The parts of '{path}' could not be assembled: {e.Message} Upload them again.", ProblemTypes.InvalidRequest);
-        }
+        var upload = new FileReceiver(writer, parts, receipts, name, path, request.Query);
+        if (upload.Sha256 is not { } sha256)
+            return Responses.Ok(await upload.WriteAsync(request.Body, cancellationToken), StatusCodes.Status201Created);
+        if (client is not null && OperationFunctions.Threshold(request, MaxInlineBytes) is { } threshold
+            && await parts.LengthAsync(name, sha256, cancellationToken) > threshold)
+            return await OperationFunctions.StartAsync(request, client, new DatasetOperation(name, path, upload.Query), cancellationToken);
+        // Without a task hub there are no jobs.
+        var file = await upload.AssembleAsync(canImport: client is not null, cancellationToken);
         await parts.RemoveAsync(name, sha256, cancellationToken);
-        return Uploaded(written);
-
-        IActionResult Uploaded(ObjectInfo file) =>
-            Responses.Ok(
-                new UploadedFile(file.Container, file.Path, file.Length, file.ETag, file.LastModified, hint) { Columns = columns },
-                StatusCodes.Status201Created);
+        return Responses.Ok(file, StatusCodes.Status201Created);
     }
 
     /// <summary>Completes an upload: its files are added atomically. Large text files are imported by a job: 202 with its URL.</summary>

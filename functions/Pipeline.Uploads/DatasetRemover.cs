@@ -13,6 +13,13 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
             throw new NotFoundException("dataset", dataset, "/api/datasets");
     }
 
+    /// <summary>Whether a dataset's folder has more objects than this.</summary>
+    internal async Task<bool> HasMoreAsync(string dataset, int count, CancellationToken cancellationToken)
+    {
+        ObjectName.CheckSegment(dataset);
+        return await store.ListAsync(DatasetFolders.Container, $"{dataset}/", cancellationToken).Skip(count).AnyAsync(cancellationToken);
+    }
+
     /// <summary>Deletes a file. Of a dataset with versions it leaves the latest one, and goes when no version needs it any more.</summary>
     /// <exception cref="NotFoundException">There is none.</exception>
     public async Task RemoveFileAsync(string dataset, string path, CancellationToken cancellationToken)

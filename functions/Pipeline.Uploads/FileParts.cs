@@ -38,7 +38,9 @@ public sealed class FileParts(IObjectStore store)
         var (parts, end) = (new List<ObjectInfo>(), 0L);
         await foreach (var part in store.ListAsync(DatasetFolders.Container, Folder(dataset, sha256), cancellationToken))
         {
-            if (long.Parse(part.Path[(part.Path.LastIndexOf('/') + 1)..], CultureInfo.InvariantCulture) != end) break;
+            var offset = long.Parse(part.Path[(part.Path.LastIndexOf('/') + 1)..], CultureInfo.InvariantCulture);
+            if (offset < end) continue; // Clients with different part sizes overlap.
+            if (offset > end) break;
             parts.Add(part);
             end += part.Length;
         }

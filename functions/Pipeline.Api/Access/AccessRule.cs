@@ -14,6 +14,9 @@ internal sealed record AccessRule(Role? Role, bool IsOpen, bool HostChecksKeys, 
 {
     private static readonly ConcurrentDictionary<(string Assembly, string EntryPoint, string Name), AccessRule> s_rules = new();
 
+    /// <summary>Whether its requests pass the <see cref="UploadGate"/>.</summary>
+    public bool BuffersBody { get; private init; }
+
     /// <summary>Whether the function is one that requests set off.</summary>
     public static bool Concerns(FunctionContext context)
     {
@@ -35,7 +38,11 @@ internal sealed record AccessRule(Role? Role, bool IsOpen, bool HostChecksKeys, 
         var role = method?.GetCustomAttribute<RequiresRoleAttribute>()?.Role;
         var trigger = method?.GetParameters().Select(parameter => parameter.GetCustomAttribute<HttpTriggerAttribute>()).FirstOrDefault(trigger => trigger is not null);
         var isOpen = role is null && method?.IsDefined(typeof(OpenToAllAttribute)) == true;
-        return new AccessRule(role, isOpen, trigger?.AuthLevel is not (null or AuthorizationLevel.Anonymous), AuditOf(method, role, trigger));
+        return new AccessRule(role, isOpen, trigger?.AuthLevel is not (null or AuthorizationLevel.Anonymous),
+            AuditOf(method, role, trigger))
+        {
+            BuffersBody = method?.IsDefined(typeof(BuffersBodyAttribute)) == true,
+        };
     }
 
     // Volunteers have a log of their own, which is the grid's.

@@ -20,6 +20,7 @@ internal sealed partial record RouteParameter(string Name, string About, JsonObj
         ["parts/{sha256}"] = "The SHA-256 of the whole file, in lower-case hexadecimal.",
         ["{sha256}/{offset}"] = "The byte offset of the part within the file.",
         ["uploads/{upload}"] = "The id that the client gave the upload.",
+        ["operations/{id}"] = "The operation's id.",
         ["models/{name}"] = "The model.",
         ["{name}/{version}"] = "The model version, starting at 1.",
         ["streams/{name}"] = "The stream.",

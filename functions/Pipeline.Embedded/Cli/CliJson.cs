@@ -57,6 +57,7 @@ namespace Pipeline.Embedded.Cli;
 [JsonSerializable(typeof(StreamAlerts))]
 [JsonSerializable(typeof(DeadLetters))]
 [JsonSerializable(typeof(DoctorReport))]
+[JsonSerializable(typeof(DiagnosticsView))]
 [JsonSerializable(typeof(VolunteerEvent))]
 [JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(string))]

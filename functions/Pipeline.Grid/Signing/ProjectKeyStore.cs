@@ -43,6 +43,8 @@ public sealed class ProjectKeyStore(IObjectStore store, IConfiguration configura
 
     private async Task<ProjectKey> LoadAsync(CancellationToken cancellationToken)
     {
+        if (KeyVaultReference.Error(Setting, configuration[Setting]) is { } error)
+            throw new StorageException(error);
         if (configuration[Setting] is { Length: > 0 } given)
             return Parse(given, $"The setting {Setting}");
         if (await store.TryReadAllAsync(SecretContainer.Name, Path, cancellationToken) is { } stored)

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Configuration;
@@ -15,6 +16,10 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
 
     /// <summary>The container. Its account must keep no earlier versions of objects, as these know what was forgotten.</summary>
     public const string Container = "pseudonym-keys";
+
+    /// <summary>The setting with an earlier value of <see cref="Setting"/>, in base64, that was an unresolved Key Vault
+    /// reference.</summary>
+    internal const string ReferenceSetting = "PipelinePseudonymKeyReference";
 
     private const string RingFile = "ring";
     private const int LeastSecret = 32;
@@ -46,6 +51,14 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
     /// <summary>The pseudonym of a value; null where the app has no pseudonyms.</summary>
     internal async Task<string?> FindAsync(string value, CancellationToken cancellationToken) =>
         _known is null && await store.FindAsync(Container, RingFile, cancellationToken) is null ? null : (await GetAsync(cancellationToken)).Of(value);
+
+    /// <summary>Checks the secret, and that it opens the ring if there is one.</summary>
+    /// <exception cref="StorageException">It does not.</exception>
+    internal async Task CheckAsync(CancellationToken cancellationToken)
+    {
+        Secrets();
+        await LoadAsync(cancellationToken);
+    }
 
     /// <summary>Changes the ring for all hosts.</summary>
     internal async Task<T> ChangeAsync<T>(Func<PseudonymRing, T> change, CancellationToken cancellationToken)
@@ -93,7 +106,14 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
         await store.ReadRangeAsync(Container, RingFile, 0, bytes, file.ETag, cancellationToken);
         try
         {
-            return (PseudonymRing.Read(Unwrap(bytes)), file.ETag);
+            var (content, isExposed) = Unwrap(bytes);
+            var ring = PseudonymRing.Read(content);
+            return (ring, isExposed ? (await WriteAsync(ring, WriteCondition.IfMatch(file.ETag), cancellationToken)).ETag : file.ETag);
+        }
+        catch (ConditionFailedException)
+        {
+            // Another host has re-encrypted it.
+            return await LoadAsync(cancellationToken);
         }
         catch (InvalidDataException e)
         {
@@ -108,25 +128,27 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
     private byte[] Wrap(byte[] ring)
     {
         if (Secrets() is not [var secret, ..]) return [0, .. ring];
-        using var cipher = new AesGcm(secret, AesGcm.TagByteSizes.MaxSize);
+        using var cipher = new AesGcm(KeyOf(secret), AesGcm.TagByteSizes.MaxSize);
         var (nonce, tag, hidden) = (RandomNumberGenerator.GetBytes(AesGcm.NonceByteSizes.MaxSize), new byte[AesGcm.TagByteSizes.MaxSize], new byte[ring.Length]);
         cipher.Encrypt(nonce, ring, hidden, tag);
         return [1, .. nonce, .. tag, .. hidden];
     }
 
-    private byte[] Unwrap(byte[] bytes)
+    // A ring that a reference's text opens is exposed: it is encrypted again at once, if there is a real secret.
+    private (byte[] Ring, bool IsExposed) Unwrap(byte[] bytes)
     {
         var (nonce, tag) = (AesGcm.NonceByteSizes.MaxSize, AesGcm.TagByteSizes.MaxSize);
-        if (bytes is [0, ..]) return bytes[1..];
+        var secrets = Secrets();
+        if (bytes is [0, ..]) return (bytes[1..], false);
         if (bytes.Length < 1 + nonce + tag) throw new InvalidDataException("The file is truncated.");
         var ring = new byte[bytes.Length - 1 - nonce - tag];
-        foreach (var secret in Secrets())
+        foreach (var secret in secrets.Concat(FormerReferences()))
         {
-            using var cipher = new AesGcm(secret, tag);
+            using var cipher = new AesGcm(KeyOf(secret), tag);
             try
             {
                 cipher.Decrypt(bytes.AsSpan(1, nonce), bytes.AsSpan(1 + nonce + tag), bytes.AsSpan(1 + nonce, tag), ring);
-                return ring;
+                return (ring, secrets.Count > 0 && KeyVaultReference.IsUnresolved(secret));
             }
             catch (AuthenticationTagMismatchException)
             {
@@ -138,10 +160,23 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
             $"The setting {Setting} must include the secret they were encrypted with. It may follow a new secret, after a comma.");
     }
 
-    private IReadOnlyList<byte[]> Secrets() => [.. (configuration[Setting] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(text =>
-        text.Length >= LeastSecret ? SHA256.HashData(Encoding.UTF8.GetBytes(text))
+    private List<string> Secrets()
+    {
+        if (KeyVaultReference.Error(Setting, configuration[Setting]) is { } error) throw new StorageException(error);
+        var secrets = Split(configuration[Setting] ?? "");
+        return secrets.TrueForAll(text => text.Length >= LeastSecret) ? secrets
             : throw new StorageException($"The setting {Setting} must be a random secret of at least {LeastSecret} characters. "
-                + "Generate one with: openssl rand -hex 32"))];
+                + "Generate one with: openssl rand -hex 32");
+    }
+
+    private List<string> FormerReferences() => configuration[ReferenceSetting] is { } text && Base64.IsValid(text)
+        ? Split(Encoding.UTF8.GetString(Convert.FromBase64String(text)))
+        : [];
+
+    private static List<string> Split(string text) =>
+        [.. text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)];
+
+    private static byte[] KeyOf(string secret) => SHA256.HashData(Encoding.UTF8.GetBytes(secret));
 
     private sealed record Known(PseudonymRing Ring, string ETag, long At);
 }

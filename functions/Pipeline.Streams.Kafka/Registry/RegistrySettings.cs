@@ -18,6 +18,12 @@ internal static class RegistrySettings
     {
         var settings = configuration.GetSection(Section).GetSection(name).GetChildren()
             .ToDictionary(one => one.Key, one => one.Value, StringComparer.OrdinalIgnoreCase);
+        foreach (var (key, value) in settings)
+        {
+            if (KeyVaultReference.Error($"{Section}__{name}__{key}", value) is { } error)
+                throw new EventHubException(error);
+        }
+
         if (settings.Keys.Except(s_keys, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
             throw new EventHubException($"There is no setting {Section}__{name}__{unknown}. Use {string.Join(", ", s_keys)}.");
         if (settings.GetValueOrDefault("url") is not { Length: > 0 } urls)

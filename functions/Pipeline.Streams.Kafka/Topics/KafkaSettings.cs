@@ -57,7 +57,11 @@ internal sealed partial class KafkaSettings
         var given = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var setting in configuration.GetSection(Section).GetSection(name).GetChildren()
             .Where(one => !string.IsNullOrEmpty(one.Value)))
+        {
+            if (KeyVaultReference.Error(setting.Path, setting.Value) is { } error)
+                throw new EventHubException(error);
             given[WordBoundary().Replace(setting.Key, ".").ToLowerInvariant()] = setting.Value!;
+        }
         if (given.ContainsKey("bootstrap.servers"))
             return new KafkaSettings(name, given);
         var others = configuration.GetSection(Section).GetChildren().Select(one => one.Key)

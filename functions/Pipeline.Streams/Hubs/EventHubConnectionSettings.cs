@@ -52,6 +52,7 @@ internal sealed record EventHubConnectionSettings
     /// <exception cref="EventHubException">It is none.</exception>
     public static EventHubConnectionSettings Parse(string connectionString, string name)
     {
+        if (KeyVaultReference.Error(name, connectionString) is { } error) throw new EventHubException(error);
         var parts = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         foreach (var part in connectionString.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {

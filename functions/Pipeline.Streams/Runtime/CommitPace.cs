@@ -6,7 +6,8 @@ namespace Pipeline.Streams;
 /// </summary>
 /// <param name="session">The partition's state.</param>
 /// <param name="time">The clock.</param>
-internal sealed class CommitPace(PartitionSession session, TimeProvider time)
+/// <param name="batchInterval">The configured time between steps.</param>
+internal sealed class CommitPace(PartitionSession session, TimeProvider time, TimeSpan batchInterval)
 {
     /// <summary>How long events may wait for the query at a moderate rate.</summary>
     public static readonly TimeSpan MinStepInterval = TimeSpan.FromMilliseconds(50);
@@ -29,13 +30,14 @@ internal sealed class CommitPace(PartitionSession session, TimeProvider time)
     /// <summary>Whether the latest events were part of a backlog, in which throughput matters more than latency.</summary>
     public bool IsBacklog => _backlogAt is not null;
 
-    /// <summary>Whether the rate is so high that steps are further apart.</summary>
+    /// <summary>Whether steps are further apart, because of the rate or the setting.</summary>
     public bool IsStretched => StepInterval > MinStepInterval;
 
     /// <summary>Whether the events that were taken have waited long enough for the query.</summary>
     public bool IsStepDue => time.GetElapsedTime(_steppedAt) >= StepInterval;
 
-    private TimeSpan StepInterval => MinStepInterval * Math.Clamp(session.State.Rate.PerSecond / ModerateRate, 1, MaxStretch);
+    private TimeSpan StepInterval =>
+        MinStepInterval * Math.Max(batchInterval / MinStepInterval, Math.Min(session.State.Rate.PerSecond / ModerateRate, MaxStretch));
 
     /// <summary>Whether a delivery is large and old enough to be part of a backlog.</summary>
     public bool IsBehind(IReadOnlyList<StreamEvent> delivery) =>

@@ -32,7 +32,7 @@ internal sealed partial class InputProcessor(
 
     private readonly EventPseudonyms? _pseudonyms = EventPseudonyms.Of(session.Spec);
 
-    private readonly CommitPace _pace = new(session, services.Time);
+    private readonly CommitPace _pace = new(session, services.Time, services.Batches.Value);
 
     private long _bytes;
     private DateTimeOffset _arrivedAt = session.State.LastArrival;

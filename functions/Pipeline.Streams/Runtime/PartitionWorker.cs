@@ -429,4 +429,4 @@ internal interface IPartitionProcessor
 /// <summary>What the workers of all streams share.</summary>
 internal sealed record WorkerServices(
     DefinitionStore Definitions, StateStore States, ReferenceTables References, IObjectStore Store, IPartitionLog Log, IShuffleChannel Shuffle, TimeProvider Time, ILogger<StreamRuntime> Logger,
-    PseudonymKeys Keys, StateCompactor Compactor, BacklogSlots Backlogs);
+    PseudonymKeys Keys, StateCompactor Compactor, BacklogSlots Backlogs, BatchInterval Batches);

@@ -9,6 +9,9 @@ public sealed class WholeApp : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
+    /// <summary>The app's settings.</summary>
+    internal IReadOnlyDictionary<string, string?> Settings { get; init; } = new Dictionary<string, string?>();
+
     /// <summary>The host.</summary>
     internal EmbeddedHost Host { get; private set; } = null!;
 
@@ -16,6 +19,7 @@ public sealed class WholeApp : IAsyncLifetime, IDisposable
     public async Task InitializeAsync() => Host = await EmbeddedHost.StartAsync(new EmbeddedHostOptions
     {
         Root = _folder.Path,
+        Settings = Settings,
         Url = new Uri("http://127.0.0.1:0"),
         Logging = logging => logging.SetMinimumLevel(LogLevel.None),
         ShutdownTimeout = TimeSpan.FromSeconds(1),

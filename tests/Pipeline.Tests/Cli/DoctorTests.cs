@@ -358,12 +358,12 @@ public sealed class DoctorTests : IDisposable
     }
 
     [Fact]
-    public async Task DoctorWithUrl_TheRightKey_IsWell()
+    public async Task DoctorWithUrl_AnEarlierVersion_IsWellAndSaysWhatWasSkipped()
     {
         await using var app = (await FakeApp.StartAsync()).On("GET /api/jobs?top=1", """{"jobs":[]}""");
         var (findings, exitCode) = await FindAsync("--url", app.Url, "--key", "right");
         Assert.Equal((0, "right"), (exitCode, app.Requests[0].Key));
-        Assert.Equal(["address", "key", "clock"], findings.Select(f => f.Check));
+        Assert.Equal(["address", "key", "clock", "version"], findings.Select(f => f.Check));
     }
 
     [Theory]

@@ -17,6 +17,15 @@ public sealed class SendingTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Theory]
+    [InlineData("https://app.example", "hubs.example")]
+    [InlineData("http://127.0.0.1:1", null)]
+    [InlineData(null, null)]
+    public void Namespace_OfTheDeployment_IsUsedForARemoteAppOnly(string? url, string? expected) => Assert.Equal(
+        expected,
+        HubConnection.OfDeployment(url is null ? null : new Uri(url), _ => "hubs.example")
+            ?["EventHubsConnection__fullyQualifiedNamespace"]);
+
     [Fact]
     public async Task Query_DeeplyNestedJsonFile_IsRejected()
     {

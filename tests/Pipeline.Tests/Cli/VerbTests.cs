@@ -334,16 +334,16 @@ public sealed class VerbTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Upload_AFileTooLargeForOneRequest_GoesInPartsFromWhereAnEarlierAttemptEnded()
     {
-        const int Part = 64 << 20;
+        const int Part = 16 << 20;
         using (var large = File.Create(_folder["b.parquet"]))
         {
             large.Write("PAR1"u8);
-            large.SetLength(2 * Part + 5); // sparse: it takes no room
+            large.SetLength(5 * Part + 5); // sparse: it takes no room
         }
 
         string sha256;
         await using (var content = File.OpenRead(_folder["b.parquet"])) sha256 = Convert.ToHexStringLower(await System.Security.Cryptography.SHA256.HashDataAsync(content));
-        _app.On($"GET /api/datasets/flights/parts/{sha256}", $$"""{"length":{{Part}}}""").On($"PUT /api/datasets/flights/parts/{sha256}/{Part}", "", 204).On($"PUT /api/datasets/flights/parts/{sha256}/{2 * Part}", "", 204)
+        _app.On($"GET /api/datasets/flights/parts/{sha256}", $$"""{"length":{{4 * Part}}}""").On($"PUT /api/datasets/flights/parts/{sha256}/{4 * Part}", "", 204).On($"PUT /api/datasets/flights/parts/{sha256}/{5 * Part}", "", 204)
             .On($"PUT /api/datasets/flights/files/b.parquet?sha256={sha256}", "{}", 201).On("POST /api/datasets/flights/complete", """{"name":"flights","files":1,"bytes":9,"partitionColumns":[],"closed":true}""");
 
         Assert.Equal(0, (await RunAsync("upload", "b.parquet", "flights")).ExitCode);

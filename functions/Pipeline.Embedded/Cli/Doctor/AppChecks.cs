@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
 using Pipeline.Embedded.Cli.Rendering;
 
 namespace Pipeline.Embedded.Cli.Doctor;
@@ -8,7 +9,16 @@ namespace Pipeline.Embedded.Cli.Doctor;
 internal static class AppChecks
 {
     private const string Area = "app";
+    private const string PlatformAdvice =
+        "Check that PIPELINE_ENTRA_CLIENT_ID is the app's, and that az is signed in to its tenant. "
+        + "To sign in without a function key, run: azd env set PIPELINE_SIGN_IN app && azd up";
+    private const string EntraAdvice =
+        "Set PIPELINE_ENTRA_CLIENT_ID in the azd environment and run 'azd up'. Until then, pass the function key 'default' with --key.";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    // An app that has scaled to zero starts with the first request.
+    private static readonly TimeSpan ColdStartTimeout = TimeSpan.FromSeconds(45);
 
     /// <summary>Signatures of storage and tokens are refused at a quarter of an hour; half of that is worth a word.</summary>
     public static readonly TimeSpan WorstSkew = TimeSpan.FromMinutes(15);
@@ -33,6 +43,7 @@ internal static class AppChecks
     {
         var findings = new List<Finding>();
         using var http = Client(url, key, signIn);
+        http.Timeout = ColdStartTimeout;
         var watch = Stopwatch.StartNew();
         try
         {
@@ -52,7 +63,7 @@ internal static class AppChecks
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            findings.Add(Finding.Fault(Area, "address", $"{url} did not respond within {Patience.TotalSeconds} s", "Check the address, and the app's log: it may still be starting."));
+            findings.Add(Finding.Fault(Area, "address", $"{url} did not respond within {http.Timeout.TotalSeconds} s", "Check the address, and the app's log: it may still be starting."));
         }
         return findings;
     }
@@ -74,6 +85,14 @@ internal static class AppChecks
         if (response.IsSuccessStatusCode && response.Content.Headers.ContentType?.MediaType == "application/json")
             return Finding.Ok(Area, "key", "accepted");
         var fault = await AppFaults.ReadAsync(response, url, cancellationToken);
+        // With Entra enabled, the app's own 401 offers Bearer.
+        if (response is { StatusCode: HttpStatusCode.Unauthorized, RequestMessage.Headers.Authorization: not null })
+        {
+            if (response.Content.Headers.ContentType?.MediaType != "application/problem+json")
+                return Finding.Fault(Area, "key", "Your account was rejected before it reached the app.", PlatformAdvice);
+            if (response.Headers.WwwAuthenticate.Count == 0)
+                return Finding.Fault(Area, "key", "The app does not know that Microsoft Entra sign-in is enabled.", EntraAdvice);
+        }
         return Finding.Fault(Area, "key", fault.Detail, fault.Advice ?? "See the app's log.");
     }
 

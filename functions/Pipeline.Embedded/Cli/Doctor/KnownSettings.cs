@@ -15,6 +15,7 @@ internal static class KnownSettings
         "PipelineGridShards", "PipelineGridDailyResults", "PipelineGridResultsInProgress", "PipelineGridMaxPending", "PipelineGridLiveUnits", "PipelineGridUnitsPerFile",
         "PipelineGridAddressRequestsPerSecond", "PipelineGridHostRequestsPerSecond", "PipelineGridRegistrationsPerMinute", "PipelineGridRequestsAtOnce",
         "PipelineNotifyWebhook", "PipelineNotifySecret",
+        "PipelinePseudonymKeyReference", "PipelineStreamBatchInterval", "PipelineUploadConcurrency",
         "PipelineGridTitle", "PipelineGridDescription", "PipelineGridDownloadUrl",
         "PipelineGridWaitsAtOnce", "PipelineGridTransfersAtOnce", "PipelineGridProjectKey", "PipelinePseudonymKey", "AzureWebJobsDisableHomepage",
     ];

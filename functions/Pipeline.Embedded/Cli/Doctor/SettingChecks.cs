@@ -24,6 +24,8 @@ internal static class SettingChecks
         ("grid", configuration => GridSettings.Read(configuration)),
         ("grid limits", configuration => GridLimitSettings.Read(configuration)),
         ("compaction", configuration => CompactionSettings.Read(configuration)),
+        ("streams", configuration => BatchInterval.Read(configuration)),
+        ("uploads", configuration => UploadGate.LimitOf(configuration)),
         ("region", configuration => AppRegion.Read(configuration)),
     ];
 

@@ -8,6 +8,9 @@ namespace Pipeline.Embedded.Cli.Sending;
 /// the app itself, else those of the app on the folder.</summary>
 internal sealed class HubConnection : IAsyncDisposable
 {
+    // Among the values of 'azd env get-values'.
+    private const string NamespaceVariable = "AZURE_EVENT_HUBS_NAMESPACE";
+
     private static readonly string[] s_variables =
         [EventHubServices.ConnectionName, $"{EventHubServices.ConnectionName}__fullyQualifiedNamespace", $"{EventHubServices.ConnectionName}__clientId"];
 
@@ -43,13 +46,14 @@ internal sealed class HubConnection : IAsyncDisposable
         if (app.EventHubs is { } own)
             return new HubConnection(app, Settings((EventHubServices.ConnectionName, own)));
         await app.DisposeAsync();
-        throw HasNoHubs(context);
+        return new HubConnection(null, OfDeployment(context.Settings.Url, context.Environment.Variable) ?? throw HasNoHubs(context));
     }
 
     /// <summary>Connects to the hubs of an app that the verb has connected to already, and that stays the verb's. Where this command does not
     /// know them, they are those that the environment names.</summary>
     public static HubConnection Of(CliContext context, AppConnection app) =>
-        new(null, (app.EventHubs is { } own ? Settings((EventHubServices.ConnectionName, own)) : OfEnvironment(context.Environment)) ?? throw HasNoHubs(context));
+        new(null, (app.EventHubs is { } own ? Settings((EventHubServices.ConnectionName, own)) : OfEnvironment(context.Environment))
+            ?? OfDeployment(context.Settings.Url, context.Environment.Variable) ?? throw HasNoHubs(context));
 
     public async ValueTask DisposeAsync()
     {
@@ -62,7 +66,14 @@ internal sealed class HubConnection : IAsyncDisposable
 
     private static CliException HasNoHubs(CliContext context) => new(CliFault.Usage(
         $"The app {(context.Settings.Url is { } url ? $"at {url}" : $"on {context.Settings.Root}")} has no event hubs that this command can reach.",
-        $"Set their connection string in {EventHubServices.ConnectionName}, or send to them with 'send HUB … --connection STRING'."));
+        $"On Azure, set {NamespaceVariable} to NAME.servicebus.windows.net and run 'az login'. Otherwise set their connection string in "
+        + $"{EventHubServices.ConnectionName}, or send to them with 'send HUB … --connection STRING'."));
+
+    /// <summary>The namespace of the deployment, for a remote app only: a local command must not send to it.</summary>
+    internal static IConfiguration? OfDeployment(Uri? url, Func<string, string?> variable) =>
+        url is { IsLoopback: false } && variable(NamespaceVariable) is { Length: > 0 } host
+            ? Settings(($"{EventHubServices.ConnectionName}__fullyQualifiedNamespace", host))
+            : null;
 
     private static IConfiguration? OfEnvironment(CliEnvironment environment)
     {

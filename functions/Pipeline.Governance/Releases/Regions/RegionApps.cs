@@ -56,6 +56,8 @@ public sealed class RegionApps : IDisposable
     {
         if (!_apps.TryGetValue(region, out var app))
             return new RegionReply(RegionState.Refused, $"the setting {Setting}__{region}__url is missing");
+        if (KeyVaultReference.IsUnresolved(app.Key))
+            return new RegionReply(RegionState.Refused, $"the setting {Setting}__{region}__key is an unresolved Key Vault reference");
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(app.Address, $"api/releases/{Uri.EscapeDataString(release)}/totals"));
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", app.Key);
         try

@@ -32,6 +32,8 @@ internal sealed class WebhookSinkKind(IConfiguration configuration, WebhookAddre
                 "Specify the app setting that holds the secret for signing requests. A spec never contains the secret itself.");
         else if (string.IsNullOrEmpty(secret))
             reader.Fault("secretSetting", $"The app has no setting '{setting}'. Set it to a secret shared with the receiver.");
+        else if (KeyVaultReference.Error(setting, secret) is { } error)
+            reader.Fault("secretSetting", error);
         else
             return new WebhookTarget(url, secret);
         return null;

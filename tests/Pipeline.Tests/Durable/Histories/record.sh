@@ -99,6 +99,18 @@ mkdir -p root/store/datasets/copied
 printf 'name,size\nwren,10\nrook,45\n' > root/store/datasets/copied/birds.csv
 until [ "$(sqlite3 root/taskhub-pipeline.db "select count(*) from instances where name = 'ImportJob' and status = 1")" = 1 ]; do sleep 1; done
 
+# A file that is assembled from its parts, and a dataset that is deleted, in the background. Earlier versions answer at once.
+operation() { # METHOD PATH [OPTION…]
+    local key="x-functions-key: $(jq -r .function root/keys.json)" location
+    location=$(curl --silent --show-error --fail --request "$1" --header "$key" --header 'Prefer: respond-async, wait=0' "${@:3}" \
+        --output answer.txt --write-out '%header{location}' "${url}api/datasets/$2")
+    [ -z "$location" ] || curl --silent --show-error --fail --header "$key" "$url${location#/}" > answer.txt
+}
+sha256=$(printf wren | sha256sum | cut -d ' ' -f 1)
+operation PUT "notes/parts/$sha256/0" --data-binary wren
+operation PUT "notes/files/birds.txt?sha256=$sha256"
+operation DELETE notes
+
 if [ -d there ]; then
     "$program" subject export name=wren --root root --quiet > answer.txt
     run '{ "kind": "totals", "id": "totals", "name": "totals", "release": "visits" }'

@@ -1,0 +1,8 @@
+namespace Pipeline.Embedded.Cli;
+
+internal sealed partial class PipelineClient
+{
+    /// <summary>The problems of the app's settings.</summary>
+    public Task<DiagnosticsView> GetDiagnosticsAsync(CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Get, "api/diagnostics", null, CliJson.Default.DiagnosticsView, cancellationToken);
+}

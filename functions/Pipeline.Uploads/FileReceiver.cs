@@ -1,0 +1,55 @@
+using Microsoft.AspNetCore.Http;
+using Pipeline.Storage;
+
+namespace Pipeline.Uploads;
+
+/// <summary>Stores one uploaded file, from a request's body or from its parts.</summary>
+internal sealed class FileReceiver(
+    DatasetWriter writer, FileParts parts, ImportReceipts receipts, string dataset, string path, IQueryCollection query)
+{
+    private readonly UploadOptions _options = new(TakesTableAttribute.Read(query), Responses.Number(query, "wait", 0, 1) == 1, null)
+    {
+        Id = UploadId.Read(query),
+        Replaces = Responses.Number(query, "replace", 0, 1) == 1,
+    };
+
+    /// <summary>The checksum of the file if it came in parts; otherwise null.</summary>
+    public string? Sha256 => query["sha256"].ToString() is { Length: > 0 } sha256 ? sha256 : null;
+
+    /// <summary>The request's query without the caller's key.</summary>
+    public string Query => QueryString.Create(query.Where(pair => !pair.Key.Equals("code", StringComparison.OrdinalIgnoreCase))).ToString();
+
+    /// <summary>Stores a file that is the body of a request.</summary>
+    public Task<UploadedFile> WriteAsync(Stream body, CancellationToken cancellationToken) =>
+        DescribeAsync(options => writer.WriteAsync(dataset, path, body, options, cancellationToken));
+
+    /// <summary>Stores a file from its parts, which the caller then removes.</summary>
+    /// <param name="canImport">Whether a job can convert a text file when the upload is completed.</param>
+    /// <param name="cancellationToken">Cancels the write.</param>
+    /// <exception cref="SpecException">The parts do not have the checksum; they are removed.</exception>
+    public async Task<UploadedFile> AssembleAsync(bool canImport, CancellationToken cancellationToken)
+    {
+        await using var whole = await parts.OpenAsync(dataset, Sha256!, cancellationToken);
+        try
+        {
+            if (!canImport || !TableFile.Is(path))
+                return await DescribeAsync(options => writer.WriteLargeAsync(dataset, path, whole, options, cancellationToken));
+            await receipts.ExpectAsync(DatasetWriter.TargetOf(dataset, path), _options.Text, _options.IsHeld, cancellationToken);
+            return await DescribeAsync(_ => writer.KeepAsync(dataset, path, whole, cancellationToken));
+        }
+        catch (InvalidDataException e)
+        {
+            await parts.RemoveAsync(dataset, Sha256!, cancellationToken);
+            throw new SpecException("",
+                $"The parts of '{path}' could not be assembled: {e.Message} Upload them again.", ProblemTypes.InvalidRequest);
+        }
+    }
+
+    private async Task<UploadedFile> DescribeAsync(Func<UploadOptions, Task<ObjectInfo>> write)
+    {
+        string? hint = null;
+        IReadOnlyList<string>? columns = null;
+        var file = await write(_options with { OnHint = found => hint = found, OnColumns = names => columns = names });
+        return new UploadedFile(file.Container, file.Path, file.Length, file.ETag, file.LastModified, hint) { Columns = columns };
+    }
+}
