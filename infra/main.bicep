@@ -76,6 +76,18 @@ param hubMaximumThroughputUnits int
 @maxValue(365)
 param dataRetentionDays int
 
+@description('Give the data account a hierarchical namespace (Data Lake Storage) in place of blob versioning. Cannot be changed later.')
+param hierarchicalNamespace bool
+
+@description('Comma-separated object ids of the principals that may read the datasets directly from storage.')
+param dataReaders string = ''
+
+@description('Comma-separated object ids of the principals that may send to the input hubs, or none. Empty means the deployer.')
+param eventSenders string = ''
+
+@description('Object id of the deployer, which azd provides.')
+param deployerId string = ''
+
 @description('Log retention in days.')
 @minValue(30)
 @maxValue(730)
@@ -97,7 +109,7 @@ param operatorKeys string = ''
 @description('Who authenticates callers: the app, so that users and accounts need no function key, or the Functions host with function keys.')
 param signIn 'app' | 'host'
 
-@description('Client id of the Microsoft Entra app registration. Empty or none means sign-in with keys only.')
+@description('Client id of the Microsoft Entra app registration. none disables App Service authentication; empty leaves it as it is.')
 param entraClientId string = ''
 
 var abbreviations = loadJsonContent('abbreviations.json')
@@ -121,6 +133,9 @@ var taskHubName = 'pipeline'
 // Environment variables hold texts, and no lists. To azd an empty one is not set, so no hubs have a word of their own.
 var inputs = filter(map(split(inputHubs, ','), name => trim(name)), name => !empty(name) && toLower(name) != 'none')
 var outputs = filter(map(split(outputHubs, ','), name => trim(name)), name => !empty(name))
+var readers = filter(map(split(dataReaders, ','), id => toLower(trim(id))), id => !empty(id))
+var senderList = empty(eventSenders) ? deployerId : eventSenders
+var senders = filter(map(split(senderList, ','), id => toLower(trim(id))), id => !empty(id) && id != 'none')
 var warm = map(filter(split(alwaysReady, ','), entry => contains(entry, '=')), entry => {
   name: trim(split(entry, '=')[0])
   instanceCount: int(trim(split(entry, '=')[1]))
@@ -193,6 +208,8 @@ module dataStorage 'modules/data-storage.bicep' = {
     containerNames: dataContainers
     undeliveredContainerName: undeliveredContainerName
     retentionInDays: dataRetentionDays
+    hierarchicalNamespace: hierarchicalNamespace
+    readerIds: union(readers, [])
     workspaceId: monitoring.outputs.workspaceId
   }
 }
@@ -207,6 +224,8 @@ module eventHubs 'modules/event-hubs.bicep' = {
     principalId: identity.outputs.principalId
     identityName: identityName
     hubNames: union(inputs, outputs, [shuffleHub], vnetEnabled ? [uploadHub] : [])
+    inputHubNames: union(inputs, [])
+    senderIds: union(senders, [])
     partitions: hubPartitions
     retentionInHours: hubRetentionHours
     throughputUnits: hubThroughputUnits
@@ -254,7 +273,7 @@ module network 'modules/network.bicep' = if (vnetEnabled) {
         groupId: part
         zones: ['privatelink.${part}.${storageSuffix}']
       }),
-      map(['blob', 'queue'], part => {
+      map(concat(['blob', 'queue'], hierarchicalNamespace ? ['dfs'] : []), part => {
         name: 'data-${part}'
         serviceId: dataStorage.outputs.id
         groupId: part
@@ -316,7 +335,8 @@ module app 'modules/function-app.bicep' = {
     defaultRole: defaultRole
     operatorKeys: operatorKeys
     signIn: signIn
-    entraClientId: entraClientId == 'none' ? '' : entraClientId
+    entraClientId: entraClientId
+    dataRetentionDays: dataRetentionDays
   }
 }
 

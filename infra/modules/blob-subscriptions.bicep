@@ -1,5 +1,7 @@
 metadata description = 'Event Grid subscriptions that notify the app of uploads. Deploy after the app: Event Grid validates the webhook, whose key exists only after the first start.'
 
+import { ownFileFilters } from 'upload-filters.bicep'
+
 @description('Name of the function app.')
 param functionAppName string
 
@@ -57,6 +59,7 @@ resource subscriptions 'Microsoft.EventGrid/systemTopics/eventSubscriptions@2025
         includedEventTypes: ['Microsoft.Storage.BlobCreated']
         subjectBeginsWith: '/blobServices/default/containers/${trigger.container}/blobs/${trigger.prefix}'
         isSubjectCaseSensitive: true
+        advancedFilters: trigger.container == 'datasets' ? ownFileFilters : []
       }
       retryPolicy: {
         maxDeliveryAttempts: 30

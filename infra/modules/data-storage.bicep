@@ -1,4 +1,4 @@
-metadata description = 'Data storage account, with blob versioning and soft delete.'
+metadata description = 'Data storage account, with soft delete and either blob versioning or a hierarchical namespace.'
 
 import { roles } from 'roles.bicep'
 import { Tags } from 'types.bicep'
@@ -25,6 +25,12 @@ param containerNames string[]
 @maxValue(365)
 param retentionInDays int
 
+@description('Use a hierarchical namespace, which excludes blob versioning. Azure rejects a change on an existing account.')
+param hierarchicalNamespace bool
+
+@description('Object ids of the users, groups and applications that may read the datasets.')
+param readerIds string[]
+
 param workspaceId string
 
 @description('Dead-letter container for undelivered Event Grid events.')
@@ -35,6 +41,65 @@ var temporaryPrefixes = ['jobs/receipts/', 'jobs/uploads/', '${undeliveredContai
 
 // Working files of jobs, schedules and lists of alerts are rewritten and removed all the time.
 var shortLivedPrefixes = ['jobs/', 'schedules/', 'stream-alerts/', 'streams/']
+
+var temporaryRules = [
+  {
+    name: 'temporary-blobs'
+    enabled: true
+    type: 'Lifecycle'
+    definition: {
+      filters: {
+        blobTypes: ['blockBlob']
+        prefixMatch: temporaryPrefixes
+      }
+      actions: {
+        baseBlob: {
+          delete: {
+            daysAfterModificationGreaterThan: 30
+          }
+        }
+      }
+    }
+  }
+]
+
+var versionRules = [
+  {
+    name: 'versions-of-working-files'
+    enabled: true
+    type: 'Lifecycle'
+    definition: {
+      filters: {
+        blobTypes: ['blockBlob']
+        prefixMatch: shortLivedPrefixes
+      }
+      actions: {
+        version: {
+          delete: {
+            daysAfterCreationGreaterThan: 1
+          }
+        }
+      }
+    }
+  }
+  {
+    name: 'versions-of-data'
+    enabled: true
+    type: 'Lifecycle'
+    definition: {
+      filters: {
+        blobTypes: ['blockBlob']
+      }
+      actions: {
+        version: {
+          delete: {
+            daysAfterCreationGreaterThan: retentionInDays
+          }
+        }
+      }
+    }
+  }
+]
 
 resource account 'Microsoft.Storage/storageAccounts@2025-01-01' = {
   name: name
@@ -50,6 +115,8 @@ resource account 'Microsoft.Storage/storageAccounts@2025-01-01' = {
     allowCrossTenantReplication: false
     allowSharedKeyAccess: false
     defaultToOAuthAuthentication: true
+    // Left out unless it is wanted, as in accounts that were created without it.
+    ...(hierarchicalNamespace ? { isHnsEnabled: true } : {})
     minimumTlsVersion: 'TLS1_2'
     supportsHttpsTrafficOnly: true
     publicNetworkAccess: publicNetworkAccess
@@ -64,7 +131,7 @@ resource blobs 'Microsoft.Storage/storageAccounts/blobServices@2025-01-01' = {
   parent: account
   name: 'default'
   properties: {
-    isVersioningEnabled: true
+    isVersioningEnabled: !hierarchicalNamespace
     deleteRetentionPolicy: {
       enabled: true
       days: retentionInDays
@@ -94,61 +161,7 @@ resource lifecycle 'Microsoft.Storage/storageAccounts/managementPolicies@2025-01
   ]
   properties: {
     policy: {
-      rules: [
-        {
-          name: 'temporary-blobs'
-          enabled: true
-          type: 'Lifecycle'
-          definition: {
-            filters: {
-              blobTypes: ['blockBlob']
-              prefixMatch: temporaryPrefixes
-            }
-            actions: {
-              baseBlob: {
-                delete: {
-                  daysAfterModificationGreaterThan: 30
-                }
-              }
-            }
-          }
-        }
-        {
-          name: 'versions-of-working-files'
-          enabled: true
-          type: 'Lifecycle'
-          definition: {
-            filters: {
-              blobTypes: ['blockBlob']
-              prefixMatch: shortLivedPrefixes
-            }
-            actions: {
-              version: {
-                delete: {
-                  daysAfterCreationGreaterThan: 1
-                }
-              }
-            }
-          }
-        }
-        {
-          name: 'versions-of-data'
-          enabled: true
-          type: 'Lifecycle'
-          definition: {
-            filters: {
-              blobTypes: ['blockBlob']
-            }
-            actions: {
-              version: {
-                delete: {
-                  daysAfterCreationGreaterThan: retentionInDays
-                }
-              }
-            }
-          }
-        }
-      ]
+      rules: concat(temporaryRules, hierarchicalNamespace ? [] : versionRules)
     }
   }
 }
@@ -163,6 +176,38 @@ resource assignments 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
       principalId: principalId
       principalType: 'ServicePrincipal'
       roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', role)
+    }
+  }
+]
+
+resource datasets 'Microsoft.Storage/storageAccounts/blobServices/containers@2025-01-01' existing = {
+  parent: blobs
+  name: 'datasets'
+}
+
+// One container only: the account also holds keys and the audit log.
+resource readers 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
+  for id in readerIds: {
+    scope: datasets
+    name: guid(datasets.id, id, roles.storageBlobDataReader)
+    properties: {
+      principalId: id
+      roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles.storageBlobDataReader)
+    }
+    dependsOn: [
+      containers
+    ]
+  }
+]
+
+// Fabric and Unity Catalog read with user delegation keys, which only the account issues. This role gives no access to data.
+resource delegators 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
+  for id in readerIds: {
+    scope: account
+    name: guid(account.id, id, roles.storageBlobDelegator)
+    properties: {
+      principalId: id
+      roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles.storageBlobDelegator)
     }
   }
 ]

@@ -2,6 +2,7 @@ metadata description = 'Event Grid system topic for upload notifications. The Fl
 
 import { roles } from 'roles.bicep'
 import { Tags } from 'types.bicep'
+import { ownFileFilters } from 'upload-filters.bicep'
 
 param name string
 param location string
@@ -113,6 +114,7 @@ resource toHub 'Microsoft.EventGrid/systemTopics/eventSubscriptions@2025-02-15' 
           key: 'subject'
           values: map(triggers, trigger => '/blobServices/default/containers/${trigger.container}/blobs/${trigger.prefix}')
         }
+        ...ownFileFilters
       ]
     }
     retryPolicy: {

@@ -15,6 +15,12 @@ param identityName string
 
 param hubNames string[]
 
+@description('The hubs that streams read.')
+param inputHubNames string[]
+
+@description('Object ids of the users, groups and applications that may send to the input hubs.')
+param senderIds string[]
+
 @description('Partitions per hub, which is the max number of instances that process it. Cannot be changed later on the standard tier.')
 @minValue(1)
 @maxValue(32)
@@ -63,6 +69,11 @@ var hubRoles = flatten(map(hubNames, hub => [
     role: roles.eventHubsDataSender
   }
 ]))
+
+var senders = flatten(map(inputHubNames, hub => map(senderIds, id => {
+  hub: hub
+  id: id
+})))
 
 resource namespace 'Microsoft.EventHub/namespaces@2024-01-01' = {
   name: name
@@ -131,6 +142,28 @@ resource assignments 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
       principalId: principalId
       principalType: 'ServicePrincipal'
       roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', entry.role)
+    }
+    dependsOn: [
+      hubs
+    ]
+  }
+]
+
+resource inputHub 'Microsoft.EventHub/namespaces/eventhubs@2024-01-01' existing = [
+  for sender in senders: {
+    parent: namespace
+    name: sender.hub
+  }
+]
+
+// Keys are disabled, so only a role allows sending. Without a principal type, Azure accepts any.
+resource senderAssignments 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
+  for (sender, index) in senders: {
+    scope: inputHub[index]
+    name: guid(namespace.id, sender.hub, sender.id, roles.eventHubsDataSender)
+    properties: {
+      principalId: sender.id
+      roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles.eventHubsDataSender)
     }
     dependsOn: [
       hubs

@@ -1,4 +1,4 @@
-metadata description = 'Function app on a Flex Consumption plan, and its settings. No setting is a secret.'
+metadata description = 'Function app on a Flex Consumption plan, and its settings. The templates set no secret.'
 
 import { AlwaysReady, Tags } from 'types.bicep'
 
@@ -62,8 +62,13 @@ param operatorKeys string
 @description('Who authenticates callers: the app, or the Functions host with function keys.')
 param signIn 'app' | 'host'
 
-@description('Client id of the Microsoft Entra app registration. Empty means sign-in with keys only.')
+@description('Client id of the Microsoft Entra app registration. none disables App Service authentication; empty leaves it as it is.')
 param entraClientId string
+
+@description('Days for which the data account retains deleted blobs.')
+param dataRetentionDays int
+
+var blobTriggers = loadJsonContent('../blob-triggers.json')
 
 // A task of DuckDB is given 1 GB unless its job says otherwise; half a gigabyte stays for the host and .NET.
 var activitiesAtOnce = max(1, (instanceMemoryMB - 512) / 1024)
@@ -106,6 +111,8 @@ resource app 'Microsoft.Web/sites@2025-03-01' = {
   properties: {
     serverFarmId: plan.id
     httpsOnly: true
+    // Key Vault references use the system-assigned identity by default, and the app has none.
+    keyVaultReferenceIdentity: identityId
     publicNetworkAccess: vnetEnabled ? 'Disabled' : 'Enabled'
     // On this plan all of the app's traffic goes through the subnet.
     virtualNetworkSubnetId: subnetId
@@ -131,6 +138,12 @@ resource app 'Microsoft.Web/sites@2025-03-01' = {
         alwaysReady: alwaysReady
         instanceMemoryMB: instanceMemoryMB
         maximumInstanceCount: maximumInstanceCount
+        triggers: {
+          http: {
+            // Half the default: queries and uploads need more memory than typical requests.
+            perInstanceConcurrency: instanceMemoryMB / 256
+          }
+        }
       }
     }
   }
@@ -151,11 +164,12 @@ resource app 'Microsoft.Web/sites@2025-03-01' = {
 
   // Who is not signed in is let through: volunteers with tokens, users with keys, webhooks of the extensions and the dashboard's pages. The app
   // asks for a role at each of its routes. Without a secret, browsers are signed in by ID tokens.
+  // Deployments are incremental: leaving the resource out would not disable it.
   resource authentication 'config' = if (!empty(entraClientId)) {
     name: 'authsettingsV2'
     properties: {
       platform: {
-        enabled: true
+        enabled: entraClientId != 'none'
       }
       globalValidation: {
         requireAuthentication: false
@@ -164,21 +178,23 @@ resource app 'Microsoft.Web/sites@2025-03-01' = {
       httpSettings: {
         requireHttps: true
       }
-      identityProviders: {
-        azureActiveDirectory: {
-          enabled: true
-          registration: {
-            clientId: entraClientId
-            openIdIssuer: '${environment().authentication.loginEndpoint}${tenant().tenantId}/v2.0'
+      identityProviders: entraClientId == 'none'
+        ? {}
+        : {
+            azureActiveDirectory: {
+              enabled: true
+              registration: {
+                clientId: entraClientId
+                openIdIssuer: '${environment().authentication.loginEndpoint}${tenant().tenantId}/v2.0'
+              }
+              validation: {
+                allowedAudiences: [
+                  entraClientId
+                  'api://${entraClientId}'
+                ]
+              }
+            }
           }
-          validation: {
-            allowedAudiences: [
-              entraClientId
-              'api://${entraClientId}'
-            ]
-          }
-        }
-      }
       login: {
         tokenStore: {
           enabled: false
@@ -186,10 +202,42 @@ resource app 'Microsoft.Web/sites@2025-03-01' = {
       }
     }
   }
+}
 
-  resource settings 'config' = {
-    name: 'appsettings'
-    properties: union(
+// A template cannot read and write the same resource, so a module writes the settings. The app exists by then, also in a new environment.
+module settings 'app-settings.bicep' = {
+  name: 'app-settings'
+  dependsOn: [
+    app::authentication // Both change the app's configuration.
+  ]
+  params: {
+    appName: app.name
+    current: list('${app.id}/config/appsettings', app.apiVersion).properties
+    defaults: {
+      // Each commit is a billed write, and with a shuffle one event for each of its partitions.
+      PipelineStreamBatchInterval: '250ms'
+      // An upload puts its body, up to 100 MB, and its conversion on the temporary disk.
+      PipelineUploadConcurrency: '2'
+    }
+    conditionalNames: concat(
+      [
+        'PipelineSignIn'
+        'PipelineUploadHub'
+        'DURABLE_TASK_SCHEDULER_CONNECTION_STRING'
+        'AzureFunctionsJobHost__extensions__durableTask__storageProvider__type'
+        'AzureFunctionsJobHost__extensions__durableTask__storageProvider__connectionStringName'
+      ],
+      map(range(1, 4), slot => 'PipelineHub${slot}'),
+      map(
+        concat(
+          ['StreamShuffle', 'StreamTick', 'StreamWatch', 'BlobUploads'],
+          map(range(1, 4), slot => 'StreamHub${slot}'),
+          map(blobTriggers, trigger => trigger.function)
+        ),
+        function => 'AzureWebJobs.${function}.Disabled'
+      )
+    )
+    managed: union(
       {
         AzureWebJobsStorage__accountName: hostStorageName
         AzureWebJobsStorage__credential: 'managedidentity'
@@ -204,6 +252,7 @@ resource app 'Microsoft.Web/sites@2025-03-01' = {
         // Data may be bound to regions; this is where the app is.
         PipelineRegion: location
         PipelineSpillLimit: '${spillLimitMB}MB'
+        PipelineDataRetentionDays: string(dataRetentionDays)
         PipelineShuffleHub: shuffleHub
         PipelineConsumerGroup: consumerGroup
         PipelineReplayGroup: replayGroup
@@ -241,7 +290,7 @@ resource app 'Microsoft.Web/sites@2025-03-01' = {
         ? union(
             { PipelineUploadHub: uploadHub },
             toObject(
-              loadJsonContent('../blob-triggers.json'),
+              blobTriggers,
               trigger => 'AzureWebJobs.${trigger.function}.Disabled',
               trigger => 'true'
             )

@@ -7,6 +7,12 @@ type Tags = {
 }
 
 @export()
+@description('App settings by name.')
+type Settings = {
+  *: string
+}
+
+@export()
 @description('Always-ready instances for a scaling group: http, blob, durable or function:NAME.')
 type AlwaysReady = {
   name: string

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Pipeline.Tests.Architecture;
 
 namespace Pipeline.Tests.Infra;
@@ -8,7 +9,7 @@ namespace Pipeline.Tests.Infra;
 /// What a scenario would deploy: the compiler's own engine expands the modules, loops and conditions and evaluates every expression that
 /// does not ask Azure, so that tests see values and no text of a template.
 /// </summary>
-internal sealed class Deployment
+internal sealed partial class Deployment
 {
     private static readonly Lazy<JsonElement> s_template = new(Compile);
     private static readonly ConcurrentDictionary<string, Lazy<Deployment>> s_all = new(StringComparer.Ordinal);
@@ -74,13 +75,28 @@ internal sealed class Deployment
         return JsonDocument.Parse(output).RootElement;
     }
 
+    // Stands in for Azure's answer to the one call that reads the app's settings.
+    private static string WithExistingSettings(Scenario scenario)
+    {
+        var template = Template.GetRawText();
+        Assert.Single(ListSettings().Matches(template));
+        // The engine does not evaluate secure parameters.
+        return ListSettings().Replace(template, _ => JsonSerializer.Serialize(scenario.Existing))
+            .Replace("\"secureObject\"", "\"object\"", StringComparison.OrdinalIgnoreCase);
+    }
+
+    [GeneratedRegex("""
+        "\[list\(format\('\{0\}/config/appsettings', resourceId\('Microsoft.Web/sites', parameters\('name'\)\)\), [^"]+\)\.properties\]"
+        """)]
+    private static partial Regex ListSettings();
+
     private static Deployment Foresee(Scenario scenario)
     {
         var folder = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "infra-scenarios", $"{scenario.Name}-{Guid.NewGuid():n}")).FullName;
         try
         {
             // Compiled once for all scenarios.
-            File.WriteAllText(Path.Combine(folder, "main.json"), Template.GetRawText());
+            File.WriteAllText(Path.Combine(folder, "main.json"), WithExistingSettings(scenario));
             File.WriteAllText(Path.Combine(folder, "main.bicepparam"), scenario.ParameterFile("main.json", Template.GetProperty("parameters")));
             var (exit, output, complaints) = Bicep.Run(
                 folder, "snapshot", "main.bicepparam", "--mode", "overwrite", "--subscription-id", Guid.Empty.ToString(), "--location", "westeurope", "--deployment-name", "test");

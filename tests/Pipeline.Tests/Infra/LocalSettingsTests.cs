@@ -39,7 +39,11 @@ public partial class LocalSettingsTests
     public void Sample_SettingsThatAzureHas_AreThereToo()
     {
         // Under another form where a connection string takes the place of an identity; what belongs to Azure alone is left out.
-        string[] azureOnly = ["APPLICATIONINSIGHTS_CONNECTION_STRING", "APPLICATIONINSIGHTS_AUTHENTICATION_STRING", "AZURE_CLIENT_ID", "PipelineRegion", "PipelineSpillLimit"];
+        string[] azureOnly =
+        [
+            "APPLICATIONINSIGHTS_CONNECTION_STRING", "APPLICATIONINSIGHTS_AUTHENTICATION_STRING", "AZURE_CLIENT_ID", "PipelineRegion",
+            "PipelineSpillLimit", "PipelineDataRetentionDays", "PipelineStreamBatchInterval", "PipelineUploadConcurrency",
+        ];
         var deployed = Deployment.OfScenario("public").Settings.Keys
             .Where(name => !name.StartsWith("AzureFunctionsJobHost__", StringComparison.Ordinal))
             .Select(name => name.Split("__")[0]).Except(azureOnly);

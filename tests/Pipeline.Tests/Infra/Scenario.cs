@@ -8,11 +8,15 @@ namespace Pipeline.Tests.Infra;
 /// <param name="Settings">The environment's variables, beside its name and location.</param>
 internal sealed record Scenario(string Name, params (string Name, string Value)[] Settings)
 {
+    /// <summary>The app's settings before the deployment; none in a new environment.</summary>
+    public IReadOnlyDictionary<string, string> Existing { get; init; } = new Dictionary<string, string>();
+
     /// <summary>The ways that tests go.</summary>
     public static IReadOnlyList<Scenario> All { get; } =
     [
         new("public"),
-        new("private", ("PIPELINE_VNET_ENABLED", "true"), ("PIPELINE_ALERT_EMAIL", "operators@example.com")),
+        new("private", ("PIPELINE_VNET_ENABLED", "true"), ("PIPELINE_ALERT_EMAIL", "operators@example.com"),
+            ("PIPELINE_ENTRA_CLIENT_ID", "none")),
         new("private-scheduler", ("PIPELINE_VNET_ENABLED", "true"), ("PIPELINE_DURABLE_BACKEND", "durableTaskScheduler"),
             ("PIPELINE_DURABLE_TASK_SKU", "Dedicated"), ("PIPELINE_ZONE_REDUNDANT", "true"), ("PIPELINE_INSTANCE_MEMORY_MB", "4096")),
         new("scheduler", ("PIPELINE_DURABLE_BACKEND", "durableTaskScheduler"), ("PIPELINE_INPUT_HUBS", "a, b, c, d"), ("PIPELINE_OUTPUT_HUBS", "executions"),

@@ -1,0 +1,126 @@
+using System.Text.Json;
+using Microsoft.Extensions.Configuration;
+using Pipeline.Storage;
+using Pipeline.Streams;
+using Pipeline.Tests.Architecture;
+using Pipeline.Tests.Streams.Runtime;
+
+namespace Pipeline.Tests.Infra;
+
+/// <summary>How data gets in and out: senders of events, readers of tables, and notifications of uploads.</summary>
+[Trait("Tier", "Full")]
+public class DataAccessTests
+{
+    private const string Sender = "2b629674-e913-4c01-ae53-ef4638d8f975";
+    private const string Reader = "2a2b9908-6ea1-4ae2-8e65-a410df84e7d1";
+    private const string Delegator = "db58b8e5-c6ad-4a2a-8342-4190687cbf4a";
+
+    private static readonly Scenario s_lake = new(
+        "lake", ("PIPELINE_HIERARCHICAL_NAMESPACE", "true"), ("PIPELINE_VNET_ENABLED", "true"), ("PIPELINE_DATA_READERS", "Fabric, fabric"),
+        ("PIPELINE_INPUT_HUBS", "a,b"), ("PIPELINE_OUTPUT_HUBS", "c"), ("PIPELINE_DATA_RETENTION_DAYS", "3"),
+            ("AZURE_PRINCIPAL_ID", "deployer"));
+
+    [SkippableFact]
+    public void Deployer_MaySendToTheInputHubsOnly_UnlessSendersAreNamed()
+    {
+        var named = Deployment.Of(new Scenario(
+            "senders", ("PIPELINE_INPUT_HUBS", "a"), ("PIPELINE_EVENT_SENDERS", "device, none"), ("AZURE_PRINCIPAL_ID", "deployer")));
+
+        Assert.Equal([("a", Sender), ("b", Sender)], RolesOf(Deployment.Of(s_lake), "deployer"));
+        Assert.Equal([("a", Sender)], RolesOf(named, "device"));
+        Assert.Empty(RolesOf(named, "deployer").Concat(RolesOf(named, "none")));
+    }
+
+    [SkippableFact]
+    public void Reader_MayReadTheDatasetsOnly()
+    {
+        var deployment = Deployment.Of(s_lake);
+
+        Assert.Equal([("datasets", Reader), (deployment.DataStorage.Name, Delegator)], RolesOf(deployment, "fabric"));
+    }
+
+    // learn.microsoft.com/azure/storage/blobs/storage-feature-support-in-storage-accounts
+    [SkippableFact]
+    public void HierarchicalNamespace_HasSoftDeleteAndNothingOfVersions()
+    {
+        var deployment = Deployment.Of(s_lake);
+        var blobs = deployment.Of("Microsoft.Storage/storageAccounts/blobServices")
+            .Single(one => one.Name == $"{deployment.DataStorage.Name}/default");
+
+        Assert.Empty(deployment.Complaints);
+        Assert.True(deployment.DataStorage.Flag("isHnsEnabled"));
+        Assert.False(deployment.HostStorage.Has("isHnsEnabled"));
+        Assert.False(blobs.Flag("isVersioningEnabled"));
+        Assert.Equal(3, blobs.Find("deleteRetentionPolicy.days").GetInt32());
+        Assert.Equal("3", deployment.Settings["PipelineDataRetentionDays"]);
+        Assert.DoesNotContain(
+            "\"version\"", deployment.One("Microsoft.Storage/storageAccounts/managementPolicies").Properties.GetRawText(),
+                StringComparison.Ordinal);
+        Assert.Contains(deployment.Of("Microsoft.Network/privateDnsZones"), zone => zone.Name == "privatelink.dfs.core.windows.net");
+    }
+
+    [SkippableTheory]
+    [InlineData("sales/part-0.parquet")]
+    [InlineData("sales/_SUCCESS")]
+    [InlineData("sales/month=1/report~2.input-3.csv")]
+    [InlineData("sales/a.upload-0123456789ab.parquet")]
+    public void Notification_OfAnUpload_PassesTheFilters(string path) => Assert.True(Passes(path));
+
+    [SkippableFact]
+    public async Task Notification_OfWhatAStreamWrites_IsDropped()
+    {
+        using var bed = new StreamBed();
+        bed.Trades(new Random(1), 20);
+        bed.Flush();
+        await using var host = bed.Host();
+        await host.PutAsync("bars", StreamBed.Spec(StreamBed.Bars, StreamBed.Local)
+            .Replace("\"record\": \"all\"", "\"dataset\": \"bars\"", StringComparison.Ordinal));
+        await host.Runtime.FlushAsync("bars", default);
+
+        var written = await bed.ListAsync(DatasetFolders.Container);
+
+        Assert.Contains(written, DatasetFolders.IsTableFile);
+        Assert.DoesNotContain(written, Passes);
+        Assert.Contains("advancedFilters: trigger.container == 'datasets' ? ownFileFilters",
+            Repository.Read("infra/modules/blob-subscriptions.bicep"), StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
+    public void Instance_HasLimitsThatTheAppAccepts()
+    {
+        var deployment = Deployment.OfScenario("public");
+        var settings = new ConfigurationBuilder().AddInMemoryCollection(deployment.Settings!).Build();
+
+        Assert.Equal(8, deployment.One("Microsoft.Web/sites")
+            .Find("functionAppConfig.scaleAndConcurrency.triggers.http.perInstanceConcurrency").GetInt32());
+        Assert.Equal(2, UploadGate.LimitOf(settings));
+        Assert.Equal(TimeSpan.FromMilliseconds(250), BatchInterval.Read(settings).Value);
+    }
+
+    // An event must pass every filter, and comparisons ignore case (learn.microsoft.com/azure/event-grid/event-filtering).
+    private static bool Passes(string path)
+    {
+        var subject = $"/blobServices/default/containers/datasets/blobs/{path}";
+        var filters = Deployment.OfScenario("private").One("Microsoft.EventGrid/systemTopics/eventSubscriptions")
+            .Find("filter.advancedFilters");
+        return filters.EnumerateArray().All(filter => filter.GetProperty("operatorType").GetString() switch
+        {
+            "StringBeginsWith" => Values(filter).Any(value => subject.StartsWith(value, StringComparison.OrdinalIgnoreCase)),
+            "StringNotContains" => !Values(filter).Any(value => subject.Contains(value, StringComparison.OrdinalIgnoreCase)),
+            var other => throw new InvalidDataException($"Unknown operator {other}."),
+        });
+
+        static IEnumerable<string> Values(JsonElement filter) =>
+            filter.GetProperty("values").EnumerateArray().Select(value => value.GetString()!);
+    }
+
+    // A principal type would fail the deployment for users and groups, or for applications.
+    private static List<(string Scope, string Role)> RolesOf(Deployment deployment, string principal) =>
+    [
+        .. deployment.Of("Microsoft.Authorization/roleAssignments")
+            .Where(role => role.Text("principalId") == principal && !role.Has("principalType"))
+            .Select(role =>
+                (role.Id.Split("/providers/Microsoft.Authorization/")[0].Split('/')[^1], role.Text("roleDefinitionId").Split('/')[^1]))
+            .Order(),
+    ];
+}
