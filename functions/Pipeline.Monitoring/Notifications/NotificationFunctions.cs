@@ -12,7 +12,10 @@ public sealed class NotificationFunctions(IServiceProvider services)
     public Task SendAsync(
         [TimerTrigger("10 * * * * *", UseMonitor = false)] TimerInfo timer,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => services.GetRequiredService<NotificationSettings>().Target is { } target
-            ? services.GetRequiredService<Notifier>().NotifyAsync(client, target, cancellationToken)
-            : Task.CompletedTask;
+        CancellationToken cancellationToken) => services.GetRequiredService<NotificationSettings>() switch
+        {
+            { Target: { } target } => services.GetRequiredService<Notifier>().NotifyAsync(client, target, cancellationToken),
+            { Error: { } error } => throw new InvalidOperationException(error),
+            _ => Task.CompletedTask,
+        };
 }

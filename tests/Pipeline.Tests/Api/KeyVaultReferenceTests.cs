@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Configuration;
 using Pipeline.Grid.Signing;
+using Pipeline.Monitoring;
 using Pipeline.Postgres;
 using Pipeline.Storage;
 using Pipeline.Streams;
@@ -55,6 +56,17 @@ public sealed class KeyVaultReferenceTests : IDisposable
             StringComparison.Ordinal);
         Assert.Contains("Key Vault Secrets User", error.Message, StringComparison.Ordinal);
         Assert.Null(await Store.FindAsync(PseudonymKeys.Container, "ring", default));
+    }
+
+    [Theory]
+    [InlineData(Reference, Secret)]
+    [InlineData("https://receiver.example/hook", Reference)]
+    public void Notifications_WithAnUnresolvedSetting_HaveNoTarget(string webhook, string secret)
+    {
+        var settings = NotificationSettings.Read(Settings(("PipelineNotifyWebhook", webhook), ("PipelineNotifySecret", secret)));
+
+        Assert.Null(settings.Target);
+        Assert.Contains("is an unresolved", settings.Error, StringComparison.Ordinal);
     }
 
     [Theory]

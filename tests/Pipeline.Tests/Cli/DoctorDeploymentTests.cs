@@ -19,7 +19,7 @@ public sealed class DoctorDeploymentTests(WholeApp healthy) : IClassFixture<Whol
         Assert.All(findings, finding => Assert.True(finding.Level == FindingLevel.Ok, finding.ToString()));
         Assert.Equal(0, exitCode);
         Assert.Equal(
-            ["address", "key", "clock", "role", "anonymous", "secrets", "job", "upload", "stream", "cleanup"],
+            ["address", "key", "clock", "health", "role", "anonymous", "secrets", "job", "upload", "stream", "cleanup"],
             findings.Select(finding => finding.Check));
         using var client = PipelineClient.Create(healthy.Host.BaseAddress, healthy.Host.FunctionKey);
         Assert.Empty((await client.ListJobsAsync()).Jobs);
@@ -76,6 +76,17 @@ public sealed class DoctorDeploymentTests(WholeApp healthy) : IClassFixture<Whol
         {
             await broken.DisposeAsync();
         }
+    }
+
+    [Fact]
+    public async Task UnhealthyApp_IsNotProbed()
+    {
+        await using var app = (await FakeApp.StartAsync()).On("GET /api/jobs?top=1", """{"jobs":[]}""").On("GET /api/health", "", 503);
+
+        var run = await CliRun.OfAsync("doctor", "--url", app.Url, "--key", "k");
+
+        Assert.Equal((9, 2), (run.ExitCode, app.Requests.Count));
+        Assert.Contains("both storage accounts", run.Out, StringComparison.Ordinal);
     }
 
     private static async Task<(IReadOnlyList<Finding> Findings, int ExitCode)> RunAsync(WholeApp app, string key, string timeout)

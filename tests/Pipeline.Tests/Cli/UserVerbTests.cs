@@ -47,6 +47,19 @@ public sealed class UserVerbTests(WholeApp app) : IClassFixture<WholeApp>
         Assert.Contains("az login", signedOut.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("text/html", "rejected before it reached the app")]
+    [InlineData("application/problem+json", "does not know that Microsoft Entra sign-in is enabled")]
+    public async Task Doctor_AccountThatIsRejected_SaysByWhom(string contentType, string detail)
+    {
+        await using var azure = (await FakeApp.StartAsync()).On("GET /api/jobs?top=1", "{}", 401, contentType);
+
+        var run = await RunAsync(azure, new Account(), "doctor");
+
+        Assert.Equal(9, run.ExitCode);
+        Assert.Contains(detail, run.Out, StringComparison.Ordinal);
+    }
+
     private static Task<CliRun> RunAsync(FakeApp azure, Account account, params string[] args) => CliRun.OfAsync(
         environment => environment with { Account = () => account, Variable = name => name == "PIPELINE_ENTRA_CLIENT_ID" ? "app-id" : name == "PIPELINE_URL" ? azure.Url : null }, args);
 

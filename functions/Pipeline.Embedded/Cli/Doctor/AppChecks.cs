@@ -12,6 +12,8 @@ internal static class AppChecks
     private const string PlatformAdvice =
         "Check that PIPELINE_ENTRA_CLIENT_ID is the app's, and that az is signed in to its tenant. "
         + "To sign in without a function key, run: azd env set PIPELINE_SIGN_IN app && azd up";
+    private const string StorageAdvice =
+        "See the app's log. On Azure, check the data roles of the app's identity on both storage accounts; new ones take some minutes.";
     private const string EntraAdvice =
         "Set PIPELINE_ENTRA_CLIENT_ID in the azd environment and run 'azd up'. Until then, pass the function key 'default' with --key.";
 
@@ -54,6 +56,12 @@ internal static class AppChecks
                 findings.Add(Finding.Warning(Area, "encryption", $"the key is sent to {url} unencrypted", "Use https."));
             if (response.Headers.Date is { } there)
                 findings.Add(Clock(Area, there, time));
+            // Earlier versions do not have the route.
+            using var health = await http.GetAsync(new Uri("api/health", UriKind.Relative), cancellationToken);
+            if (health.StatusCode == HttpStatusCode.OK)
+                findings.Add(Finding.Ok(Area, "health", "the store and the task hub respond"));
+            else if (health.StatusCode == HttpStatusCode.ServiceUnavailable)
+                findings.Add(Finding.Fault(Area, "health", "the store or the task hub is unavailable", StorageAdvice));
         }
         catch (Exception e) when (e is HttpRequestException or HttpIOException)
         {

@@ -11,7 +11,7 @@ internal static class DeploymentChecks
     public static async Task<IReadOnlyList<Finding>> RunAsync(CliContext context, Uri url, TimeSpan? timeout)
     {
         var findings = (await AppChecks.LookAsync(url, context.Settings.Key, context.SignIn, context.Time, context.Interrupted)).ToList();
-        if (findings.Exists(finding => finding is { Level: FindingLevel.Fault, Check: "address" or "key" }))
+        if (findings.Exists(finding => finding is { Level: FindingLevel.Fault, Check: "address" or "key" or "health" }))
             return findings;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.Interrupted);
         deadline.CancelAfter(timeout ?? DefaultTimeout);
