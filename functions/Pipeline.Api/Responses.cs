@@ -77,6 +77,8 @@ public static class Responses
         StorageFullException e => Problem(ProblemTypes.StorageFull, StatusCodes.Status507InsufficientStorage, e.Message),
         StorageException e when e.MayHeal || e.IsUnavailable =>
             new Later(Text(ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable, e.Message, null)),
+        Sql.SqlBusyException or Sql.SqlMemoryException { MayHeal: true } =>
+            new Later(Text(ProblemTypes.TooManyRequests, StatusCodes.Status503ServiceUnavailable, exception.Message, null)),
         // What is stored cannot be read, or does not match what was sent: the message says what to do.
         StorageException e => Problem(ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest, e.Message),
         _ => null,
@@ -134,7 +136,7 @@ public static class Responses
         var status = e.Type switch
         {
             ProblemTypes.TooLarge => StatusCodes.Status413PayloadTooLarge,
-            ProblemTypes.Policy => StatusCodes.Status403Forbidden,
+            ProblemTypes.Policy or ProblemTypes.Forbidden => StatusCodes.Status403Forbidden,
             _ => StatusCodes.Status400BadRequest,
         };
         var detail = e.Faults.Count == 1 ? e.Faults[0].Detail : $"The document has {e.Faults.Count} errors.";

@@ -31,7 +31,8 @@ internal static partial class ConfidentialErrors
     private static async Task<string?> KeepAsync(IObjectStore store, string jobId, Exception exception)
     {
         // Those are about the query, the machine or the policy itself.
-        if (DataFlow.Current is not { IsConfidential: true } || exception is DataPolicyException or SpecException or SqlException or SqlMemoryException or SqlTimeoutException or OperationCanceledException)
+        if (DataFlow.Current is not { IsConfidential: true } || exception is DataPolicyException or SpecException or SqlException
+            or SqlMemoryException or SqlTimeoutException or SqlBusyException or OperationCanceledException)
             return null;
         // Of files that cannot be reached, only the folders of their partitions have values.
         if (exception is StorageException { MayHeal: true })

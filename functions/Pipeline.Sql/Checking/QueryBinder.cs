@@ -45,7 +45,7 @@ internal sealed class QueryBinder : IDisposable
     {
         try
         {
-            return await _session.DescribeAsync(sql, cancellationToken);
+            return await DescribeAsync(text => _session.DescribeAsync(text, cancellationToken), sql);
         }
         catch (Exception e) when (e is SqlException or SqlExecutionException && e.InnerException is DuckDBException)
         {
@@ -57,6 +57,33 @@ internal sealed class QueryBinder : IDisposable
         {
             throw new SqlException(SqlErrorKind.TooLarge, "DuckDB needs too much memory or time to plan the query. "
                 + "Check for constant expressions that are expensive to evaluate.", inner: e);
+        }
+    }
+
+    /// <summary>Describes a query. If the system refuses memory, that counts against the query only if it happens twice, while a trivial
+    /// query succeeds after each attempt.</summary>
+    /// <exception cref="SqlBusyException">Other work has taken the memory.</exception>
+    internal static async Task<T> DescribeAsync<T>(Func<string, Task<T>> describe, string sql)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await describe(sql);
+            }
+            catch (SqlMemoryException e) when (e.MayHeal)
+            {
+                try
+                {
+                    await describe("SELECT 1");
+                }
+                catch (Exception trivial) when (trivial is SqlMemoryException or SqlTimeoutException)
+                {
+                    throw new SqlBusyException(trivial);
+                }
+
+                if (attempt == 2) throw;
+            }
         }
     }
 

@@ -157,16 +157,24 @@ public sealed partial class DuckDbSession
         ObjectDisposedException.ThrowIf(WasLeftBehind, this);
         using var timeout = new CancellationTokenSource(_options.StatementTimeout ?? Timeout.InfiniteTimeSpan, _time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        TimeSpan? cpuAtStart = null;
         try
         {
             var token = stop.Token;
-            var running = Task.Run(() => Run(sql, read, token), CancellationToken.None);
+            var running = Task.Run(() =>
+            {
+                cpuAtStart = _options.CpuTime?.Invoke();
+                return Run(sql, read, token);
+            }, CancellationToken.None);
             _running = running;
             return await EndAsync(running, _options.Patience, token);
         }
         catch (Exception e) when (stop.IsCancellationRequested && (e is DuckDBException or OperationCanceledException or TimeoutException))
         {
             cancellationToken.ThrowIfCancellationRequested();
+            // It waited for a thread, or the whole process waited for the CPU.
+            if (_options.CpuTime is { } cpu && (cpuAtStart is null || cpu() - cpuAtStart < _options.StatementTimeout / 4))
+                throw new SqlBusyException(e);
             throw new SqlTimeoutException(_options.StatementTimeout ?? default);
         }
         catch (DuckDBException e)

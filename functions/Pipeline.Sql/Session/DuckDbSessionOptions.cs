@@ -18,6 +18,10 @@ public sealed record DuckDbSessionOptions
     /// <summary>How long one statement may run. Default: until cancelled.</summary>
     public TimeSpan? StatementTimeout { get; init; }
 
+    /// <summary>Reads the CPU time used so far. If set, a statement that times out without having had the CPU fails with
+    /// <see cref="SqlBusyException"/>.</summary>
+    internal Func<TimeSpan>? CpuTime { get; init; }
+
     /// <summary>How long an interrupted statement is waited for, before it is left behind: a vector of large values takes a second or two.</summary>
     internal TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(10);
 }

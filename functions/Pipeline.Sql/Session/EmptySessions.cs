@@ -11,7 +11,12 @@ internal static class EmptySessions
     private const int Kept = 4;
 
     /// <summary>DuckDB computes some constants while it binds (a quantile's fraction, say), and a query may make those as large as it likes.</summary>
-    private static readonly DuckDbSessionOptions Options = new() { MemoryLimitBytes = 256 << 20, StatementTimeout = TimeSpan.FromSeconds(20) };
+    private static readonly DuckDbSessionOptions Options = new()
+    {
+        MemoryLimitBytes = 256 << 20,
+        StatementTimeout = TimeSpan.FromSeconds(20),
+        CpuTime = () => Environment.CpuUsage.TotalTime,
+    };
 
     private static readonly ConcurrentBag<DuckDbSession> s_idle = [];
 
