@@ -12,6 +12,11 @@ internal sealed class StreamRunner(CliContext context, AppConnection app, Stream
 {
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(100);
 
+    // An alarm may be left from an earlier run, or clear at the next retry.
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(15);
+
+    private (long Events, long? Lag, long Since)? _stall;
+
     /// <summary>Sends, and waits until the stream and its sinks have taken everything.</summary>
     /// <param name="send">Sends.</param>
     public async Task RunAsync(Func<Task<SendOutcome>> send)
@@ -38,7 +43,23 @@ internal sealed class StreamRunner(CliContext context, AppConnection app, Stream
         if (state.Status != StreamStatus.Running)
             throw new CliException(CliFault.Conflict(
                 $"Stream {stream.Name} is {state.Status} and is not processing events.", $"Try: stream resume {stream.Name}"));
-        return state.Counters.Events >= events && state.Lag is 0;
+        if (state.Counters.Events >= events && state.Lag is 0) return true;
+        ThrowIfStalled(state);
+        return false;
+    }
+
+    // Fails with the stream's error once it has had one for a while without making progress.
+    private void ThrowIfStalled(StreamStateView state)
+    {
+        var alarm = state.Alarms.FirstOrDefault(
+            a => a.Kind is StreamAlarm.SinkFailing or StreamAlarm.Failing or StreamAlarm.OutOfMemory or StreamAlarm.CannotRun);
+        if (alarm is null)
+            _stall = null;
+        else if (_stall is not var (events, lag, since) || events != state.Counters.Events || lag != state.Lag)
+            _stall = (state.Counters.Events, state.Lag, context.Time.GetTimestamp());
+        else if (context.Time.GetElapsedTime(since) >= StallTimeout)
+            throw new CliException(CliFault.Conflict(alarm.Message,
+                "The hub retains the events, and the stream continues once this is fixed."));
     }
 
     private Task<StreamStateView> ReadAsync() => app.Client.GetStreamStateAsync(stream.Name, context.Interrupted);
