@@ -36,18 +36,23 @@ public static class GovernanceServices
                 provider.GetRequiredService<PolicyStore>(),
                 new DerivedPolicies(provider.GetRequiredService<PolicyStore>(), provider.GetRequiredService<Lineage>()),
                 provider.GetRequiredService<ResidencyRules>(), provider.GetRequiredService<AppRegion>()))
-            .AddSubjects(provider => provider.GetRequiredService<Ungoverned>().Store)
+            .AddSubjects(configuration, provider => provider.GetRequiredService<Ungoverned>().Store)
             .AddReleases(configuration)
             .AddSingleton<IObjectStore>(provider => new GovernedStore(provider.GetRequiredService<Ungoverned>().Store, provider.GetRequiredService<ResidencyRules>()))
             .Replace(ServiceDescriptor.Singleton<IDataPolicy>(provider => provider.GetRequiredService<ResidencyRules>()));
     }
 
-    private static IServiceCollection AddSubjects(this IServiceCollection services, Func<IServiceProvider, IObjectStore> ungoverned) => services
+    private static IServiceCollection AddSubjects(
+        this IServiceCollection services, IConfiguration configuration, Func<IServiceProvider, IObjectStore> ungoverned) => services
         .AddSingleton(provider => new SubjectVault(ungoverned(provider)))
         .AddSingleton(provider => new SubjectRequests(provider.GetRequiredService<SubjectVault>()))
         .AddSingleton(provider => new SubjectReports(
             provider.GetRequiredService<IObjectStore>(), provider.GetRequiredService<SubjectVault>(), provider.GetRequiredService<Lineage>(), provider.GetRequiredService<ResidencyJudge>(),
-            provider.GetRequiredService<AuditLog>(), provider.GetRequiredService<AppRegion>(), provider.GetRequiredService<TimeProvider>()))
+            provider.GetRequiredService<AuditLog>(), provider.GetRequiredService<AppRegion>(), provider.GetRequiredService<TimeProvider>())
+        {
+            Steps = [.. provider.GetServices<IErasureStep>()],
+            Versions = new VersionEraser(ungoverned(provider), configuration, provider.GetRequiredService<TimeProvider>()),
+        })
         .AddSingleton<IJobKind, SubjectJobKind>()
         .AddSingleton<IJobRemains, SubjectRemains>()
         .AddSingleton<ISubjectKeeper, SubjectExports>();

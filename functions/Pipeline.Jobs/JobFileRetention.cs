@@ -27,6 +27,8 @@ public sealed partial class JobFileRetention(IObjectStore store, IConfiguration 
             var files = new List<ObjectInfo>();
             foreach (var (container, folder) in JobFiles.Folders(job))
                 files.AddRange(await store.ListAsync(container, folder, cancellationToken).ToListAsync(cancellationToken));
+            // It must outlive the error in the task hub.
+            files.RemoveAll(file => file.Path == ErasedErrors.PathOf(job));
             // One that still runs may have waited for a long time.
             if (files.Exists(file => file.LastModified >= before) || await client.GetInstanceAsync(job, getInputsAndOutputs: false, cancellationToken) is { IsCompleted: false })
                 continue;

@@ -191,7 +191,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
                 continue;
             if (jobs.Count == top)
                 return new JobPage(jobs, JobCursor.Of(jobs[^1]).ToString());
-            jobs.Add(await ResultSchemas.RestoreAsync(store, job with { Tasks = null }, cancellationToken));
+            var shown = await ErasedErrors.ShowAsync(store, job with { Tasks = null }, cancellationToken);
+            jobs.Add(await ResultSchemas.RestoreAsync(store, shown, cancellationToken));
         }
         return new JobPage(jobs, null);
     }
@@ -215,6 +216,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     public async Task CancelAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
     {
         var job = await GetAsync(client, id, cancellationToken);
+        SubjectJobs.Authorize(job.Kind);
         var isWorkflow = job.Kind == WorkflowSpec.Kind;
         if (job.Status == JobStatus.Canceled)
         {
@@ -245,6 +247,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     public async Task DeleteAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
     {
         var job = await GetAsync(client, id, cancellationToken);
+        SubjectJobs.Authorize(job.Kind);
         if (job.Status is not (JobStatus.Completed or JobStatus.Failed or JobStatus.Canceled))
             throw new ConflictException($"Job '{id}' is {job.Status}. Cancel it before deleting it.");
         // What a cancellation cleans up, it finds by the spec.
@@ -355,7 +358,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>One job; null where there is none with that id.</summary>
     internal async Task<JobView?> FindAsync(DurableTaskClient client, string id, CancellationToken cancellationToken) =>
         JobId.Fault(id) is null && await client.GetInstanceAsync(id, getInputsAndOutputs: true, cancellationToken) is { } metadata
-            ? await ViewAsync(metadata, cancellationToken)
+            && await ViewAsync(metadata, cancellationToken) is { } job
+            ? await ErasedErrors.ShowAsync(store, job, cancellationToken)
             : null;
 
     private static NotFoundException Unknown(string id) => new("job", id, "/api/jobs");
@@ -369,7 +373,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     private static DateTimeOffset SubmittedAt(OrchestrationMetadata metadata) =>
         metadata.ReadInputAs<JobInput>()?.SubmittedAt is { } at && at < metadata.CreatedAt ? at : metadata.CreatedAt;
 
-    private async ValueTask<JobView?> ViewAsync(OrchestrationMetadata metadata, CancellationToken cancellationToken)
+    /// <summary>A job as the task hub has it; null for an orchestration that is not a job.</summary>
+    internal async ValueTask<JobView?> ViewAsync(OrchestrationMetadata metadata, CancellationToken cancellationToken)
     {
         if (_kinds.Values.Of(metadata) is not { } kind)
             return null;

@@ -4,7 +4,8 @@ using Pipeline.Storage;
 namespace Pipeline.Jobs;
 
 /// <summary>Finds and erases people in what jobs have: rows of results; specs, plans and errors that name somebody.</summary>
-internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, IConfiguration configuration) : ISubjectKeeper
+internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, SubjectMentions mentions, IConfiguration configuration)
+    : ISubjectKeeper
 {
     // Ids begin with their day, so that those of one are searched together.
     private const int Together = 8;
@@ -48,6 +49,7 @@ internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, IC
                 // Tasks may be reading what their job keeps between its stages.
                 if (file.Container == JobFiles.Results || !file.Path.EndsWith(DatasetFolders.Extension, StringComparison.Ordinal)) await objects.EraseAsync(file, subject, cancellationToken);
                 else if (await objects.FindAsync(file, subject, null, cancellationToken) > 0) rest.Add(Working(file.Path.Split('/')[0]));
+                if (await MentionAsync(file, subject, cancellationToken) is { } mention) rest.Add(mention);
             }
             catch (StorageException e) when (!e.MayHeal)
             {
@@ -61,7 +63,11 @@ internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, IC
     public async Task<IReadOnlyList<SubjectRest>> OthersAsync(DataSubject subject, CancellationToken cancellationToken)
     {
         var kept = configuration[HistoryPurge.RetentionSetting] is { Length: > 0 } set ? set : UsualHistory;
-        var others = new List<SubjectRest> { new("the task hub's history, where errors of failed jobs may quote values", $"until {kept} after each job ends ({HistoryPurge.RetentionSetting})") };
+        var others = new List<SubjectRest>
+        {
+            new("the task hub's history of running jobs, and of all jobs in a cluster or the official worker, which may quote values",
+                $"until {kept} after each job ends ({HistoryPurge.RetentionSetting})"),
+        };
         await foreach (var schedule in store.ListAsync(ScheduleStore.Container, "", cancellationToken))
         {
             if (schedule.Path.EndsWith(".json", StringComparison.Ordinal) && await objects.FindAsync(schedule, subject, null, cancellationToken) > 0)
@@ -69,6 +75,27 @@ internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, IC
         }
 
         return others;
+    }
+
+    private async Task<SubjectRest?> MentionAsync(ObjectInfo file, DataSubject subject, CancellationToken cancellationToken)
+    {
+        var job = file.Path.Split('/')[0];
+        // The erasure may have replaced the file.
+        if (!file.Path.EndsWith(DatasetFolders.Extension, StringComparison.Ordinal)
+            || await store.FindAsync(file.Container, file.Path, cancellationToken) is not { } current) return null;
+        IReadOnlyList<string> columns;
+        try
+        {
+            columns = await mentions.InColumnsAsync(current, subject, cancellationToken);
+        }
+        catch (Exception e) when (SubjectMentions.IsUnreadable(e))
+        {
+            return new SubjectRest($"files of job '{job}' that could not be searched", $"until you delete it: pipeline jobs delete {job}");
+        }
+
+        if (columns.Count > 0 && file.Container == JobFiles.Results)
+            return SubjectMentions.Rest(columns, $"the result of job '{job}'", $"delete the job: pipeline jobs delete {job}");
+        return columns.Count > 0 || SubjectText.Names(file.Path[job.Length..], subject) ? Working(job) : null;
     }
 
     private static SubjectRest Working(string job) => new($"working files of job '{job}'", $"until it ends; if it has ended, delete it: pipeline jobs delete {job}");

@@ -15,6 +15,7 @@ public sealed class BlobObjectStore : IObjectStore
     // At most this much of an upload is in memory: the library holds a block for each request under way.
     private const int BlockBytes = 8 << 20;
     private const int ParallelBlocks = 4;
+    private const int ParallelDeletes = 32;
 
     private const string WriteMark = "pipelinewrite";
 
@@ -178,6 +179,36 @@ public sealed class BlobObjectStore : IObjectStore
         ObjectName.CheckContainer(container);
         ObjectName.CheckPath(path);
         return null;
+    }
+
+    /// <summary>Deletes the previous versions below a prefix. With soft delete on, this starts their retention period.</summary>
+    internal async Task DeletePreviousVersionsAsync(string container, string prefix, CancellationToken ct)
+    {
+        var client = Container(container);
+        var previous = client.GetBlobsAsync(new GetBlobsOptions { Prefix = prefix, States = BlobStates.Version }, ct)
+            .Where(blob => blob is { VersionId: not null, IsLatestVersion: not true });
+        try
+        {
+            await Parallel.ForEachAsync(previous, new ParallelOptions { MaxDegreeOfParallelism = ParallelDeletes, CancellationToken = ct },
+                async (blob, token) =>
+                    await client.GetBlobClient(blob.Name).WithVersion(blob.VersionId).DeleteIfExistsAsync(cancellationToken: token));
+        }
+        catch (RequestFailedException e) when (
+            e.ErrorCode == BlobErrorCode.ContainerNotFound
+                || e.ErrorCode?.Contains("HierarchicalNamespace", StringComparison.Ordinal) == true)
+        {
+            // Neither has versions.
+        }
+        catch (RequestFailedException e) when (e.Status == 403)
+        {
+            throw new StorageException(
+                $"Access to the blob versions in container '{container}' was denied ({e.ErrorCode}). "
+                + "Give the app's identity the role Storage Blob Data Owner on the account.", e);
+        }
+        catch (Exception e) when (IsOfService(e))
+        {
+            throw Failure(e, "cleared of previous versions", container, prefix);
+        }
     }
 
     private BlobContainerClient Container(string container)

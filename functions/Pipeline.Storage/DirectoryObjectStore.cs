@@ -121,7 +121,7 @@ public sealed class DirectoryObjectStore : IObjectStore
         {
             using var temporary = _temporary.Reserve();
             if (!_wasThere) new FileStream(Mark, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0).Dispose();
-            var stream = CreateFile(temporary.Path);
+            var stream = SecretObjects.Containers.Contains(container) ? OwnerOnly.CreateFile(temporary.Path) : CreateFile(temporary.Path);
             await using (stream.ConfigureAwait(false))
             {
                 await content.CopyToAsync(stream, ct);
@@ -174,6 +174,9 @@ public sealed class DirectoryObjectStore : IObjectStore
         var file = FileOf(container, path);
         return File.Exists(file) ? file : null;
     }
+
+    /// <summary>Runs an action during which no process changes an object: writes and deletions wait, reads continue.</summary>
+    internal Task FreezeAsync(Action action, CancellationToken ct) => _locks.HoldAllAsync(action, ct);
 
     private IEnumerable<ObjectInfo> List(string container, string prefix, CancellationToken ct)
     {
@@ -272,6 +275,7 @@ public sealed class DirectoryObjectStore : IObjectStore
         try
         {
             DurableFolder.Create(folder);
+            if (SecretObjects.Containers.Contains(container)) OwnerOnly.Restrict(FolderOf(container));
         }
         catch (IOException e) when (!StorageFullException.IsDiskFull(e) && !Directory.Exists(folder))
         {

@@ -16,10 +16,27 @@ internal sealed class FileLocks(string directory)
     private readonly SemaphoreSlim?[] _stripes = new SemaphoreSlim?[Stripes];
 
     /// <summary>Waits for a name's lock; disposing the result frees it.</summary>
-    public async Task<IDisposable> AcquireAsync(string name, CancellationToken ct)
-    {
+    public Task<IDisposable> AcquireAsync(string name, CancellationToken ct) =>
         // Without regard to case, for file systems where names that differ only in case are one file.
-        var stripe = (int)(Fnv(name.ToUpperInvariant()) % Stripes);
+        AcquireAsync((int)(Fnv(name.ToUpperInvariant()) % Stripes), ct);
+
+    /// <summary>Runs an action while holding the locks of all names. Writers hold one at a time, so this cannot deadlock.</summary>
+    public async Task HoldAllAsync(Action action, CancellationToken ct)
+    {
+        var held = new List<IDisposable>();
+        try
+        {
+            for (var stripe = 0; stripe < Stripes; stripe++) held.Add(await AcquireAsync(stripe, ct));
+            action();
+        }
+        finally
+        {
+            held.ForEach(one => one.Dispose());
+        }
+    }
+
+    private async Task<IDisposable> AcquireAsync(int stripe, CancellationToken ct)
+    {
         // Threads of this store queue here, so that only processes contend for the file.
         var semaphore = LazyInitializer.EnsureInitialized(ref _stripes[stripe], () => new SemaphoreSlim(1, 1));
         await semaphore.WaitAsync(ct);

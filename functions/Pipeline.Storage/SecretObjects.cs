@@ -7,7 +7,25 @@ internal static class SecretObjects
 {
     private const string Marker = "about.txt";
 
-    /// <summary>Writes an object. Where objects are files, nobody but their owner may look into the folder, from before the first secret.</summary>
+    /// <summary>The containers of keys, their hashes, and subject requests. In a directory, only their owner may read them.</summary>
+    public static IReadOnlySet<string> Containers { get; } =
+        new HashSet<string>(StringComparer.Ordinal) { "access", "grid-secrets", "pseudonym-keys", "subject-requests", "subject-secrets" };
+
+    /// <summary>Restricts the secrets in a directory that an earlier release wrote, or that was copied without its modes.</summary>
+    /// <param name="root">The store's directory.</param>
+    public static void Restrict(string root)
+    {
+        var all = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
+        foreach (var folder in Containers.Select(container => Path.Combine(root, container)).Where(Directory.Exists))
+        {
+            // A grid has a file per volunteer: they are only listed if the top level is too open.
+            var top = Directory.EnumerateFileSystemEntries(folder, "*", new EnumerationOptions()).Append(folder);
+            if (!top.Aggregate(false, (any, path) => OwnerOnly.Restrict(path) | any)) continue;
+            foreach (var path in Directory.EnumerateFileSystemEntries(folder, "*", all)) OwnerOnly.Restrict(path);
+        }
+    }
+
+    /// <summary>Writes an object. In a directory, a note beside it says what the container holds.</summary>
     /// <param name="store">The store.</param>
     /// <param name="container">The container.</param>
     /// <param name="about">What it has, for people who find it.</param>
@@ -18,17 +36,13 @@ internal static class SecretObjects
     public static async Task<ObjectInfo> WriteAsync(
         IObjectStore store, string container, string about, string path, ReadOnlyMemory<byte> content, WriteCondition condition, CancellationToken ct)
     {
-        if (!OperatingSystem.IsWindows() && store.LocalPath(container, Marker) is null && await TryMarkAsync(store, container, about, ct) is { } marker)
-            File.SetUnixFileMode(Path.GetDirectoryName(marker)!, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        if (store.Innermost() is DirectoryObjectStore && store.LocalPath(container, Marker) is null)
+        {
+            using var text = new MemoryStream(Encoding.UTF8.GetBytes(about));
+            await store.WriteAsync(container, Marker, text, WriteCondition.None, ct);
+        }
+
         using var stream = new MemoryStream(content.ToArray());
         return await store.WriteAsync(container, path, stream, condition, ct);
-    }
-
-    private static async Task<string?> TryMarkAsync(IObjectStore store, string container, string about, CancellationToken ct)
-    {
-        if (store.Innermost() is BlobObjectStore or TwoAccountObjectStore) return null;
-        using var text = new MemoryStream(Encoding.UTF8.GetBytes(about));
-        await store.WriteAsync(container, Marker, text, WriteCondition.None, ct);
-        return store.LocalPath(container, Marker);
     }
 }

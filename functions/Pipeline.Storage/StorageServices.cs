@@ -43,6 +43,7 @@ public static class StorageServices
         services.TryAddSingleton<DatasetRetention>();
         services.TryAddSingleton<TableEraser>();
         services.TryAddSingleton<SubjectObjects>();
+        services.TryAddSingleton<SubjectMentions>();
         services.AddSingleton<ISubjectKeeper, DatasetSubjects>();
         return services;
     }

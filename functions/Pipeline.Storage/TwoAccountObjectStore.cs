@@ -10,7 +10,10 @@ internal sealed class TwoAccountObjectStore(IObjectStore data, IObjectStore work
 {
     /// <summary>The containers of working state.</summary>
     public static IReadOnlySet<string> WorkingContainers { get; } =
-        new HashSet<string>(StringComparer.Ordinal) { "grid", "monitoring", "pseudonym-keys", "stream-orders", "stream-state" };
+        new HashSet<string>(StringComparer.Ordinal)
+        {
+            "grid", "monitoring", "pseudonym-keys", "stream-orders", "stream-state", "subject-requests",
+        };
 
     /// <summary>The account of a container.</summary>
     public IObjectStore Of(string container) => WorkingContainers.Contains(container) ? working : data;

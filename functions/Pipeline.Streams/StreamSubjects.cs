@@ -3,7 +3,8 @@ using Pipeline.Storage;
 namespace Pipeline.Streams;
 
 /// <summary>Finds and erases people in what streams keep beside their sinks: states, alerts, and events that could not be read.</summary>
-internal sealed class StreamSubjects(IObjectStore store, SubjectObjects objects, DefinitionStore definitions, StateSubjects states) : ISubjectKeeper
+internal sealed class StreamSubjects(
+    IObjectStore store, SubjectObjects objects, DefinitionStore definitions, StateSubjects states, IShuffleChannel shuffle) : ISubjectKeeper
 {
     public string Place => "streams";
 
@@ -33,9 +34,11 @@ internal sealed class StreamSubjects(IObjectStore store, SubjectObjects objects,
         var others = new List<SubjectRest>();
         foreach (var stream in (await definitions.ReadAllAsync(cancellationToken)).Definitions)
         {
-            others.AddRange(stream.Hubs.Select(hub => new SubjectRest($"the log of {KafkaTopic.Describe(hub)}",
+            others.AddRange(stream.Hubs.Append(shuffle.Hub).Select(hub => new SubjectRest($"the log of {KafkaTopic.Describe(hub)}",
                 "until the hub's retention period ends; a stream rewound before then reads it again")));
-            others.Add(new SubjectRest($"the deduplication keys, order books and in-flight output of stream '{stream.Name}'", "until newer ones replace them; erase again after the output is delivered"));
+            others.Add(new SubjectRest(
+                $"the deduplication keys, order books, renamed columns and in-flight output of stream '{stream.Name}'",
+                "until newer ones replace them; erase again after the output is delivered"));
             if (SubjectNames(stream)) others.Add(new SubjectRest($"the spec of stream '{stream.Name}'", "until it is changed, because it is in use"));
         }
 

@@ -3,7 +3,8 @@ using Pipeline.Storage;
 namespace Pipeline.Uploads;
 
 /// <summary>Finds and erases people in files that lie beside the tables of datasets: uploads that wait, and the originals of those that have become rows.</summary>
-internal sealed class UploadSubjects(IObjectStore store, SubjectObjects objects, DatasetListing listing, ImportReceipts receipts) : ISubjectKeeper
+internal sealed class UploadSubjects(
+    IObjectStore store, SubjectObjects objects, SubjectMentions mentions, DatasetListing listing, ImportReceipts receipts) : ISubjectKeeper
 {
     private const string Parts = "/_parts/";
 
@@ -62,7 +63,9 @@ internal sealed class UploadSubjects(IObjectStore store, SubjectObjects objects,
     {
         if (kind == Kind.Part) return new SubjectRest($"parts of a file that is being uploaded to dataset '{dataset}', which cannot be searched", "until the upload is complete; then erase again");
         if (kind == Kind.Waiting) await objects.EraseAsync(file, subject, cancellationToken);
-        if (kind == Kind.Waiting || await CountAsync(file, subject, null, cancellationToken) == 0) return null;
+        if (kind == Kind.Waiting) return null;
+        if (await CountAsync(file, subject, null, cancellationToken) == 0
+            && !(kind == Kind.Original && await mentions.InTextAsync(file, subject, cancellationToken))) return null;
         if (kind == Kind.Uncommitted)
             return new SubjectRest($"a file that a job or stream has written for dataset '{dataset}' but not committed",
                 "until it is committed, or for two days if its writer crashed; then erase again");

@@ -75,6 +75,10 @@ internal static class DurableFolder
         }
     }
 
+    /// <summary>Gives a file a second name with a hard link.</summary>
+    /// <returns>False on Windows, across file systems, on those without links, and if the file is gone.</returns>
+    public static bool TryLink(string file, string name) => !OperatingSystem.IsWindows() && link(file, name) == 0;
+
     /// <summary>Removes a folder and those above it, as far as they are empty.</summary>
     public static void RemoveEmpty(string folder, string upTo)
     {

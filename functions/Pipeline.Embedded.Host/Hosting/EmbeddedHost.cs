@@ -18,6 +18,7 @@ using Pipeline.Embedded.Native;
 using Pipeline.Embedded.Triggers;
 using Pipeline.Embedded.Worker;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Training;
 
@@ -68,6 +69,8 @@ public sealed class EmbeddedHost : IAsyncDisposable
         else builder.Services.AddSingleton<IHubNamespace>(_namespace);
         builder.Services.AddSingleton<IConfiguration>(builder.Configuration);
         builder.Services.AddSingleton<ILocalHubs>(new LocalHubs(() => _eventHubs, builder.Configuration));
+        if (membership is null) builder.Services.AddSingleton<IErasureStep>(services =>
+            ActivatorUtilities.CreateInstance<LocalStateEraser>(services, HubOptions().Path, Path.Combine(Root, TriggerState.FileName)));
         // The official worker's code runs entities with it.
         builder.Services.AddSingleton(services => new DurableTaskShimFactory(
             new DurableTaskWorkerOptions { DataConverter = PayloadCodec.Converter }, services.GetRequiredService<ILoggerFactory>()));
@@ -77,6 +80,9 @@ public sealed class EmbeddedHost : IAsyncDisposable
         _senders = new EventHubSenders(builder.Configuration);
         _catalog = FunctionCatalog.Load(Types(options), new TriggerBindings(_settings), new OutputBindings(_settings, _senders), () => Urls().Client);
         (_keys, _keysAreNew) = HostKeys.LoadOrCreate(KeysPath);
+        OwnerOnly.Restrict(KeysPath);
+        OwnerOnly.Restrict(Path.Combine(Root, EventHubsKey.FileName));
+        SecretObjects.Restrict(builder.Configuration[ObjectStoreFactory.StoreRootKey] ?? HostConfiguration.StoreOf(options));
         _keysAreNew |= membership?.KeysAreNew == true;
         SignIn = new SignIn(_keys);
         RoleKeys.Add(builder.Configuration, Role.Submitter, _keys.Submitter);
@@ -179,7 +185,10 @@ public sealed class EmbeddedHost : IAsyncDisposable
 
     /// <summary>Writes what is hosted, as a start shows it: each function with its trigger, and keys that were made now.</summary>
     /// <param name="writer">Where to.</param>
-    public void WriteFunctions(TextWriter writer)
+    public void WriteFunctions(TextWriter writer) => WriteFunctions(writer, showKey: true);
+
+    /// <summary>The same, with new keys only if <paramref name="showKey"/> is set.</summary>
+    internal void WriteFunctions(TextWriter writer, bool showKey)
     {
         ArgumentNullException.ThrowIfNull(writer);
         var functions = Functions;
@@ -203,7 +212,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
             writer.WriteLine();
         }
 
-        if (!_keysAreNew) return;
+        if (!_keysAreNew || !showKey) return;
         writer.WriteLine($"Function key (stored in {KeysPath} and not shown again, along with the submitter and reader keys): {FunctionKey}");
         writer.WriteLine();
     }
@@ -261,7 +270,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         }
         else if (_catalog.Enabled.Any(function => function.Trigger.Kind is TriggerKind.Blob or TriggerKind.Timer))
         {
-            _triggerState = new TriggerState(Path.Combine(Root, "triggers.db"));
+            _triggerState = new TriggerState(Path.Combine(Root, TriggerState.FileName));
             await _triggers.StartTimersAndBlobsAsync(_triggerState, cancellationToken);
         }
 

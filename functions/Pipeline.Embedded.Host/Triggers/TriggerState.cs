@@ -5,6 +5,9 @@ namespace Pipeline.Embedded.Triggers;
 /// <summary>Trigger state in a SQLite file. All calls are short, so they complete synchronously.</summary>
 internal sealed class TriggerState : ITriggerState, IDisposable
 {
+    /// <summary>The file's name in the app's folder.</summary>
+    public const string FileName = "triggers.db";
+
     private readonly Lock _lock = new();
     private readonly SqliteConnection _connection;
 

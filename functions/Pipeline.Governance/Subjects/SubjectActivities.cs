@@ -155,6 +155,9 @@ public sealed class SubjectActivities
         foreach (var key in subject.Keys)
         {
             if (await _pseudonyms.FindAsync(key.Value, ct) is { } pseudonym) keys.Add(key with { Value = pseudonym });
+            // Each spelling has its own pseudonym, and addresses are mostly stored in lower case.
+            if (SubjectText.IsEmail(key.Value) && key.Value.ToLowerInvariant() is var lower && lower != key.Value
+                && await _pseudonyms.FindAsync(lower, ct) is { } ofLower) keys.Add(key with { Value = ofLower });
         }
 
         return subject with { Keys = keys, AskedBy = jobId };

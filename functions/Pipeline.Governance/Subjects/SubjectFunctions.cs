@@ -76,7 +76,10 @@ public sealed class SubjectFunctions
 
     private async Task<IActionResult> StartAsync(HttpRequest request, DurableTaskClient client, string action, CancellationToken cancellationToken)
     {
-        var (json, references) = await _requests.KeepAsync(action, await Responses.ReadBodyAsync(request, MaxBytes, cancellationToken), cancellationToken);
+        var subject = SubjectRequests.Read(await Responses.ReadBodyAsync(request, MaxBytes, cancellationToken));
+        // Not in the job, whose tasks have no client of the task hub.
+        if (action == SubjectJobKind.Forget) await ErasedErrors.EraseAsync(_jobs, _store, client, subject, cancellationToken);
+        var (json, references) = await _requests.KeepAsync(action, subject, cancellationToken);
         var (id, _) = await _jobs.SubmitAsync(client, json, null, cancellationToken);
         request.HttpContext.Response.Headers.Location = $"/api/jobs/{id}";
         return Responses.Ok(new SubjectStarted(id, references), StatusCodes.Status202Accepted);

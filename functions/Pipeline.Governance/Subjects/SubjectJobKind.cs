@@ -8,7 +8,7 @@ namespace Pipeline.Governance;
 internal sealed class SubjectJobKind(SubjectVault vault) : IJobKind
 {
     /// <summary>What specs call it.</summary>
-    public const string Name = "subject";
+    public const string Name = SubjectJobs.Kind;
 
     public const string Export = "export";
     public const string Forget = "forget";
@@ -52,6 +52,8 @@ internal sealed class SubjectJobKind(SubjectVault vault) : IJobKind
     /// <inheritdoc/>
     public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken)
     {
+        // Readers see the spec of a running job. A copy of it could change the action, or delete the request when it ends.
+        SubjectJobs.Authorize(Kind);
         if (await vault.FindAsync(Read(spec).Id, cancellationToken) is null)
             throw new SpecException("/request",
                 "The subject's identifier is deleted when a job ends. Submit a new request: "

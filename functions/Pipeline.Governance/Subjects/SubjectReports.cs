@@ -11,8 +11,17 @@ public sealed class SubjectReports
 {
     private static readonly ColumnSchema[] s_columns = [new("place", "VARCHAR"), new("name", "VARCHAR"), new("rows", "BIGINT"), new("remains", "VARCHAR"), new("until", "VARCHAR")];
 
-    /// <summary>What a backup has, nobody here knows.</summary>
-    private static readonly SubjectRest s_backups = new("backups, snapshots and soft-deleted versions of the storage account", "until their retention period ends; erase again after restoring one");
+    private const int MaxNames = 100;
+
+    /// <summary>What is out of the app's reach.</summary>
+    private static readonly SubjectRest[] s_outside =
+    [
+        new("the app's log output and telemetry, where errors and file names may quote values", "until your log retention removes them"),
+        new("query prompt histories (~/.pipeline_history) of other users and machines, and shell histories", "until they are deleted"),
+        new("event hubs that no stream reads, and rows that were downloaded or sent to other systems",
+            "until they expire or are deleted there"),
+        new("backups and snapshots", "until they are deleted; erase again after restoring one"),
+    ];
 
     private readonly IObjectStore _store;
     private readonly SubjectVault _vault;
@@ -24,6 +33,12 @@ public sealed class SubjectReports
 
     internal SubjectReports(IObjectStore store, SubjectVault vault, Lineage lineage, ResidencyJudge judge, AuditLog audit, AppRegion region, TimeProvider time) =>
         (_store, _vault, _lineage, _judge, _audit, _region, _time) = (store, vault, lineage, judge, audit, region, time);
+
+    /// <summary>The last steps of an erasure.</summary>
+    internal IReadOnlyList<IErasureStep> Steps { get; init; } = [];
+
+    /// <summary>Deletes the blob versions that an erasure leaves.</summary>
+    internal VersionEraser? Versions { get; init; }
 
     /// <summary>The datasets among some places that have a policy and may be read here.</summary>
     internal async Task<IReadOnlyList<string>> GovernedAsync(string jobId, IEnumerable<SubjectPlanPlace> places, CancellationToken cancellationToken)
@@ -44,8 +59,12 @@ public sealed class SubjectReports
         DataFlow.Enter(SubjectWork.Use(run.JobId, plan));
         var found = plan.Places.Zip(receipts).Where(p => p.Second.Rows > 0).Select(p => new SubjectPlace(p.First.Place, subject.Redact(p.First.Name), p.Second.Rows)).ToList();
         var isExport = request.Action == SubjectJobKind.Export;
-        var remains = receipts.SelectMany(r => r.Rest).Concat(isExport ? others : others.Append(s_backups)).Distinct().Select(r => new SubjectRest(subject.Redact(r.Where), r.Until)).ToList();
-        var models = await ModelsAsync([.. plan.Places.Zip(receipts).Where(p => p.Second.Rows > 0 && p.First.Place == DatasetFolders.Container).Select(p => DataUse.Dataset(p.First.Name))], cancellationToken);
+        var derived = await DerivedAsync([.. plan.Places.Zip(receipts).Where(p => p.Second.Rows > 0
+            && p.First.Place == DatasetFolders.Container).Select(p => DataUse.Dataset(p.First.Name))], cancellationToken);
+        var rests = receipts.SelectMany(r => r.Rest).Concat(DerivedRests(derived, plan)).Concat(others).ToList();
+        if (!isExport) await FinishErasureAsync(subject, found, rests, cancellationToken);
+        var remains = rests.Distinct().Select(r => new SubjectRest(subject.Redact(r.Where), r.Until)).ToList();
+        var models = Named(derived, DataUse.Model(""));
         var report = new SubjectReport(run.JobId, request.Action, _time.GetUtcNow(), _region.Name, request.Columns, request.References, found, remains, models);
         if (isExport) await PackAsync(run, plan, receipts, report, cancellationToken);
         await WriteTableAsync(run.JobId, report, cancellationToken);
@@ -85,12 +104,43 @@ public sealed class SubjectReports
             ? new SubjectReportCheck(true, signed.Report.TryGetProperty("id", out var id) ? id.GetString() : null) : new SubjectReportCheck(false, null);
     }
 
-    private async Task<IReadOnlyList<string>> ModelsAsync(IReadOnlyList<string> datasets, CancellationToken cancellationToken)
+    private async Task FinishErasureAsync(DataSubject subject, List<SubjectPlace> found, List<SubjectRest> rests, CancellationToken ct)
+    {
+        foreach (var step in Steps)
+        {
+            var (erased, remains) = await step.EraseAsync(subject, ct);
+            if (erased > 0) found.Add(new SubjectPlace(step.Place, "", erased));
+            rests.AddRange(remains);
+        }
+
+        if (Versions is not null) rests.AddRange(await Versions.EraseAsync(ct));
+        rests.AddRange(s_outside);
+    }
+
+    private async Task<IReadOnlyList<string>> DerivedAsync(IReadOnlyList<string> datasets, CancellationToken cancellationToken)
     {
         if (datasets.Count == 0) return [];
         var made = await _lineage.ReadAsync(cancellationToken);
-        return [.. datasets.SelectMany(d => Lineage.MadeOf(d, made)).Where(name => name.StartsWith(DataUse.Model(""), StringComparison.Ordinal)).Select(name => name[DataUse.Model("").Length..]).Distinct().Order(StringComparer.Ordinal)];
+        return [.. datasets.SelectMany(d => Lineage.MadeOf(d, made)).Distinct().Order(StringComparer.Ordinal)];
     }
+
+    // A query may have renamed, hashed or split the value, so that no search finds it.
+    private static IEnumerable<SubjectRest> DerivedRests(IReadOnlyList<string> derived, SubjectPlan plan)
+    {
+        var existing = plan.Places.Where(p => p.Place == DatasetFolders.Container).Select(p => p.Name);
+        (string What, List<string> Names, string Until)[] kinds =
+        [
+            ("datasets", [.. Named(derived, DataUse.Dataset("")).Intersect(existing)], "until they are recomputed or deleted"),
+            ("results of jobs", Named(derived, DataUse.Result("")), "until the jobs are deleted"),
+        ];
+        return kinds.Where(kind => kind.Names.Count > 0).Select(kind => new SubjectRest(
+            $"derived {kind.What}, which may have the value in another column or form: '{string.Join("', '", kind.Names.Take(MaxNames))}'"
+                + (kind.Names.Count > MaxNames ? $" and {SqlText.Number(kind.Names.Count - MaxNames)} more" : ""),
+            kind.Until));
+    }
+
+    private static List<string> Named(IEnumerable<string> derived, string prefix) =>
+        [.. derived.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(name => name[prefix.Length..])];
 
     // A file of JSON lines for each place, and an index that says where each came from.
     private async Task PackAsync(JobRun run, SubjectPlan plan, IReadOnlyList<SubjectReceipt> receipts, SubjectReport report, CancellationToken cancellationToken)

@@ -15,17 +15,18 @@ public sealed class SubjectRequests
 
     /// <summary>Keeps the values of a request.</summary>
     /// <returns>The spec of its job, which does not have them, and how it calls the person.</returns>
-    /// <exception cref="SpecException">The request is not understood.</exception>
-    internal async Task<(byte[] Spec, IReadOnlyList<string> References)> KeepAsync(string action, ReadOnlyMemory<byte> json, CancellationToken cancellationToken)
+    internal async Task<(byte[] Spec, IReadOnlyList<string> References)> KeepAsync(
+        string action, DataSubject subject, CancellationToken cancellationToken)
     {
-        var subject = Read(json);
         var (id, references) = (Guid.NewGuid().ToString("n"), new List<string>());
         foreach (var key in subject.Keys) references.Add(await _vault.ReferenceAsync(key, cancellationToken));
         await _vault.KeepAsync(id, subject, cancellationToken);
         return (SubjectJobKind.Spec(new SubjectRequest(id, action, [.. subject.Keys.Select(k => k.Column)], references)), references);
     }
 
-    private static DataSubject Read(ReadOnlyMemory<byte> json)
+    /// <summary>Parses a request.</summary>
+    /// <exception cref="SpecException">The request is not understood.</exception>
+    internal static DataSubject Read(ReadOnlyMemory<byte> json)
     {
         var faults = new List<SpecFault>();
         var reader = SpecReader.Open(SpecJson.Parse(json, MaxBytes), faults);

@@ -11,8 +11,14 @@ namespace Pipeline.Governance;
 /// </summary>
 public sealed class SubjectVault
 {
-    /// <summary>The container.</summary>
+    /// <summary>The container of the keys. Earlier releases stored requests here too.</summary>
     internal const string Container = "subject-secrets";
+
+    /// <summary>The container of requests, in the account that has no blob versions.</summary>
+    internal const string Requests = "subject-requests";
+
+    /// <summary>The folder of requests, in either container.</summary>
+    internal const string RequestFolder = "requests/";
 
     private const string About = "Signing keys for data subject reports, and identifiers used by running jobs. Keep this private.\n";
     private const string KeyPath = "keys.json";
@@ -25,14 +31,28 @@ public sealed class SubjectVault
 
     /// <summary>Keeps whom a job is to look for.</summary>
     internal Task KeepAsync(string request, DataSubject subject, CancellationToken cancellationToken) =>
-        SecretObjects.WriteAsync(_store, Container, About, PathOf(request), JsonSerializer.SerializeToUtf8Bytes(subject, StoredJson.Options), WriteCondition.IfAbsent, cancellationToken);
+        SecretObjects.WriteAsync(_store, Requests, About, PathOf(request), JsonSerializer.SerializeToUtf8Bytes(subject, StoredJson.Options),
+            WriteCondition.IfAbsent, cancellationToken);
 
     /// <summary>Whom a job is to look for; null once it has ended.</summary>
     internal async Task<DataSubject?> FindAsync(string request, CancellationToken cancellationToken) =>
-        (await _store.FindJsonAsync<DataSubject>(Container, PathOf(request), StoredJson.Options, cancellationToken))?.Value;
+        (await _store.FindJsonAsync<DataSubject>(Requests, PathOf(request), StoredJson.Options, cancellationToken)
+            ?? await _store.FindJsonAsync<DataSubject>(Container, PathOf(request), StoredJson.Options, cancellationToken))?.Value;
 
     /// <summary>Deletes that.</summary>
-    internal Task ForgetAsync(string request, CancellationToken cancellationToken) => _store.DeleteAsync(Container, PathOf(request), cancellationToken);
+    internal async Task ForgetAsync(string request, CancellationToken cancellationToken)
+    {
+        await _store.DeleteAsync(Requests, PathOf(request), cancellationToken);
+        if (!await _store.DeleteAsync(Container, PathOf(request), cancellationToken)) return;
+        try
+        {
+            await _store.DeletePreviousVersionsAsync(Container, PathOf(request), cancellationToken);
+        }
+        catch (StorageException e) when (!e.MayHeal)
+        {
+            // The app may not delete versions, which the reports of erasures state.
+        }
+    }
 
     /// <summary>Names a value by a keyed hash: the same value always has the same, and only who has the key can tell which.</summary>
     internal async Task<string> ReferenceAsync(SubjectKey key, CancellationToken cancellationToken)
@@ -57,7 +77,7 @@ public sealed class SubjectVault
         return Convert.TryFromBase64String(signature, bytes, out var length) && key.VerifyData(content, bytes.AsSpan(0, length), HashAlgorithmName.SHA256);
     }
 
-    private static string PathOf(string request) => $"requests/{request}.json";
+    private static string PathOf(string request) => $"{RequestFolder}{request}.json";
 
     private static string Fingerprint(ECDsa key) => Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()));
 

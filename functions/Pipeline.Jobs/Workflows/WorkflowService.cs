@@ -77,6 +77,9 @@ internal sealed class WorkflowService(JobService jobs, IObjectStore store, TimeP
             }
             catch (NotFoundException)
             {
+                // A step's id may be that of another job, whose files outlive its place in the task hub.
+                if (await store.Innermost().TryReadAllAsync(JobFiles.Container, JobFiles.Spec(job), token) is { } spec)
+                    SubjectJobs.Authorize(JobSpec.Parse(spec, null).Kind);
                 await jobs.DeleteFilesAsync(job, token); // It may have been admitted, and never started.
             }
         }, cancellationToken);

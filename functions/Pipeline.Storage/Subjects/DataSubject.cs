@@ -11,7 +11,7 @@ public sealed record DataSubject(IReadOnlyList<SubjectKey> Keys)
     public string? AskedBy { get; init; }
 
     /// <summary>A text without the values, also where they stand as names of folders.</summary>
-    public string Redact(string text) => Keys.SelectMany(key => new[] { key.Value, HivePartition.Format("", key.Value)[1..], Uri.EscapeDataString(key.Value) }).Distinct()
+    public string Redact(string text) => Keys.SelectMany(key => SubjectText.Spellings(key.Value)).Distinct()
         .Aggregate(text, (rest, value) => SubjectText.Replace(rest, value, Blank));
 }
 

@@ -1,8 +1,13 @@
+using System.Collections.Concurrent;
+
 namespace Pipeline.Storage;
 
 /// <summary>Finds and erases people in datasets.</summary>
-internal sealed class DatasetSubjects(IObjectStore store, TableEraser tables) : ISubjectKeeper
+internal sealed class DatasetSubjects(
+    IObjectStore store, TableEraser tables, DatasetListing listing, SubjectMentions mentions) : ISubjectKeeper
 {
+    private const int ParallelFiles = 4;
+
     public string Place => DatasetFolders.Container;
 
     public async Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken) =>
@@ -10,5 +15,69 @@ internal sealed class DatasetSubjects(IObjectStore store, TableEraser tables) : 
 
     public Task<long> FindAsync(string name, DataSubject subject, TextWriter? rows, CancellationToken cancellationToken) => tables.FindAsync(name, subject, rows, cancellationToken);
 
-    public Task<IReadOnlyList<SubjectRest>> EraseAsync(string name, DataSubject subject, CancellationToken cancellationToken) => tables.EraseAsync(name, subject, cancellationToken);
+    public async Task<IReadOnlyList<SubjectRest>> EraseAsync(string name, DataSubject subject, CancellationToken cancellationToken) =>
+        [.. await tables.EraseAsync(name, subject, cancellationToken), .. await MentionsAsync(name, subject, cancellationToken)];
+
+    // Searches the whole folder, whichever version a file belongs to.
+    private async Task<IEnumerable<SubjectRest>> MentionsAsync(string name, DataSubject subject, CancellationToken ct)
+    {
+        var table = await listing.Log.FindAsync(name, ct);
+        var earlier = table is null ? [] : table.Removed.Keys.Select(k => k.Path).Except(table.Files.Keys.Select(k => k.Path))
+            .Select(path => DeltaPath.ToObject(name, path)).ToHashSet(StringComparer.Ordinal);
+        var (columns, rests) = (new ConcurrentBag<string>(), new ConcurrentBag<SubjectRest>());
+        var inHistory = false;
+        var files = store.ListAsync(DatasetFolders.Container, $"{name}/", ct).Where(file => !DatasetFolders.IsPart(file.Path));
+        await Parallel.ForEachAsync(files, new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct },
+            SearchAsync);
+
+        var found = rests.Distinct().OrderBy(rest => rest.Where, StringComparer.Ordinal).ToList();
+        if (!columns.IsEmpty)
+        {
+            var shown = columns.Distinct()
+                .Select(stored => table is { HasSchema: true }
+                    ? table.Columns.FirstOrDefault(c => c.StoredName == stored)?.Name ?? stored : stored);
+            found.Insert(0, SubjectMentions.Rest(shown.Order(StringComparer.Ordinal), $"dataset '{name}'",
+                "change those rows and erase again"));
+        }
+
+        if (inHistory && found.Count == 0)
+            found.Add(new SubjectRest($"earlier versions or the log of dataset '{name}'", "until they expire or the dataset is deleted"));
+        return found;
+
+        async ValueTask SearchAsync(ObjectInfo file, CancellationToken token)
+        {
+            var isHistory = earlier.Contains(file.Path) || file.Path.Contains("/_delta_log/", StringComparison.Ordinal);
+            var isParquet = file.Path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase);
+            // The originals of uploads are searched by their own task, which may be deleting them.
+            if (!isParquet && !isHistory && TableFile.Is(file.Path) && !DatasetFolders.IsHiddenFile(file.Path)) return;
+            try
+            {
+                var hits = isParquet ? await mentions.InColumnsAsync(file, subject, token) : [];
+                var inFile = SubjectText.Names(file.Path[name.Length..], subject)
+                    || (!isParquet && await mentions.InTextAsync(file, subject, token));
+                if (isHistory)
+                {
+                    if (inFile || hits.Count > 0) inHistory = true;
+                    return;
+                }
+
+                foreach (var hit in hits) columns.Add(hit);
+                if (inFile)
+                    rests.Add(new SubjectRest($"file names, partitions or raw files of dataset '{name}'", "until they are deleted"));
+            }
+            catch (ObjectNotFoundException)
+            {
+                // Deleted since it was listed.
+            }
+            catch (ConditionFailedException)
+            {
+                if (await store.FindAsync(file.Container, file.Path, token) is { } replaced && replaced.ETag != file.ETag)
+                    await SearchAsync(replaced, token);
+            }
+            catch (Exception e) when (SubjectMentions.IsUnreadable(e))
+            {
+                rests.Add(new SubjectRest($"files of dataset '{name}' that could not be searched", "until they are replaced or deleted"));
+            }
+        }
+    }
 }

@@ -95,7 +95,8 @@ internal sealed class SubjectFiles(IObjectStore store, FooterReader footers, Par
         return count;
     }
 
-    private async Task<T> ReadAsync<T>(
+    /// <summary>Runs a query over some columns of a file, which it calls <c>t</c>.</summary>
+    public async Task<T> ReadAsync<T>(
         DatasetFile file, TableSchema schema, IReadOnlyList<ColumnSchema> columns, string sql, Func<DbDataReader, T> read, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();

@@ -24,12 +24,25 @@ internal sealed partial record SubjectSql(string Condition, IReadOnlyList<Column
         foreach (var key in subject.Keys)
         {
             if (Find(key.Column, columns) is not var (column, expression, type) || Literals(key.Value, type) is not { Count: > 0 } literals) continue;
-            conditions.Add($"{expression} IN ({string.Join(", ", literals)})");
+            var ignoresCase = type.Name == "VARCHAR" && SubjectText.IsEmail(key.Value);
+            conditions.Add(ignoresCase
+                ? $"lower({expression}) = lower({literals[0]})" : $"{expression} IN ({string.Join(", ", literals)})");
             if (!used.Contains(column)) used.Add(column);
             var (min, max, nulls) = (SqlText.Name($"min_{column.Name}"), SqlText.Name($"max_{column.Name}"), SqlText.Name($"nulls_{column.Name}"));
             if (!s_ordered.Contains(type.Name) || type.Text != column.Type)
             {
                 may.Add("true");
+                continue;
+            }
+
+            if (ignoresCase)
+            {
+                // Every spelling of an ASCII string sorts between its upper case and its lower case.
+                var (lower, upper) = ($"lower({literals[0]})", $"upper({literals[0]})");
+                var within = key.Value.All(char.IsAscii) ? $"{min} <= {lower} AND {max} >= {upper}" : "NULL";
+                may.Add($"coalesce({within}, {nulls} IS DISTINCT FROM row_count)");
+                bounds.AddRange(new[] { min, max }.Select(bound =>
+                    $"lower({bound}) IN ({lower}, left({lower}, {SqlText.Number(CutAt)}), left({lower}, {SqlText.Number(CutAt - 1)}))"));
                 continue;
             }
 

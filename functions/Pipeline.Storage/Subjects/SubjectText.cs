@@ -10,18 +10,34 @@ internal static class SubjectText
     /// <summary>Whether a value means somebody wherever it stands, and not only beside the name of its column.</summary>
     public static bool IsDistinctive(string value) => value.Length >= (value.All(char.IsAsciiDigit) ? DistinctiveNumber : Distinctive);
 
+    /// <summary>Whether a value is an email address, which identifies the same person in any letter case.</summary>
+    public static bool IsEmail(string value) => value.Split('@') is [{ Length: > 0 }, { Length: > 0 }] && !value.Any(char.IsWhiteSpace);
+
+    /// <summary>A value as it is, and as folder names and URLs encode it. A table's log encodes folder names once more.</summary>
+    public static IEnumerable<string> Spellings(string value)
+    {
+        var folder = HivePartition.Format("", value)[1..];
+        return new[] { value, folder, Uri.EscapeDataString(value), Uri.EscapeDataString(folder) }.Distinct();
+    }
+
     /// <summary>Whether a text names somebody: a value that means nobody else, or any value in a text that names its column, too.</summary>
     public static bool Names(string text, DataSubject subject) => subject.Keys.Any(key =>
-        Find(text, key.Value, 0) >= 0 && (IsDistinctive(key.Value) || Find(text, key.Column, 0, StringComparison.OrdinalIgnoreCase) >= 0));
+        Spellings(key.Value).Any(value => Find(text, value, 0, ComparisonOf(key.Value)) >= 0)
+        && (IsDistinctive(key.Value) || Find(text, key.Column, 0, StringComparison.OrdinalIgnoreCase) >= 0));
 
     /// <summary>Puts another text in the place of a value.</summary>
     public static string Replace(string text, string value, string other)
     {
-        for (var at = Find(text, value, 0); at >= 0; at = Find(text, value, at + other.Length)) text = string.Concat(text.AsSpan(0, at), other, text.AsSpan(at + value.Length));
+        var comparison = ComparisonOf(value);
+        for (var at = Find(text, value, 0, comparison); at >= 0; at = Find(text, value, at + other.Length, comparison))
+            text = string.Concat(text.AsSpan(0, at), other, text.AsSpan(at + value.Length));
         return text;
     }
 
-    private static int Find(string text, string word, int from, StringComparison comparison = StringComparison.Ordinal)
+    private static StringComparison ComparisonOf(string value) =>
+        IsDistinctive(value) || IsEmail(value) ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+
+    private static int Find(string text, string word, int from, StringComparison comparison)
     {
         if (word.Length == 0) return -1;
         for (var at = from; at <= text.Length && (at = text.IndexOf(word, at, comparison)) >= 0; at++)

@@ -110,6 +110,7 @@ internal sealed class SubjectArguments(string saved)
     public async Task<string> RunAsync(CliContext context, ParseResult parsed, AppConnection app, string action)
     {
         var started = await app.Client.StartSubjectAsync(action, parsed.GetRequiredValue(_match), context.Interrupted);
+        if (action == "forget") Prompting.PromptHistory.Erase(context, parsed.GetRequiredValue(_match));
         return (await JobRunner.WaitOrCancelAsync(context, app, started.Id)).Id;
     }
 

@@ -147,8 +147,7 @@ internal sealed class QuerySession(CliContext context, PipelineClient client, Fu
     // Queries may say more than others should read. Where the home folder is not to be written, history ends with the prompt.
     private string? HistoryFile()
     {
-        if ((context.Environment.Variable("HOME") ?? context.Environment.Variable("USERPROFILE")) is not { Length: > 0 } home) return null;
-        var path = Path.Combine(home, ".pipeline_history");
+        if (PromptHistory.PathOf(context.Environment) is not { } path) return null;
         try
         {
             var options = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.ReadWrite };
