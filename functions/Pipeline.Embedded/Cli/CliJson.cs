@@ -36,6 +36,7 @@ namespace Pipeline.Embedded.Cli;
 [JsonSerializable(typeof(SubjectQuery))]
 [JsonSerializable(typeof(SubjectStarted))]
 [JsonSerializable(typeof(SubjectReport))]
+[JsonSerializable(typeof(Backups.BackupSummary))]
 [JsonSerializable(typeof(SignedSubjectReport))]
 [JsonSerializable(typeof(SubjectReportCheck))]
 [JsonSerializable(typeof(ReleaseList))]

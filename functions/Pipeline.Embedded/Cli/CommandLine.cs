@@ -32,6 +32,7 @@ internal sealed class CommandLine
             new StreamCommand(), new SendCommand(), new HubsCommand(), new VolunteerCommand(), new NewCommand(), new UsersCommand(),
             new AuditCommand(),
             new SubjectCommand(), new PseudonymCommand(), new ReleaseCommand(), new ClusterCommand(), new DoctorCommand(),
+            new BackupCommand(), new RestoreCommand(),
             new CompletionCommand(),
         ];
         foreach (var verb in verbs)

@@ -75,6 +75,8 @@ internal sealed class LocalApp : IAsyncDisposable
         {
             if (options.Member is null)
                 await ClusterGuard.EnsureNoClusterAsync(options, cancellationToken);
+            Commands.RestoreCommand.EnsureComplete(options.Root);
+            Backups.FolderSnapshot.DeleteAbandoned(options.Root);
             var store = HostConfiguration.StoreOf(options);
             FileTimes.Restore(store);
             return new LocalApp(claim, await EmbeddedHost.StartAsync(options, cancellationToken), store);

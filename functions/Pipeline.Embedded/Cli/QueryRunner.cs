@@ -36,6 +36,7 @@ internal static class QueryRunner
         }
 
         await NearbyData.UploadMissingAsync(context, app.Client, spec);
+        await QueryCopies.ExpireAsync(context, app.Client);
         var rows = new QueryRows(app.Client, spec.Json);
         if (await target.WriteAsync(rows)) return;
         if (rows.Job is { Id.Length: > 0 } job)

@@ -55,7 +55,7 @@ internal sealed class RootClaim : IDisposable
             Directory.CreateDirectory(root);
             claimed = new FileStream(Path.Combine(root, "app.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException e) when (s_locked.Contains(e.HResult))
+        catch (IOException e) when (IsLocked(e))
         {
             return null;
         }
@@ -67,6 +67,9 @@ internal sealed class RootClaim : IDisposable
         claim.Announce(null, null);
         return claim;
     }
+
+    /// <summary>Whether opening a file failed because another process has locked it.</summary>
+    public static bool IsLocked(IOException exception) => s_locked.Contains(exception.HResult);
 
     /// <summary>The app that answers to others on this folder; null where there is none.</summary>
     public static Holder? Served(string root) => ReadHolder(Path.Combine(root, "app.json")) is { Url: not null } ? Held(root) : null;

@@ -11,7 +11,7 @@ public sealed class ServeTests(ServedFolder served) : IClassFixture<ServedFolder
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [SkippableFact]
-    public async Task Serve_FirstStart_ListsTheFunctionsAndPrintsTheKey()
+    public async Task Serve_FirstStartIntoAPipe_ListsTheFunctionsAndSaysWhereTheKeyIs()
     {
         Requires.That(!OperatingSystem.IsWindows(), "This test sends signals.");
         await using var app = await ServedApp.StartAsync(_folder);
@@ -19,28 +19,11 @@ public sealed class ServeTests(ServedFolder served) : IClassFixture<ServedFolder
         var outcome = (await app.Command.EndAsync()).Expect(0);
         Assert.Matches($@"(?m)^  SubmitJob +\[POST\] {app.Url}api/jobs$", outcome.Out);
         Assert.Contains("Orchestration:", outcome.Out, StringComparison.Ordinal);
-        Assert.Contains(app.Key, outcome.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain(app.Key, outcome.Out + outcome.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("#token=", outcome.Out, StringComparison.Ordinal);
         // What a person clicks on comes before the long list.
-        Assert.Matches($@"^Dashboard: {app.Url}#token=\w{{43}}\n", outcome.Out);
+        Assert.Matches($@"^Dashboard: {app.Url}\nSign in with the key .*keys\.json", outcome.Out);
         Assert.Contains("Stopping", outcome.Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Serve_AddressOfTheDashboard_SignsInOnceAndIsFollowedByAnother()
-    {
-        using var http = new HttpClient { BaseAddress = new Uri(served.App.Url) };
-        var first = TokenOf(await served.App.Command.OutLineAsync("Dashboard: "));
-
-        using var guessed = await http.PostAsync("signin", new StringContent(first + "x"));
-        using var used = await http.PostAsync("signin", new StringContent(first));
-        using var again = await http.PostAsync("signin", new StringContent(first));
-        var next = TokenOf(await served.App.Command.OutLineAsync("A browser has signed in"));
-        using var other = await http.PostAsync("signin", new StringContent(next));
-
-        Assert.Equal([HttpStatusCode.Forbidden, HttpStatusCode.OK, HttpStatusCode.Forbidden, HttpStatusCode.OK], new[] { guessed, used, again, other }.Select(answer => answer.StatusCode));
-        Assert.Equal(served.App.Key, await used.Content.ReadAsStringAsync());
-
-        static string TokenOf(string line) => line.Split("#token=")[1];
     }
 
     [SkippableFact]

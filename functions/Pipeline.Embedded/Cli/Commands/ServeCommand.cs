@@ -75,22 +75,37 @@ internal sealed class ServeCommand : Verb
         app.Announce();
         if (!context.Settings.Quiet)
         {
-            context.Out.WriteLine($"Dashboard: {app.Host.PublicAddress}{app.Host.SignIn.Fragment}");
-            context.Out.WriteLine("This link signs in one browser. A new link is then printed for the next.");
-            // The file with the keys is in a volume there, out of sight.
-            if (context.Environment.Variable("DOTNET_RUNNING_IN_CONTAINER") == "true")
-                context.Out.WriteLine($"Key: {app.Host.FunctionKey}");
-            context.Out.WriteLine("");
-            app.Host.SignIn.Used += () =>
-                context.Out.WriteLine($"A browser has signed in. Link for the next one: {app.Host.PublicAddress}{app.Host.SignIn.Fragment}");
-            app.Host.WriteFunctions(context.Out.Writer);
+            WriteSignIn(context, app.Host);
+            app.Host.WriteFunctions(context.Out.Writer, showKey: context.Environment.OutIsTerminal);
             if (app.Host.Member is { } joined)
                 context.Out.WriteLine($"Joined the cluster as {joined.Name}, with roles {string.Join(", ", joined.Roles.Names())}.");
             context.Out.WriteLine($"Serving {context.Settings.Root} at {app.Host.PublicAddress} (keys in {Path.Combine(context.Settings.Root, HostKeys.FileName)}; Ctrl-C stops)");
         }
-        await UntilInterruptedAsync(context.Interrupted);
+        await Task.WhenAll(UntilInterruptedAsync(context.Interrupted), Uploads.QueryCopies.ExpireHourlyAsync(context, app.Host));
         context.Note("Stopping; running activities may finish (Ctrl-C again quits immediately)");
         await app.Host.StopAsync();
+    }
+
+    // The link is worth the operator's key, so neither goes to a file or a pipe: logs have more readers than that.
+    private static void WriteSignIn(CliContext context, EmbeddedHost host)
+    {
+        if (!context.Environment.OutIsTerminal)
+        {
+            context.Out.WriteLine($"Dashboard: {host.PublicAddress}");
+            context.Out.WriteLine($"Sign in with the key 'function' in {Path.Combine(context.Settings.Root, HostKeys.FileName)}. "
+                + "Keys and sign-in links are only printed to a terminal.");
+            context.Out.WriteLine("");
+            return;
+        }
+
+        host.SignIn.Used += () =>
+            context.Out.WriteLine($"A browser has signed in. Link for the next one: {host.PublicAddress}{host.SignIn.Fragment}");
+        context.Out.WriteLine($"Dashboard: {host.PublicAddress}{host.SignIn.Fragment}");
+        context.Out.WriteLine("This link signs in one browser. A new link is then printed for the next.");
+        // The file with the keys is in a volume there, out of sight.
+        if (context.Environment.Variable("DOTNET_RUNNING_IN_CONTAINER") == "true")
+            context.Out.WriteLine($"Key: {host.FunctionKey}");
+        context.Out.WriteLine("");
     }
 
     private static async Task UntilInterruptedAsync(CancellationToken interrupted)

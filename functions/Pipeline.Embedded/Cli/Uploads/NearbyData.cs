@@ -22,6 +22,7 @@ internal static class NearbyData
         if (wanted.Count == 0)
             return;
         var present = (await client.ListDatasetsAsync(context.Interrupted)).Where(d => d.Files > 0).ToDictionary(d => d.Name, StringComparer.Ordinal);
+        QueryCopies.Use(context, spec, present.ContainsKey);
         foreach (var name in wanted)
         {
             // What is nowhere to be found, the app reports together with all else that is wrong with the spec.
