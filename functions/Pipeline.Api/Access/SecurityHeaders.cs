@@ -25,7 +25,8 @@ public static class SecurityHeaders
         headers["Permissions-Policy"] = "camera=(), geolocation=(), microphone=(), payment=(), usb=()";
         headers.ContentSecurityPolicy = Nothing;
         headers.CacheControl = "no-store";
-        if (response.HttpContext.Request.IsHttps)
+        // For localhost, it would make browsers refuse plain HTTP on every other port of the machine, too.
+        if (response.HttpContext.Request is { IsHttps: true, Host.Host: not "localhost" })
             headers.StrictTransportSecurity = "max-age=31536000; includeSubDomains";
     }
 

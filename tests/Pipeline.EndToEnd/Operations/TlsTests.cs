@@ -44,7 +44,9 @@ public sealed class TlsTests : IDisposable
             using var handler = new SocketsHttpHandler();
             handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
             {
-                TrustMode = X509ChainTrustMode.CustomRootTrust, CustomTrustStore = { root }, RevocationMode = X509RevocationMode.NoCheck,
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                CustomTrustStore = { root },
+                RevocationMode = X509RevocationMode.NoCheck,
             };
             handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, _, errors) =>
             {
