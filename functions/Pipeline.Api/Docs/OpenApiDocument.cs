@@ -236,7 +236,12 @@ internal sealed class OpenApiDocument
         ["key"] = new JsonObject { ["type"] = "apiKey", ["in"] = "header", ["name"] = "x-functions-key", ["description"] = "A function key; its role determines access." },
         ["code"] = new JsonObject { ["type"] = "apiKey", ["in"] = "query", ["name"] = "code", ["description"] = "The same key in the query, if a header cannot be sent. URLs are logged: prefer the header." },
         ["entra"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer", ["bearerFormat"] = "JWT", ["description"] = "On Azure with App Service authentication: a Microsoft Entra ID token with an app role, in addition to a key. The lower role applies." },
-        ["volunteer"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer", ["description"] = "A volunteer or host token, as returned on registration. It may also be sent as x-pipeline-token." },
+        ["volunteer"] = new JsonObject
+        {
+            ["type"] = "http",
+            ["scheme"] = "bearer",
+            ["description"] = "A volunteer or host token, as returned on registration. It may also be sent as x-pipeline-token.",
+        },
     };
 
     private static JsonArray Security(Role? role)

@@ -28,7 +28,8 @@ internal sealed partial class JobLogWriter(JobLogStore store, TimeProvider time,
     /// <summary>Adds the entry of a task that starts.</summary>
     public JobLogEntry Start(string jobId, string task)
     {
-        var entry = new JobLogEntry(JobLogEntry.NewId(), time.GetUtcNow(), nameof(LogLevel.Information), null, task, Instance, TaskState.Running);
+        var entry = new JobLogEntry(JobLogEntry.NewId(), time.GetUtcNow(), nameof(LogLevel.Information), null, task, Instance,
+            TaskState.Running);
         Add(jobId, entry);
         return entry;
     }
@@ -67,7 +68,8 @@ internal sealed partial class JobLogWriter(JobLogStore store, TimeProvider time,
         List<string> due;
         lock (_lock)
         {
-            foreach (var (jobId, _) in _jobs.Where(job => job.Value.Entries.Count == 0 && now - job.Value.FlushedAt > 5 * MaxDelay).ToList())
+            var idle = _jobs.Where(job => job.Value.Entries.Count == 0 && now - job.Value.FlushedAt > 5 * MaxDelay).ToList();
+            foreach (var (jobId, _) in idle)
                 _jobs.Remove(jobId);
             due = [.. _jobs.Where(job => _isStopping || job.Value.IsDue(now)).Select(job => job.Key)];
         }

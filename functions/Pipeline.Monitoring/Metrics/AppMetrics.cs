@@ -81,9 +81,11 @@ internal sealed partial class AppMetrics
         kinds is null ? [] : _jobs.Kinds.Select(kind => Measure(kinds.Count(k => k == kind), "kind", kind));
 
     private IEnumerable<Measurement<long>> ByStream(Func<StreamStateView, long?> value) =>
-        (Current?.Streams ?? []).Where(state => value(state) is not null).Select(state => Measure(value(state)!.Value, "stream", state.Name));
+        (Current?.Streams ?? []).Where(state => value(state) is not null)
+            .Select(state => Measure(value(state)!.Value, "stream", state.Name));
 
-    private static Measurement<long> Measure(long value, string tag, string name) => new(value, new KeyValuePair<string, object?>(tag, name));
+    private static Measurement<long> Measure(long value, string tag, string name) =>
+        new(value, new KeyValuePair<string, object?>(tag, name));
 
     [LoggerMessage(1, LogLevel.Warning, "Could not read job and stream metrics. {Reason}")]
     private partial void LogUnreadable(string reason);

@@ -18,11 +18,13 @@ internal sealed class PrometheusEndpoint : IActionResult, IDisposable
         _provider = Sdk.CreateMeterProviderBuilder()
             .AddMeter(AppMetrics.Meters)
             // Listeners see the meters of every app in the process.
-            .AddView(instrument => instrument.Meter.Scope is null || instrument.Meter.Scope == meters ? null : MetricStreamConfiguration.Drop)
+            .AddView(instrument =>
+                instrument.Meter.Scope is null || instrument.Meter.Scope == meters ? null : MetricStreamConfiguration.Drop)
             .AddPrometheusExporter(options => options.ScrapeResponseCacheDurationMilliseconds = 0)
             .Build();
         _scrape = new ApplicationBuilder(services)
-            .UseOpenTelemetryPrometheusScrapingEndpoint(_provider, _ => true, path: null, configureBranchedPipeline: null, optionsName: null)
+            .UseOpenTelemetryPrometheusScrapingEndpoint(
+                _provider, _ => true, path: null, configureBranchedPipeline: null, optionsName: null)
             .Build();
     }
 

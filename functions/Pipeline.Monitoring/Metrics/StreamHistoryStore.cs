@@ -14,7 +14,8 @@ internal sealed record StreamHistory(IReadOnlyList<StreamSample> Samples);
 /// <param name="EventsPerSecond">The mean throughput since the previous sample.</param>
 /// <param name="Lag">The events in the hub that are not processed yet; null if unknown.</param>
 /// <param name="Watermark">The watermark; null before the first event.</param>
-internal sealed record StreamSample(DateTimeOffset At, long Events, double EventsPerSecond, long? Lag = null, DateTimeOffset? Watermark = null);
+internal sealed record StreamSample(
+    DateTimeOffset At, long Events, double EventsPerSecond, long? Lag = null, DateTimeOffset? Watermark = null);
 
 /// <summary>Keeps a day of samples of each stream, in one blob.</summary>
 internal sealed class StreamHistoryStore(IObjectStore store, TimeProvider time)
@@ -40,13 +41,14 @@ internal sealed class StreamHistoryStore(IObjectStore store, TimeProvider time)
             if (now - last?.At < s_minInterval)
                 continue;
             // A rewind starts the count again.
-            var rate = last is null ? state.EventsPerSecond : (events - (events < last.Events ? 0 : last.Events)) / (now - last.At).TotalSeconds;
+            var rate = last is null ? state.EventsPerSecond
+                : (events - (events < last.Events ? 0 : last.Events)) / (now - last.At).TotalSeconds;
             samples.Add(new StreamSample(now, events, Math.Round(rate, 2), state.Lag, state.Watermark));
             await store.WriteJsonAsync(PathOf(state.Name), new StreamHistory(samples), cancellationToken);
         }
         var live = states.Keys.Select(PathOf).ToHashSet(StringComparer.Ordinal);
-        await store.DeleteAllAsync(
-            store.ListAsync(MonitoringServices.Container, Folder, cancellationToken).Where(blob => !live.Contains(blob.Path)), cancellationToken);
+        var orphans = store.ListAsync(MonitoringServices.Container, Folder, cancellationToken).Where(blob => !live.Contains(blob.Path));
+        await store.DeleteAllAsync(orphans, cancellationToken);
     }
 
     private static string PathOf(string stream) => $"{Folder}{stream}.json";

@@ -2,7 +2,9 @@ using System.Diagnostics.Metrics;
 
 namespace Pipeline.Monitoring;
 
-/// <summary>Counts this instance's task attempts. It keeps the totals itself, as the Prometheus exporter starts with the first scrape.</summary>
+/// <summary>
+/// Counts this instance's task attempts. It keeps the totals itself, as the Prometheus exporter starts with the first scrape.
+/// </summary>
 internal sealed class TaskMetrics
 {
     private static readonly TaskState[] s_outcomes = [TaskState.Completed, TaskState.Failed, TaskState.Interrupted];

@@ -7,7 +7,9 @@ using Pipeline.Streams;
 
 namespace Pipeline.Monitoring;
 
-/// <summary>Calls a webhook, at least once, for each failed job, each schedule that could not start its job, and each stream alarm.</summary>
+/// <summary>
+/// Calls a webhook, at least once, for each failed job, each schedule that could not start its job, and each stream alarm.
+/// </summary>
 /// <remarks>It polls, so a failure is reported even if the instance that saw it has died. A stored cursor says what was sent.</remarks>
 internal sealed partial class Notifier(
     JobQueries jobs, ScheduleService schedules, StreamStates streams, WebhookClient webhooks, IObjectStore store, TimeProvider time,

@@ -24,10 +24,12 @@ public sealed class MonitoringViewTests(DashboardSite site)
     public async Task Stream_JustOpened_PlotsWhatCameBefore()
     {
         var now = DateTimeOffset.UtcNow;
-        var history = new StreamHistory([.. Enumerable.Range(1, 50).Reverse().Select(i => new StreamSample(now.AddMinutes(-i), 0, 8_000, i))]);
+        var history =
+            new StreamHistory([.. Enumerable.Range(1, 50).Reverse().Select(i => new StreamSample(now.AddMinutes(-i), 0, 8_000, i))]);
         var answer = new RouteFulfillOptions { ContentType = "application/json", Body = JsonSerializer.Serialize(history, Responses.Json) };
         await using var tab = await site.OpenAsync(
-            $"/streams/{DashboardData.Stream}", prepare: page => page.RouteAsync("**/api/streams/*/history", route => route.FulfillAsync(answer)));
+            $"/streams/{DashboardData.Stream}", prepare: page =>
+                page.RouteAsync("**/api/streams/*/history", route => route.FulfillAsync(answer)));
 
         var chart = tab.Page.GetByRole(AriaRole.Img, new PageGetByRoleOptions { Name = "Events per second" });
 

@@ -18,7 +18,8 @@ public sealed class JobLogTests
         var (log, last) = (await app.GetAsync<JobLog>("api/jobs/j/logs"), await app.GetAsync<JobLog>("api/jobs/j/logs?top=1"));
 
         Assert.Equal(
-            ["Information   Submitted batch job '<b>nightly</b>'", "Information plan Completed ", "Error final Failed boom", "Error   Job failed: boom"],
+            ["Information   Submitted batch job '<b>nightly</b>'", "Information plan Completed ", "Error final Failed boom",
+                "Error   Job failed: boom"],
             log.Entries.Select(entry => $"{entry.Level} {entry.Task} {entry.Status} {entry.Message}"));
         Assert.Equal((false, true, log.Entries[^1]), (log.Truncated, last.Truncated, Assert.Single(last.Entries)));
         var folder = Path.Combine(app.Test.Root, "store", "jobs", "j", "log");
@@ -39,7 +40,8 @@ public sealed class JobLogTests
         var folder = Path.Combine(app.Test.Root, "store", "jobs", "j", "log");
 
         await RunningApp.UntilAsync(FinalAsync, task => task is { Status: TaskState.Running, Milliseconds: null });
-        await RunningApp.UntilAsync(() => Task.FromResult(Directory.Exists(folder) && Directory.GetFiles(folder, "*.jsonl").Length > 0), x => x);
+        await RunningApp.UntilAsync(
+            () => Task.FromResult(Directory.Exists(folder) && Directory.GetFiles(folder, "*.jsonl").Length > 0), x => x);
         await app.SendAsync(HttpMethod.Delete, "api/jobs/j");
 
         await RunningApp.UntilAsync(FinalAsync, task => task is { Status: TaskState.Interrupted, Milliseconds: > 0 });
@@ -58,6 +60,7 @@ public sealed class JobLogTests
 
         var printed = (await PipelineCommand.RunAsync(folder.Path, "logs", "j", "--follow")).Expect(0).Out;
 
-        Assert.Matches(@"^.+ info Submitted .+\n.+ plan on .+: completed after .+\n.+ final on .+: completed .+\n.+ Job completed\s*$", printed);
+        Assert.Matches(@"^.+ info Submitted .+\n.+ plan on .+: completed after .+\n.+ final on .+: completed .+\n.+ Job completed\s*$",
+            printed);
     }
 }

@@ -31,7 +31,8 @@ internal sealed class MonitoredApp(TestHost test) : IAsyncDisposable
         all["PipelineStreamCommitInterval"] = "1s";
         all["AzureWebJobs.SendNotifications.Disabled"] = all["AzureWebJobs.SampleMetrics.Disabled"] = "true";
         var test = await TestHost.StartAsync(
-            [typeof(PipelineApp), typeof(MonitoringTimers)], PipelineApp.Configure, HostJson, root, options => options with { Settings = all });
+            [typeof(PipelineApp), typeof(MonitoringTimers)], PipelineApp.Configure, HostJson, root,
+            options => options with { Settings = all });
         test.Client.DefaultRequestHeaders.Add("x-functions-key", test.Host.FunctionKey);
         return new MonitoredApp(test);
     }

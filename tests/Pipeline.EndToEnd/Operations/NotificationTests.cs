@@ -31,7 +31,8 @@ public sealed class NotificationTests
         await restarted.TickAsync();
 
         Assert.Equal(
-            [("job.failed", "first", "boom"), ("job.failed", "second", "boom")], Sent(receiver).Select(n => (n.Type, n.Subject, n.Message!)));
+            [("job.failed", "first", "boom"), ("job.failed", "second", "boom")],
+            Sent(receiver).Select(n => (n.Type, n.Subject, n.Message!)));
         Assert.All(receiver.Calls, call => Assert.True(WebhookSignature.IsValid(
             call.Signature, Secret, Encoding.UTF8.GetBytes(call.Body), DateTimeOffset.UtcNow, TimeSpan.FromHours(1))));
     }
@@ -59,7 +60,9 @@ public sealed class NotificationTests
         await using var app = await StartAsync(receiver);
         await app.SendAsync(HttpMethod.Post, "api/jobs", """{ "kind": "batch", "name": "yearly", "schedule": "0 0 1 1 *", "query": "select 1" }""");
         await app.Test.Host.Services.GetRequiredService<ScheduleStore>().ChangeAsync(
-            "yearly", schedule => schedule! with { Last = new ScheduledRun(DateTimeOffset.UtcNow, null, JobStatus.Failed, "No dataset.") }, default);
+            "yearly",
+            schedule => schedule! with { Last = new ScheduledRun(DateTimeOffset.UtcNow, null, JobStatus.Failed, "No dataset.") },
+            default);
         // The sink cannot add numbers to this column.
         await app.SendAsync(HttpMethod.Put, "api/datasets/numbers/files/a.json", """{"n":{"a":1}}""");
         await app.SendAsync(HttpMethod.Post, "api/datasets/numbers/complete");

@@ -38,7 +38,8 @@ public sealed class OtlpTests
             all => all.ContainsKey("batch job") && all.ContainsKey("plan") && all.ContainsKey("final"));
         var job = spans["batch job"];
         Assert.Equal((TraceId, "front"), (job.Trace, job.Service));
-        Assert.All([spans["plan"], spans["final"]], task => Assert.Equal((TraceId, job.Id, "back"), (task.Trace, task.Parent, task.Service)));
+        Assert.All([spans["plan"], spans["final"]], task =>
+            Assert.Equal((TraceId, job.Id, "back"), (task.Trace, task.Parent, task.Service)));
         await ExportedAsync("/v1/logs", "Accepted batch job 'j'");
         await ExportedAsync("/v1/metrics", "pipeline.tasks");
         await RunningApp.UntilAsync(

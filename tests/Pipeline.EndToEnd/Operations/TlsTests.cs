@@ -33,7 +33,8 @@ public sealed class TlsTests : IDisposable
         void Write(string name)
         {
             using var leaf = Issue(name, intermediate, isAuthority: false);
-            File.WriteAllText(Path.Combine(_folder.Path, "chain.pem"), $"{leaf.ExportCertificatePem()}\n{intermediate.ExportCertificatePem()}");
+            File.WriteAllText(Path.Combine(_folder.Path, "chain.pem"),
+                $"{leaf.ExportCertificatePem()}\n{intermediate.ExportCertificatePem()}");
             File.WriteAllText(Path.Combine(_folder.Path, "key.pem"), leaf.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
         }
 

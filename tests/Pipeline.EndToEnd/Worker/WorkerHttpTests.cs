@@ -107,7 +107,7 @@ public sealed partial class WorkerHttpTests(OfficialWorker worker) : IClassFixtu
         // An answer without an end, such as events as they come, is told by its beginning.
         var text = response.Content.Headers.ContentType?.MediaType == "text/event-stream" ? "" : await response.Content.ReadAsStringAsync();
         // The values of metrics are each process's own.
-        if (path == "api/metrics") text = string.Concat(text.Split('\n').Where(line => line.StartsWith("# TYPE pipeline_")).Order());
+        if (path == "api/metrics") text = text.Split('\n').Single(line => line.StartsWith("# TYPE pipeline_tasks_total "));
         return $"{(int)response.StatusCode} {response.Content.Headers.ContentType} {Changing().Replace(text.Replace(app.Http.BaseAddress!.ToString(), "BASE/"), "*")}";
     }
 

@@ -55,7 +55,8 @@ public sealed class MonitoringTests : IDisposable
 
         Assert.InRange(await _store.ListAsync("jobs", "j/log/", default).CountAsync(), 60, 100);
         var log = JobLogFunctions.Merge(Job(JobStatus.Running), await store.ReadAsync("j", 10_000, default), 10_000, _time.GetUtcNow());
-        Assert.Equal(Enumerable.Range(0, 3_600).Select(i => $"scan/{i} Completed"), log.Entries.Skip(1).Select(e => $"{e.Task} {e.Status}"));
+        Assert.Equal(Enumerable.Range(0, 3_600).Select(i => $"scan/{i} Completed"),
+            log.Entries.Skip(1).Select(e => $"{e.Task} {e.Status}"));
         Assert.InRange((await store.ReadAsync("j", 10, default)).Count, 11, 1_200);
     }
 
@@ -128,7 +129,8 @@ public sealed class MonitoringTests : IDisposable
         Assert.Contains(advice, Assert.Throws<InvalidOperationException>(() => NotificationSettings.Read(Settings(settings))).Message);
 
     private static IConfiguration Settings(string pairs) => new ConfigurationBuilder().AddInMemoryCollection(pairs
-        .Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('=')).ToDictionary(p => p[0], string? (p) => p[1])).Build();
+        .Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('=')).ToDictionary(p => p[0], string? (p) => p[1]))
+            .Build();
 
     private JobView Job(JobStatus status) => new("j", "batch", "n", status, _time.Start, _time.GetUtcNow(), null, null, null);
 }

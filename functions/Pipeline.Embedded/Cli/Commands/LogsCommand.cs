@@ -25,7 +25,8 @@ internal sealed class LogsCommand : Verb
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
-        var (id, top, follow) = (parsed.GetRequiredValue(_id), parsed.GetValue(_top) ?? JobLogFunctions.DefaultTop, parsed.GetValue(_follow));
+        var (id, top, follow) =
+            (parsed.GetRequiredValue(_id), parsed.GetValue(_top) ?? JobLogFunctions.DefaultTop, parsed.GetValue(_follow));
         if (follow && context.Settings.Output is not (OutputFormat.Table or OutputFormat.Json))
             throw new CliException(CliFault.Usage("--follow prints text, or one JSON object per line with --output json."));
         await using var app = await context.ConnectAsync();

@@ -71,7 +71,8 @@ internal static class AppChecks
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            findings.Add(Finding.Fault(Area, "address", $"{url} did not respond within {http.Timeout.TotalSeconds} s", "Check the address, and the app's log: it may still be starting."));
+            findings.Add(Finding.Fault(Area, "address", $"{url} did not respond within {http.Timeout.TotalSeconds} s",
+                "Check the address, and the app's log: it may still be starting."));
         }
         return findings;
     }
