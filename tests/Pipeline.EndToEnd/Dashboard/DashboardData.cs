@@ -43,6 +43,8 @@ internal sealed record DashboardData(string Batch, string Failed, string Trainin
             "select symbol, window_start, window_end, avg(price)::double as mean_price, count(*) as trades from trades group by symbol, tumble(time, interval '1 minute')",
             """ "partitionKey": ["symbol"], "sinks": [{ "alert": { "name": "dear", "when": "mean_price > 52" } }] """));
 
+        // It ends before the other training starts, so that the model's latest version is always the same one.
+        var training = (await app.EndAsync(await app.SubmitAsync(Shapes.Spec(epochs: 4)))).Id;
         var data = new DashboardData(
             await app.SubmitAsync("""
                 {
@@ -52,7 +54,7 @@ internal sealed record DashboardData(string Batch, string Failed, string Trainin
                 }
                 """),
             await app.SubmitAsync("""{ "kind": "batch", "name": "bad-prices", "tables": { "sales": "sales" }, "query": "select cast(shop as integer) as shop from sales" }"""),
-            await app.SubmitAsync(Shapes.Spec(epochs: 4)),
+            training,
             await app.SubmitAsync(Shapes.Spec(epochs: 4, more: """, "workers": 2, "optimizer": { "type": "adam", "learningRate": 0.004 }""")),
             await app.SubmitAsync("""
                 { "kind": "simulation", "name": "waves", "program": "shallow-water", "parameters": { "case": 5, "rows": 32, "columns": 64 }, "ranks": 2,

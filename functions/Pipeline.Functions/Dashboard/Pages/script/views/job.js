@@ -98,10 +98,10 @@ export default async (root, context, { id }) => {
         h("section", { class: "card", "aria-label": "Progress" }, h("div", { class: "body stack" }, figures(job), bar(share(job), tone(job)), job.progress?.note && h("p", { class: "hint" }, job.progress.note))),
         known.panel?.nodes(job),
         all && card("Plan", known.plan?.summary, dag(all, job.status, failedStage(job, all)), did(all), known.plan?.notes?.length ? h("div", { class: "body" }, h("ul", { class: "hint" }, known.plan.notes.map(note => h("li", {}, note)))) : null),
-        known.log && timeline(known.log, hasEnded(job.status) ? Date.parse(job.updatedAt) : Date.now()),
         h("div", { class: "columns", key: "outcome" },
           known.result && h("div", { key: "result", class: job.tasks?.slowest.length ? "two-thirds" : null }, card("Result", `${count(known.result.rowCount)} rows · ${known.result.columns.length} columns`, stay(known.rows))),
           job.tasks?.slowest.length ? h("div", { key: "slow", class: known.result ? "third" : "half" }, slowest(job)) : null),
+        known.log && timeline(known.log, hasEnded(job.status) ? Date.parse(job.updatedAt) : Date.now()),
         known.ran?.tasks.length > 0 && h("details", { class: "card", key: "members" },
           h("summary", { class: "body" }, `Tasks by member (${known.ran.truncated ? "newest " : ""}${count(known.ran.tasks.length)})`),
           memberTasks("Tasks by member", known.ran.tasks)),
@@ -148,6 +148,7 @@ export default async (root, context, { id }) => {
       if (job.output && !known.result) {
         const result = await ask(`${address}/result?top=${TOP}`);
         Object.assign(known, { result, rows: resultBody(`Result of ${job.name}`, job.name || job.id, result, ofJob(address, result, context.signal)) });
+        draw();
       }
       if (known.spec === null) {
         const spec = await ask(`${address}/spec`, { as: "text" });
