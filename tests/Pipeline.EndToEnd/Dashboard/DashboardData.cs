@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Embedded.Volunteer;
 using Pipeline.EndToEnd.Fixtures;
@@ -61,7 +62,7 @@ internal sealed record DashboardData(string Batch, string Failed, string Trainin
                   "steps": 400, "outputs": { "every": 20, "fields": false, "images": true } }
                 """),
             await app.SubmitAsync("""
-                { "kind": "grid", "name": "reads", "application": "alignment",
+                { "kind": "grid", "name": "reads", "application": "alignment", "adaptive": false,
                   "parameters": { "reference": "genomes/tiny.fasta", "readsPerUnit": 10, "reads": { "count": 400, "length": 80, "seed": 5 } } }
                 """));
         var trades = new TradeStream(Seed, 6_000);
@@ -69,7 +70,11 @@ internal sealed record DashboardData(string Batch, string Failed, string Trainin
         await TradeStream.SendAsync(app.Services, [new OutgoingEvent(Encoding.UTF8.GetBytes("""{"id":"not a number","symbol":"S1"}"""), "S1"), new OutgoingEvent("no JSON at all"u8.ToArray(), "S2")]);
         await TradeStream.SendAsync(app.Services, TradeStream.Flush(4));
 
-        await Task.WhenAll(ComputeAsync(app, "Ada", results: 30), ComputeAsync(app, "Bob", results: 22));
+        // Without adaptive replication, each of the 40 units has a result for both of them.
+        await Task.WhenAll(ComputeAsync(app, "Ada", results: 40), ComputeAsync(app, "Bob", results: 22));
+        await RunningApp.UntilAsync(
+            () => app.Http.GetStringAsync(new Uri("api/grid/statistics", UriKind.Relative)),
+            statistics => (int)JsonNode.Parse(statistics)!["valid"]! == 2 * 22);
         Assert.Equal(JobStatus.Failed, (await app.EndAsync(data.Failed)).Status);
         foreach (var id in new[] { data.Batch, data.Training, data.OtherTraining, data.Simulation })
         {
@@ -87,7 +92,8 @@ internal sealed record DashboardData(string Batch, string Failed, string Trainin
         using var folder = VolunteerFolder.Open(settings.Folder);
         using var client = GridClient.Create(settings.Url, settings.Time);
         using var agent = new VolunteerAgent(settings, client, folder, [.. app.Services.GetServices<IGridApplication>()], new PauseSwitch(), _ => { });
-        await agent.RunAsync(CancellationToken.None);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(5));
+        await agent.RunAsync(timeout.Token);
     }
 
     private static byte[] Sales(TestData files, int month) => files.Parquet($"""

@@ -152,7 +152,7 @@ public sealed class ViewTests(DashboardSite site)
         await DashboardPage.SeesAsync(Row(tab, "Bob"));
         await DashboardPage.SeesAsync(Row(tab, "linux-x64"));
         var valid = JsonDocument.Parse(await (await site.AppAsync()).Http.GetStringAsync(new Uri("api/grid/statistics", UriKind.Relative))).RootElement.GetProperty("valid").GetInt64();
-        Assert.True(valid >= 40, $"{valid} of 52 results are valid");
+        Assert.Equal(44, valid);
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Img, new PageGetByRoleOptions { Name = $"{valid} valid" }));
         await tab.LooksRightAsync("grid");
     }
