@@ -260,6 +260,8 @@ public sealed class DoctorTests : IDisposable
     [InlineData("""{"Values":{"PipelineDefaultRole":"boss"}}""", "access", "must be reader, submitter, operator or none")]
     [InlineData("""{"Values":{"PipelineHub1":"a","PipelineHub2":"A"}}""", "hubs", "PipelineHub1 and PipelineHub2 both refer to hub 'a'")]
     [InlineData("""{"Values":{"AzureFunctionsJobHost__extensions__durableTask__hubName":"x"}}""", "host.json", "hubName is 'x'")]
+    [InlineData("""{"Values":{"PipelineNotifyWebhook":"x"}}""", "notifications", "PipelineNotifyWebhook is not valid")]
+    [InlineData("""{"Values":{"OTEL_EXPORTER_OTLP_ENDPOINT":"x"}}""", "telemetry", "must be a URL")]
     [InlineData("{\"Values\":[]}", "files", "\"Values\" must be an object")]
     [InlineData("{", "files", "is not valid JSON")]
     public async Task Doctor_ASettingThatMakesNoSense_IsAFault(string settings, string check, string detail)

@@ -5,6 +5,7 @@ using Pipeline.Governance;
 using Pipeline.Grid;
 using Pipeline.Grid.Limits;
 using Pipeline.Storage;
+using Pipeline.Monitoring;
 using Pipeline.Streams;
 using Pipeline.Uploads;
 
@@ -26,6 +27,8 @@ internal static class SettingChecks
         ("compaction", configuration => CompactionSettings.Read(configuration)),
         ("streams", configuration => BatchInterval.Read(configuration)),
         ("uploads", configuration => UploadGate.LimitOf(configuration)),
+        ("notifications", configuration => NotificationSettings.Read(configuration)),
+        ("telemetry", configuration => OtlpSettings.Read(configuration)),
         ("region", configuration => AppRegion.Read(configuration)),
     ];
 
