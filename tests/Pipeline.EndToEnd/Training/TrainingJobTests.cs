@@ -40,7 +40,10 @@ public sealed class TrainingJobTests : IAsyncLifetime
         Assert.Equal("models/shapes/1/README.md", job.Output!.Artifacts![0]);
         Assert.Contains(job.Output.Artifacts, a => a.EndsWith("/confusion.png", StringComparison.Ordinal));
         Assert.All(job.Output.Artifacts, a => Assert.True(File.Exists(Path.Combine(App.Root, "store", a)), a));
-        Assert.Equal([$"{id}/spec.json"], Directory.EnumerateFiles(Path.Combine(App.Root, "store", "jobs", id), "*", SearchOption.AllDirectories).Select(f => $"{id}/{Path.GetFileName(f)}"));
+        // No working file is left: only the spec, and the log once it is written.
+        var folder = Path.Combine(App.Root, "store", "jobs", id);
+        var left = Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).Select(file => Path.GetRelativePath(folder, file));
+        Assert.Equal(["spec.json"], left.Where(file => Path.GetDirectoryName(file) != "log"));
 
         var curves = (await App.Http.GetFromJsonAsync<TrainingCurves>($"api/jobs/{id}/epochs", Responses.Json))!;
         Assert.Equal(("shapes", 1), (curves.Model, curves.Version));
