@@ -103,16 +103,16 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
     {
         if (await store.FindAsync(Container, RingFile, cancellationToken) is not { } file) return null;
         var bytes = new byte[file.Length];
-        await store.ReadRangeAsync(Container, RingFile, 0, bytes, file.ETag, cancellationToken);
         try
         {
+            await store.ReadRangeAsync(Container, RingFile, 0, bytes, file.ETag, cancellationToken);
             var (content, isExposed) = Unwrap(bytes);
             var ring = PseudonymRing.Read(content);
             return (ring, isExposed ? (await WriteAsync(ring, WriteCondition.IfMatch(file.ETag), cancellationToken)).ETag : file.ETag);
         }
         catch (ConditionFailedException)
         {
-            // Another host has re-encrypted it.
+            // Another host has changed or re-encrypted it.
             return await LoadAsync(cancellationToken);
         }
         catch (InvalidDataException e)

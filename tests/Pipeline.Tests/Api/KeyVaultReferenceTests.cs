@@ -88,6 +88,22 @@ public sealed class KeyVaultReferenceTests : IDisposable
         await Assert.ThrowsAsync<StorageException>(() => PseudonymAsync(recorded));
     }
 
+    [Fact]
+    public async Task Ring_ReplacedBetweenLookupAndRead_IsReadAgain()
+    {
+        var pseudonym = await WriteReleasedRingAsync();
+        var setting = (PseudonymKeys.Setting, $"{Secret},{Reference}");
+        var store = new FaultyStore(Store);
+        store.AfterLook = () =>
+        {
+            store.AfterLook = () => Task.CompletedTask;
+            return PseudonymAsync(setting);
+        };
+        using var keys = new PseudonymKeys(store, Settings(setting), TimeProvider.System);
+
+        Assert.Equal(pseudonym, (await keys.GetAsync(default)).Of("anna"));
+    }
+
     private static IConfiguration Settings(params (string Name, string? Value)[] values) =>
         new ConfigurationBuilder().AddInMemoryCollection(values.ToDictionary(one => one.Name, one => one.Value)).Build();
 
