@@ -1,7 +1,9 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Net;
+using System.Text.Json;
 using Pipeline.EndToEnd.Fixtures;
+using Pipeline.Simulation.Programs;
 
 namespace Pipeline.EndToEnd.Simulation;
 
@@ -24,6 +26,7 @@ public sealed class SimulationFileTests(OneApp one) : IClassFixture<OneApp>, IDi
             await SaveAsync($"result-{name}", Heat($"\"fields/{name}\""));
         foreach (var name in _folder.GetFiles("series-*").Select(file => file.Name))
             await SaveAsync($"result-{name}", Heat($$"""{ "file": "fields/{{name}}", "variable": "t", "index": 1 }"""));
+        await SaveAsync("result-levels", Heat("""{ "file": "fields/levels.nc", "indices": { "level": 2, "time": 1 } }"""));
         await SaveAsync("result-dataset", Heat("""{ "dataset": "plate" }"""));
         await SaveAsync("flow.nc", """
             { "kind": "simulation", "name": "flow", "program": "shallow-water", "steps": 4, "ranks": 2, "hosts": 2,
@@ -34,6 +37,26 @@ public sealed class SimulationFileTests(OneApp one) : IClassFixture<OneApp>, IDi
         await AssertRefusedAsync("\"fields/masked.nc\"", "The value at y 10, x 0 is missing");
         await AssertRefusedAsync("\"fields/series-NETCDF4.nc\"", "Set 'variable' to one of");
         await AssertRefusedAsync("""{ "file": "fields/series-NETCDF4.nc", "variable": "t" }""", "Set 'index' to a number from 0 to 2.");
+        await AssertRefusedAsync("""{ "file": "fields/levels.nc", "index": 1 }""", "as in \"indices\": { \"level\": 0 }");
+        await AssertRefusedAsync("""{ "file": "fields/levels.nc", "indices": { "level": 3 } }""", "'level' has no index 3.");
+        await AssertRefusedAsync("""{ "file": "fields/levels.nc", "indices": { "height": 0 } }""", "Remove 'height' from 'indices'.");
+        await AssertRefusedAsync("""{ "file": "fields/levels.nc", "indices": { "level": -1 } }""", "a whole number, from 0.");
+    }
+
+    [SkippableFact]
+    public async Task Fields_WithRandomConventionsAndDimensions_EqualWhatTheNetCdf4LibraryReads()
+    {
+        await PythonAsync("conventions");
+        var json = await File.ReadAllBytesAsync(Path.Combine(_folder.FullName, "cases.json"));
+        var cases = JsonSerializer.Deserialize<List<LibraryField>>(json, JsonSerializerOptions.Web)!;
+
+        Assert.True(cases.Count > 350 && cases.Count(c => c.Values.Contains(null)) > 100, $"{cases.Count} cases");
+        Assert.All(cases, expected =>
+        {
+            var content = File.ReadAllBytes(Path.Combine(_folder.FullName, expected.File));
+            var field = FieldParameter.Parse(content, new FieldSelection(Indices: expected.Indices));
+            Assert.Equal(expected.Values.Select(value => value ?? double.NaN), field.Values);
+        });
     }
 
     [Fact]
@@ -76,7 +99,7 @@ public sealed class SimulationFileTests(OneApp one) : IClassFixture<OneApp>, IDi
     {
         using var response = await _app.PostAsync(Heat(initial));
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
-        using var problem = System.Text.Json.JsonDocument.Parse(await response.Content.ReadAsStringAsync());
+        using var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
         Assert.Contains(words, problem.RootElement.GetProperty("detail").GetString(), StringComparison.Ordinal);
     }
 
@@ -113,4 +136,6 @@ public sealed class SimulationFileTests(OneApp one) : IClassFixture<OneApp>, IDi
         Requires.That(python.ExitCode != 3, Missing);
         Assert.True(python.ExitCode == 0, errors);
     }
+
+    private sealed record LibraryField(string File, Dictionary<string, int> Indices, double?[] Values);
 }

@@ -1,9 +1,12 @@
 """Writes fields as xarray and NumPy save them, and checks Pipeline's NetCDF output with xarray."""
+import json
 import pathlib
+import random
 import sys
+import warnings
 
 try:
-    import netCDF4  # noqa: F401
+    import netCDF4
     import numpy as np
     import xarray as xr
 except ImportError:
@@ -28,6 +31,8 @@ def write():
         series.to_netcdf(folder / f"series-{name}.nc", format=name, engine="netcdf4", encoding=packed, unlimited_dims=["time"])
     plate.to_netcdf(folder / "plain-zlib.nc", encoding={"t": {"zlib": True, "chunksizes": (4, 4), "dtype": "float32"}})
     plate.T.isel(y=slice(None, None, -1)).to_netcdf(folder / "plain-turned.nc")
+    levels = xr.concat([plate * 0, plate * 2, plate], "level")
+    xr.concat([levels * 3, levels], "time").to_netcdf(folder / "levels.nc")
     np.save(folder / "plain-c.npy", values)
     np.save(folder / "plain-fortran.npy", np.asfortranarray(values).astype(">f4"))
     plate.to_dataframe().sample(frac=1, random_state=0).to_csv(folder / "plate.csv")
@@ -37,7 +42,7 @@ def write():
 
 def check():
     results = sorted(folder.glob("result-*"))
-    assert len(results) == 15, results
+    assert len(results) == 16, results
     for path in results:
         with xr.open_dataset(path) as result:
             assert result.attrs["Conventions"] == "CF-1.8" and result.u.dims == ("time", "y", "x")
@@ -56,4 +61,44 @@ def check():
         np.testing.assert_allclose(flow.height[0], surface(flow.latitude, flow.longitude), atol=0.05)
 
 
-{"write": write, "check": check}[action]()
+def random_file(path, rng):
+    """Writes a variable with random conventions, and returns the indices of a field in it."""
+    version = rng.choice(["NETCDF3_CLASSIC", "NETCDF3_64BIT_DATA", "NETCDF4", "NETCDF4"])
+    kind = np.dtype(rng.choice(["i1", "i2", "i4", "f4", "f8"] + ([] if "CLASSIC" in version else ["u1", "u2", "u4"])))
+    names = ["row", "column"]
+    for extra in rng.sample(["time", "level"], rng.randint(0, 2)):
+        names.insert(rng.randint(0, len(names)), extra)
+    shape = [{"row": 3, "column": 4}.get(name, 2) for name in names]
+    pool = np.array([rng.randint(0 if kind.kind == "u" else -100, 100) for _ in range(12)], kind)
+    with netCDF4.Dataset(path, "w", format=version) as file:
+        for name, length in zip(names, shape):
+            file.createDimension(name, None if name == names[0] and rng.random() < 0.3 else length)
+        fill = rng.choice([None, None, pool[0]] + ([False] if version == "NETCDF4" else []))
+        variable = file.createVariable("t", kind, names, fill_value=fill)
+        variable.set_auto_maskandscale(False)
+        cells = [rng.choice(pool) if rng.random() < 0.98 else netCDF4.default_fillvals[kind.str[1:]] for _ in range(np.prod(shape))]
+        variable[:] = np.array(cells, kind).reshape(shape)
+        options = {"_Unsigned": "true", "scale_factor": 0.25, "add_offset": 300.0, "missing_value": np.array([101, pool[1]], kind),
+                   "valid_min": np.sort(pool)[1], "valid_max": np.sort(pool)[-2],
+                   "valid_range": np.array([0.5, 1.5]) if kind.kind != "f" and rng.random() < 0.5 else np.sort(pool)[[1, -1]]}
+        variable.setncatts({name: value for name, value in options.items() if rng.random() < (0.5 if name[0] in "_sa" else 0.15)})
+    return {name: rng.randrange(2) for name in names if name in ("time", "level")}
+
+
+def conventions():
+    """Writes random files, and the field that the netCDF4 library reads from each: null where it masks a cell."""
+    warnings.simplefilter("ignore")
+    rng, cases = random.Random(1), []
+    for number in range(400):
+        path = folder / f"{number}.nc"
+        indices = random_file(path, rng)
+        with netCDF4.Dataset(path) as file:
+            try:
+                field = file["t"][tuple(indices.get(name, slice(None)) for name in file["t"].dimensions)]
+            except (TypeError, OverflowError):  # The library cannot give some masked unsigned arrays a fill value.
+                continue
+        cases.append({"file": path.name, "indices": indices, "values": field.astype("f8").flatten().tolist()})
+    (folder / "cases.json").write_text(json.dumps(cases))
+
+
+{"write": write, "check": check, "conventions": conventions}[action]()

@@ -104,14 +104,14 @@ public class UserFieldTests
         var output = Simulations.Run(plan, 1).Show(fields: true);
         byte[] netCdf = [.. NetCdfFormat.Header(output, plan, "heat"), .. NetCdfFormat.Record(output, 1)];
         NetCdfFormat.SetRecordCount(netCdf, 1);
-        Assert.Equal(output.Assemble<double>("u")!.Value.Data, FieldParameter.Parse(netCdf, null, null).Values);
+        Assert.Equal(output.Assemble<double>("u")!.Value.Data, FieldParameter.Parse(netCdf, new()).Values);
         var (random, files) = (new Random(7), new[] { netCdf, Npy(3, 3, (_, _) => 1) });
 
         for (var i = 0; i < 4000; i++)
         {
             var file = files[i % 2][..(i % 5 == 0 ? random.Next(1, files[i % 2].Length) : ^0)];
             file[random.Next(file.Length)] = (byte)random.Next(256);
-            var thrown = Record.Exception(() => FieldParameter.Parse(file, null, null).Normalize());
+            var thrown = Record.Exception(() => FieldParameter.Parse(file, new()).Normalize());
             Assert.True(thrown is null or FormatException, $"File {i}: {thrown}");
         }
     }

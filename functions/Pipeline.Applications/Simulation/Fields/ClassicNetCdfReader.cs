@@ -32,20 +32,29 @@ internal sealed class ClassicNetCdfReader(byte[] file)
     private NetCdfVariable Open(Variable variable, long records, long recordSize)
     {
         var (name, declared, attributes, type, begin) = variable;
-        if (attributes.GetValueOrDefault("_Unsigned") is "true" && type.Kind == 'i')
-        {
-            // The fill value has the variable's type, so it is unsigned too.
-            if (attributes.GetValueOrDefault("_FillValue") is double[] and [< 0] fill)
-                fill[0] += Math.Pow(2, 8 * type.Size);
-            type = type with { Kind = 'u' };
-        }
         var dimensions = declared.ConvertAll(d => d.Length == 0 ? (d.Name, Length: records) : d);
-        var stride = variable.IsRecord ? recordSize : variable.SliceCount * type.Size;
-        return new NetCdfVariable(name, dimensions, attributes.GetValueOrDefault, ReadAll, ReadSlice);
+        return new NetCdfVariable(name, type, dimensions, attributes.GetValueOrDefault, indices =>
+        {
+            var values = new List<double>();
+            Read(indices, 0, begin, values);
+            return [.. values];
+        });
 
-        double[] ReadSlice(int index) => type.Read(file, begin + index * stride, variable.SliceCount);
+        void Read(int?[] indices, int dimension, long offset, List<double> values)
+        {
+            var isRecord = dimension == 0 && variable.IsRecord;
+            if (!isRecord && indices.Skip(dimension).All(index => index is null))
+            {
+                values.AddRange(type.Read(file, offset, CellsFrom(dimension)));
+                return;
+            }
+            var stride = isRecord ? recordSize : CellsFrom(dimension + 1) * type.Size;
+            var end = indices[dimension] + 1L ?? dimensions[dimension].Length;
+            for (long index = indices[dimension] ?? 0; index < end; index++)
+                Read(indices, dimension + 1, offset + index * stride, values);
+        }
 
-        double[] ReadAll() => [.. Enumerable.Range(0, (int)dimensions[0].Length).SelectMany(ReadSlice)];
+        long CellsFrom(int dimension) => dimensions.Skip(dimension).Aggregate(1L, (count, d) => count * d.Length);
     }
 
     private Variable ReadVariable(List<(string Name, long Length)> all)

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Pipeline.Storage;
 
 namespace Pipeline.Simulation.Programs;
@@ -10,6 +11,8 @@ internal sealed class FieldParameter(SpecTable table, string name, string about)
     private static readonly SpecField<string?> s_dataset = s_table.Text("dataset", "A dataset with one row per cell, instead of a file.");
     private static readonly SpecField<string?> s_variable = s_table.Text("variable", "The variable or column, if there are several.");
     private static readonly SpecField<int?> s_index = s_table.Integer("index", 0, int.MaxValue, "The time index in a NetCDF variable.");
+    private static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> s_indices =
+        s_table.Values("indices", "Indices along dimensions of a NetCDF variable, by their names. Two dimensions remain.");
     private static readonly SpecField<string?> s_units = s_table.Text("units", "The units of the values; the file's by default.");
 
     private readonly SpecField<SpecReader?> _field = table.Section(name, s_table, about, shorthand: "file");
@@ -22,8 +25,14 @@ internal sealed class FieldParameter(SpecTable table, string name, string about)
         if (parameters.Read(_field) is not { } reader)
             return null;
         var (file, dataset, variable) = (reader.Read(s_file), reader.Read(s_dataset), reader.Read(s_variable));
-        var (index, units) = (reader.Read(s_index), reader.Read(s_units));
+        var (index, indices, units) = (reader.Read(s_index), reader.Read(s_indices), reader.Read(s_units));
         reader.End();
+        if (indices.Any(i => i.Value.ValueKind != JsonValueKind.Number || !i.Value.TryGetInt32(out var number) || number < 0))
+        {
+            reader.Fault("indices", "Each index must be a whole number, from 0.");
+            return null;
+        }
+        var selection = new FieldSelection(variable, index, indices.ToDictionary(i => i.Key, i => i.Value.GetInt32()));
         if ((file is null) == (dataset is null))
         {
             parameters.Fault(name, "Set either 'file' or 'dataset'.");
@@ -33,7 +42,7 @@ internal sealed class FieldParameter(SpecTable table, string name, string about)
         {
             var field = file is null
                 ? await DatasetField.ReadAsync(inputs, dataset!, variable, ct)
-                : Parse(await ReadFileAsync(inputs, file, ct), variable, index);
+                : Parse(await ReadFileAsync(inputs, file, ct), selection);
             return field.Normalize() with { Units = units ?? field.Units };
         }
         catch (Exception e) when (e is FormatException or InvalidDataException)
@@ -49,10 +58,10 @@ internal sealed class FieldParameter(SpecTable table, string name, string about)
 
     /// <summary>Reads a file of any supported format, which it recognizes by its content.</summary>
     /// <exception cref="FormatException">It has no such field.</exception>
-    internal static FieldData Parse(byte[] content, string? variable, int? index) =>
+    internal static FieldData Parse(byte[] content, FieldSelection selection) =>
         NpyReader.Matches(content) ? NpyReader.Read(content)
-        : ClassicNetCdfReader.Matches(content) ? NetCdfField.Select(new ClassicNetCdfReader(content).Read(), variable, index)
-        : NetCdf4Reader.Matches(content) ? NetCdf4Reader.Read(content, variable, index)
+        : ClassicNetCdfReader.Matches(content) ? NetCdfField.Select(new ClassicNetCdfReader(content).Read(), selection)
+        : NetCdf4Reader.Matches(content) ? NetCdf4Reader.Read(content, selection)
         : throw new FormatException("The file is neither NetCDF nor .npy. Save it with xarray's to_netcdf or with numpy.save.");
 
     private static async Task<byte[]> ReadFileAsync(ProgramInputs inputs, string path, CancellationToken ct)

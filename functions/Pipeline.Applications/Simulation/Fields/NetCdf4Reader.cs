@@ -11,12 +11,12 @@ internal static class NetCdf4Reader
     public static bool Matches(ReadOnlySpan<byte> file) => file is [0x89, (byte)'H', (byte)'D', (byte)'F', ..];
 
     /// <inheritdoc cref="NetCdfField.Select"/>
-    public static FieldData Read(byte[] content, string? name, int? index)
+    public static FieldData Read(byte[] content, FieldSelection selection)
     {
         try
         {
             using var file = H5File.Open(new MemoryStream(content, writable: false));
-            return NetCdfField.Select([.. file.Children().OfType<IH5Dataset>().Where(IsVariable).Select(d => Open(file, d))], name, index);
+            return NetCdfField.Select([.. file.Children().OfType<IH5Dataset>().Where(IsVariable).Select(d => Open(file, d))], selection);
         }
         // PureHDF reports corrupt files and unsupported filters with exceptions of any type.
         catch (Exception e) when (e is not FormatException)
@@ -39,12 +39,19 @@ internal static class NetCdf4Reader
             : lengths.Select((_, i) => lengths.Length == 1 ? dataset.Name : $"dim_{i}");
         return new NetCdfVariable(
             dataset.Name,
+            new NumberType(Kind(dataset.Type), dataset.Type.Size, IsBigEndian: false),
             [.. names.Zip(lengths, (name, length) => (name, checked((long)length)))],
             name => Attribute(dataset, name),
-            () => Numbers(dataset.Type, new DatasetValues(dataset, null)),
-            index => Numbers(dataset.Type, new DatasetValues(dataset,
-                new HyperslabSelection(lengths.Length, [(ulong)index, .. new ulong[lengths.Length - 1]], [1, .. lengths[1..]]))));
+            indices => Numbers(dataset.Type, new DatasetValues(dataset, new HyperslabSelection(
+                lengths.Length,
+                [.. indices.Select(index => (ulong)(index ?? 0))],
+                [.. indices.Zip(lengths, (index, length) => index is null ? length : 1)]))))
+        {
+            IsPrefilled = dataset.FillValue.Value is not null,
+        };
     }
+
+    private static char Kind(IH5DataType type) => type.Class == H5DataTypeClass.FloatingPoint ? 'f' : type.FixedPoint.IsSigned ? 'i' : 'u';
 
     private static object? Attribute(IH5Dataset dataset, string name)
     {
@@ -60,7 +67,7 @@ internal static class NetCdf4Reader
     }
 
     private static double[] Numbers(IH5DataType type, IValues values) =>
-        (type.Class == H5DataTypeClass.FloatingPoint ? 'f' : type.FixedPoint.IsSigned ? 'i' : 'u', type.Size) switch
+        (Kind(type), type.Size) switch
         {
             ('f', 8) => values.Read<double>(),
             ('f', 4) => Convert(values.Read<float>()),

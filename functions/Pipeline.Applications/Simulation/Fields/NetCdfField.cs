@@ -1,17 +1,12 @@
 namespace Pipeline.Simulation.Programs;
 
-/// <summary>Selects a field from the variables of a NetCDF file, and decodes it by the CF conventions.</summary>
+/// <summary>Selects a field from the variables of a NetCDF file.</summary>
 internal static class NetCdfField
 {
-    // What the NetCDF library stores in floating-point cells that were never written.
-    private const double DefaultFill = 9.969209968386869e36;
-
-    /// <param name="variables">The variables of the file.</param>
-    /// <param name="name">The variable; null if the file has only one field.</param>
-    /// <param name="index">The index along its first dimension, such as time, if it has more than two.</param>
     /// <exception cref="FormatException">There is no such field.</exception>
-    public static FieldData Select(IReadOnlyList<NetCdfVariable> variables, string? name, int? index)
+    public static FieldData Select(IReadOnlyList<NetCdfVariable> variables, FieldSelection selection)
     {
+        var name = selection.Variable;
         var bounds = variables.Select(v => v.Attribute("bounds")).OfType<string>().ToHashSet();
         var fields = variables.Where(v => v.Dimensions.Count >= 2 && !bounds.Contains(v.Name)).ToList();
         if (fields.Count == 0)
@@ -22,31 +17,56 @@ internal static class NetCdfField
                 + $"Set 'variable' to one of: {string.Join(", ", fields.Take(20).Select(v => v.Name))}.");
         }
 
-        var dimensions = field.Dimensions;
-        FieldData.CheckShape(dimensions[^2].Length, dimensions[^1].Length);
-        var slices = dimensions.Count > 2 ? dimensions[0].Length : 1;
-        var described = $"'{field.Name}' has the dimensions ({string.Join(", ", dimensions.Select(d => $"{d.Name}: {d.Length}"))})";
-        if (slices == 0 || dimensions.Skip(1).SkipLast(2).Any(d => d.Length != 1))
-            throw new FormatException($"{described}. Save one level of it.");
-        if (index is null ? slices > 1 : index >= slices)
-            throw new FormatException($"{described}. Set 'index' to a number from 0 to {slices - 1}.");
-        var values = Decode(field, dimensions.Count > 2 ? field.ReadSlice(index ?? 0) : field.ReadAll());
-        return new FieldData(Axis(variables, dimensions[^2]), Axis(variables, dimensions[^1]), values, field.Attribute("units") as string);
+        var indices = Indices(field, selection);
+        var plane = field.Dimensions.Where((_, i) => indices[i] is null).ToList();
+        FieldData.CheckShape(plane[0].Length, plane[1].Length);
+        var values = new NetCdfDecoder(field).Read(indices);
+        return new FieldData(Axis(variables, plane[0]), Axis(variables, plane[1]), values, field.Attribute("units") as string);
+    }
+
+    // An index for every dimension but the two of the field.
+    private static int?[] Indices(NetCdfVariable field, FieldSelection selection)
+    {
+        var dimensions = field.Dimensions.ToList();
+        var indices = new int?[dimensions.Count];
+        if (selection.Index is { } first)
+        {
+            var slices = dimensions.Count > 2 ? dimensions[0].Length : 1;
+            if (first >= slices)
+                throw Refuse(slices == 0 ? "It has no values." : $"Set 'index' to a number from 0 to {slices - 1}.");
+            indices[0] = dimensions.Count > 2 ? first : null;
+        }
+        foreach (var (name, index) in selection.Indices ?? new Dictionary<string, int>())
+        {
+            var position = dimensions.FindIndex(d => d.Name == name);
+            if (position < 0)
+                throw Refuse($"Remove '{name}' from 'indices'.");
+            if (indices[position] is not null)
+                throw Refuse($"'index' and 'indices' both select along '{name}'. Remove 'index'.");
+            indices[position] = index < dimensions[position].Length ? index : throw Refuse($"'{name}' has no index {index}.");
+        }
+
+        if (dimensions.Exists(d => d.Length == 0))
+            throw Refuse("It has no values.");
+        var free = Enumerable.Range(0, indices.Length).Where(i => indices[i] is null).ToList();
+        if (free.Count < 2)
+            throw Refuse("Leave two of them out of 'indices': the rows and the columns.");
+        foreach (var single in free.Where(i => dimensions[i].Length == 1).Take(free.Count - 2))
+            indices[single] = 0;
+        return free.Where(i => indices[i] is null).SkipLast(2).ToList() switch
+        {
+            [] => indices,
+            [0] => throw Refuse($"Set 'index' to a number from 0 to {dimensions[0].Length - 1}."),
+            var open => throw Refuse(
+                $"Select all but two, as in \"indices\": {{ {string.Join(", ", open.Select(i => $"\"{dimensions[i].Name}\": 0"))} }}."),
+        };
+
+        FormatException Refuse(string advice) =>
+            new($"'{field.Name}' has the dimensions ({string.Join(", ", dimensions.Select(d => $"{d.Name}: {d.Length}"))}). {advice}");
     }
 
     private static InputAxis Axis(IReadOnlyList<NetCdfVariable> variables, (string Name, long Length) dimension) =>
         variables.FirstOrDefault(v => v.Name == dimension.Name && v.Dimensions is [var only] && only == dimension) is { } axis
-            ? new InputAxis(dimension.Name, (int)dimension.Length, Decode(axis, axis.ReadAll()), axis.Attribute("units") as string)
+            ? new InputAxis(dimension.Name, (int)dimension.Length, new NetCdfDecoder(axis).Read([null]), axis.Attribute("units") as string)
             : new InputAxis(dimension.Name, (int)dimension.Length);
-
-    private static double[] Decode(NetCdfVariable variable, double[] values)
-    {
-        HashSet<double> missing = [.. Numbers("_FillValue"), .. Numbers("missing_value"), DefaultFill];
-        var (scale, offset) = (Numbers("scale_factor").FirstOrDefault(1), Numbers("add_offset").FirstOrDefault(0));
-        for (var i = 0; i < values.Length; i++)
-            values[i] = missing.Contains(values[i]) ? double.NaN : values[i] * scale + offset;
-        return values;
-
-        double[] Numbers(string attribute) => variable.Attribute(attribute) as double[] ?? [];
-    }
 }
