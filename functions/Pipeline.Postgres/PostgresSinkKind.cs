@@ -32,6 +32,8 @@ internal sealed class PostgresSinkKind(PostgresDatabases databases) : IStreamSin
 
         public bool TakesChanges => true;
 
+        public IReadOnlyList<string> Key => sink.Key;
+
         // The fence is checked while the rows are locked: a host that has lost the partition cannot overwrite its successor's rows.
         public Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken) =>
             output.Rows == 0 ? Task.CompletedTask : new PostgresUpsert(databases.Server(sink.Connection), sink, output.Columns)

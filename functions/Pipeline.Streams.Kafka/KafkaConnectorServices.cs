@@ -11,5 +11,6 @@ internal static class KafkaConnectorServices
         .AddSingleton<KafkaClusters>()
         .AddSingleton<IKafkaLog, KafkaLog>()
         .AddSingleton<IStreamSinkKind, KafkaSinkKind>()
-        .AddSingleton<ISchemaRegistries, SchemaRegistries>();
+        .AddSingleton<SchemaRegistries>()
+        .AddSingleton<ISchemaRegistries>(provider => provider.GetRequiredService<SchemaRegistries>());
 }

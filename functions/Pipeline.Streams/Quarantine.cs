@@ -22,8 +22,13 @@ public sealed class Quarantine(IObjectStore store, IEventHubSender sender, IConf
     internal static string FolderOf(string stream) => $"streams/{stream}/";
 
     /// <summary>The file of the events from a sequence number on: the same for the same events, however often they are written.</summary>
-    internal static string PathOf(StreamPlace place, long firstSequence) =>
-        string.Create(CultureInfo.InvariantCulture, $"{FolderOf(place.Stream)}{place.Generation}/{(place.Stage == StreamStage.Input ? "" : "shuffle-")}{place.Partition}/{firstSequence:D20}.jsonl");
+    internal static string PathOf(StreamPlace place, long firstSequence, string suffix = "") =>
+        $"{FolderOf(place.Stream)}{place.Generation}/{(place.Stage == StreamStage.Input ? "" : "shuffle-")}"
+        + string.Create(CultureInfo.InvariantCulture, $"{place.Partition}/{firstSequence:D20}{suffix}.jsonl");
+
+    /// <summary>The content of a file.</summary>
+    internal static MemoryStream Lines(IEnumerable<PoisonEvent> events) =>
+        new(Encoding.UTF8.GetBytes(string.Concat(events.Select(e => JsonSerializer.Serialize(e, StoredJson.Options) + '\n'))));
 
     /// <summary>The latest events of a stream that could not be read.</summary>
     /// <param name="stream">The stream's name.</param>
@@ -50,7 +55,7 @@ public sealed class Quarantine(IObjectStore store, IEventHubSender sender, IConf
     public async Task<int> ResendAsync(string stream, IReadOnlyList<string> hubs, CancellationToken cancellationToken)
     {
         var sent = 0;
-        foreach (var file in (await FilesAsync(stream, cancellationToken)).OrderBy(f => f.LastModified))
+        foreach (var file in (await FilesAsync(stream, cancellationToken)).Where(f => !IsOfSink(f)).OrderBy(f => f.LastModified))
         {
             var events = new List<(string Hub, OutgoingEvent Event)>();
             await foreach (var poison in ReadAsync(file, cancellationToken))
@@ -78,16 +83,18 @@ public sealed class Quarantine(IObjectStore store, IEventHubSender sender, IConf
         {
             // What the query refused behind the shuffle is numbered there.
             if (file.Path.Split('/') is not [_, _, var generation, var place, _] || int.Parse(generation, CultureInfo.InvariantCulture) >= stream.Generation
-                || !int.TryParse(place, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+                || !int.TryParse(place, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || IsOfSink(file)
+                || HubPartition.Of(number).Source >= stream.Hubs.Count)
                 continue;
             if (!firsts.TryGetValue(number, out var first))
                 firsts[number] = first = await FirstAsync(number);
             var events = await ReadAsync(file, cancellationToken).ToListAsync(cancellationToken);
-            var kept = events.Where(e => e.SequenceNumber < first).ToList();
+            var since = stream.LogStarts?.GetValueOrDefault(HubPartition.Of(number).Source)?.Enqueued;
+            var kept = events.Where(e => e.SequenceNumber < first || Micros.Of(e.EnqueuedTime) < since).ToList();
             if (kept.Count == 0)
                 await store.DeleteAsync(Container, file.Path, cancellationToken);
             else if (kept.Count < events.Count)
-                await store.WriteAsync(Container, file.Path, new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(kept.Select(e => JsonSerializer.Serialize(e, StoredJson.Options) + '\n')))), WriteCondition.None, cancellationToken);
+                await store.WriteAsync(Container, file.Path, Lines(kept), WriteCondition.None, cancellationToken);
         }
 
         async Task<long> FirstAsync(int number)
@@ -130,6 +137,9 @@ public sealed class Quarantine(IObjectStore store, IEventHubSender sender, IConf
                 yield return poison;
         }
     }
+
+    // Rows that a sink has rejected are no events of a hub.
+    private static bool IsOfSink(ObjectInfo file) => Path.GetFileName(file.Path).Contains("-sink-", StringComparison.Ordinal);
 
     private static string Short(string text) => text.Length <= MostShown ? text : text[..MostShown] + "…";
 }

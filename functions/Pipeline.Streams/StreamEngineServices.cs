@@ -44,16 +44,23 @@ internal static class StreamEngineServices
             .AddSingleton<WorkerServices>()
             .AddSingleton<GenerationEnd>()
             .AddSingleton<StreamChanges>()
+            .AddSingleton<StreamGenerations>()
+            .AddSingleton<LogMove>()
             .AddSingleton<PartitionLeases>()
+            .AddSingleton(new StreamOptions())
+            .AddSingleton<IPartitionOwnership>(provider => provider.GetService<Topology>() is { IsSingleProcess: false }
+                ? provider.GetRequiredService<PartitionLeases>()
+                : new SoleOwnership())
             .AddSingleton(provider => new StreamRuntime(
                 provider.GetRequiredService<StreamCatalog>(), provider.GetRequiredService<WorkerServices>(),
-                provider.GetService<Topology>() is { IsSingleProcess: false } ? provider.GetRequiredService<PartitionLeases>() : null))
+                provider.GetRequiredService<IPartitionOwnership>(), provider.GetRequiredService<StreamGenerations>()))
             .AddSingleton(provider => new StreamService(
                 provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<StreamCompiler>(), provider.GetRequiredService<StreamCatalog>(),
                 provider.GetRequiredService<StateStore>(), provider.GetRequiredService<SinkStates>(), provider.GetRequiredService<IPartitionLog>(),
-                provider.GetRequiredService<IShuffleChannel>(), provider.GetRequiredService<GenerationEnd>(), provider.GetRequiredService<StreamChanges>(), provider.GetRequiredService<StreamRuntime>(),
+                provider.GetRequiredService<StreamGenerations>(), provider.GetRequiredService<GenerationEnd>(),
+                provider.GetRequiredService<StreamChanges>(), provider.GetRequiredService<StreamRuntime>(),
                 provider.GetRequiredService<Quarantine>(), provider.GetRequiredService<TimeProvider>(),
-                provider.GetRequiredService<SourceSetup>()))
+                provider.GetRequiredService<SourceSetup>(), provider.GetRequiredService<LogMove>()))
             .AddSingleton(provider => new LiveQueries(
                 provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<IPartitionLog>(),
                 provider.GetRequiredService<PseudonymKeys>(), provider.GetRequiredService<TimeProvider>())

@@ -31,7 +31,7 @@ public sealed class StreamFunctions
     {
         var isTrial = Responses.Number(request.Query, "dryRun", 0, 1) == 1;
         var (view, isNew) = await _streams.PutAsync(name, await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), isTrial, cancellationToken);
-        _runtime.TickSoon();
+        _runtime.Scheduler.AdoptSoon();
         return Responses.Ok(view, isNew && !isTrial ? StatusCodes.Status201Created : StatusCodes.Status200OK);
     }
 
@@ -160,7 +160,7 @@ public sealed class StreamFunctions
     private async Task<IActionResult> StartAsync(string name, Func<Task<StreamView?>> change)
     {
         var result = await ShowAsync(name, change);
-        _runtime.TickSoon();
+        _runtime.Scheduler.AdoptSoon();
         return result;
     }
 }

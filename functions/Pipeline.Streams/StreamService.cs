@@ -14,7 +14,8 @@ public sealed class StreamService
     private readonly StateStore _states;
     private readonly SinkStates _sinkStates;
     private readonly IPartitionLog _log;
-    private readonly IShuffleChannel _shuffle;
+    private readonly StreamGenerations _generations;
+    private readonly LogMove _move;
     private readonly GenerationEnd _end;
     private readonly StreamChanges _changes;
     private readonly StreamRuntime _runtime;
@@ -23,10 +24,14 @@ public sealed class StreamService
     private readonly SourceSetup _sources;
 
     internal StreamService(
-        DefinitionStore definitions, StreamCompiler compiler, StreamCatalog catalog, StateStore states, SinkStates sinkStates, IPartitionLog log, IShuffleChannel shuffle, GenerationEnd end,
-        StreamChanges changes, StreamRuntime runtime, Quarantine quarantine, TimeProvider time, SourceSetup sources) =>
-        (_definitions, _compiler, _catalog, _states, _sinkStates, _log, _shuffle, _end, _changes, _runtime, _quarantine, _time, _sources) =
-        (definitions, compiler, catalog, states, sinkStates, log, shuffle, end, changes, runtime, quarantine, time, sources);
+        DefinitionStore definitions, StreamCompiler compiler, StreamCatalog catalog, StateStore states, SinkStates sinkStates,
+        IPartitionLog log, StreamGenerations generations, GenerationEnd end, StreamChanges changes, StreamRuntime runtime,
+        Quarantine quarantine, TimeProvider time, SourceSetup sources, LogMove move)
+    {
+        (_definitions, _compiler, _catalog, _states, _sinkStates, _log) = (definitions, compiler, catalog, states, sinkStates, log);
+        (_generations, _end, _changes, _runtime, _quarantine) = (generations, end, changes, runtime, quarantine);
+        (_time, _sources, _move) = (time, sources, move);
+    }
 
     /// <summary>Makes a stream, or changes it: see <see cref="StreamChanges"/>.</summary>
     /// <param name="name">Its name.</param>
@@ -56,39 +61,46 @@ public sealed class StreamService
         if (found is not var (old, _))
         {
             var generation = await _definitions.LastGenerationAsync(name, cancellationToken) + 1;
-            definition = new StreamDefinition(name, generation, StreamStatus.Running, now, now, Start(compiled.Spec.From, now), false, await TargetsAsync(compiled, cancellationToken), document)
-            {
-                Model = compiled.Model,
-                GathersEvents = compiled.GathersEvents,
-                HasCurrentLayout = true,
-            };
+            definition = new(name, generation, StreamStatus.Running, now, now, Start(compiled.Spec.From, now), false, 0, document);
         }
         else
         {
             change = await _changes.DecideAsync(old, active, document, compiled, now, cancellationToken);
-            definition = change.From is not { } from ? old with { UpdatedAt = now, Spec = document, Model = compiled.Model } : old with
-            {
-                Generation = old.Generation + 1,
-                UpdatedAt = now,
-                From = from,
-                IsReplay = change.IsReplay,
-                ShufflePartitions = await TargetsAsync(compiled, cancellationToken),
-                Spec = document,
-                Model = compiled.Model,
-                GathersEvents = compiled.GathersEvents,
-                HasCurrentLayout = true,
-            };
+            definition = Updated(old, change, document) with { UpdatedAt = now };
         }
+        definition = definition with { Model = compiled.Model };
+        if (found is null || change.From is not null)
+            definition = await _generations.LayOutAsync(definition, compiled, cancellationToken);
+        // States that were compared with those of a new generation have its layout.
+        else if (active is not null && compiled.Query.SharesStateWith(active.Query, compiled.Spec.PartitionKey))
+            definition = definition with { Layout = StreamDefinition.CurrentLayout };
         if (!isTrial)
         {
+            DataFlow.Enter(compiled.Use(name));
             if (found is null || change.From is not null)
                 definition = await _sources.PinStartAsync(definition, now, cancellationToken);
-            await WriteAsync(definition, found?.ETag, cancellationToken, compiled.Use(name));
+            if (change.From is null)
+                await _generations.WriteAsync(definition, found?.ETag, cancellationToken);
+            else
+                definition = await _generations.BeginAsync(active, found!.Value.ETag, definition, change.Retained, cancellationToken);
             if (change.From is not null && !StreamChanges.ReadsOtherHub(found!.Value.Definition, document))
                 await _quarantine.ForgetReadAgainAsync(definition, _log, cancellationToken);
         }
         var says = change.Says + string.Concat(newHubs.Select(_sources.DescribeNew));
         return (View(definition, compiled with { GathersEvents = definition.GathersEvents }) with { Change = says }, found is null);
+    }
+
+    private static StreamDefinition Updated(StreamDefinition old, StreamChange change, JsonElement document)
+    {
+        var updated = old with { Spec = document, SpecVersion = old.SpecVersion + 1 };
+        if (change.From is not { } from)
+            return updated;
+        updated = updated with { Generation = old.Generation + 1, From = from, Origin = change.Origin, IsReplay = change.IsReplay };
+        // A TRUNCATE stays applied only where the new generation starts at it again.
+        var truncations = old.Truncations?.Where(t => from.After?.GetValueOrDefault(t.Key, -1) >= t.Value.Sequence - 1).ToDictionary();
+        return StreamChanges.ReadsOtherHub(old, document)
+            ? updated with { FirstGeneration = updated.Generation, LogStarts = null, Truncations = null }
+            : updated with { Truncations = truncations is { Count: > 0 } ? truncations : null };
     }
 
     /// <summary>All streams, by name.</summary>
@@ -120,7 +132,7 @@ public sealed class StreamService
         _catalog.Invalidate();
         if (active is not null)
             await _end.EndAsync(active, cancellationToken);
-        await _states.RemoveStreamAsync(name, int.MaxValue, cancellationToken);
+        await _states.RemoveStreamAsync(name, _ => true, cancellationToken);
         await _sinkStates.RemoveAsync(name, cancellationToken);
         await _definitions.ForgetPolicyAsync(name, cancellationToken);
         return true;
@@ -135,7 +147,7 @@ public sealed class StreamService
         if (definition.Status != status)
         {
             definition = definition with { Status = status, UpdatedAt = _time.GetUtcNow() };
-            await WriteAsync(definition, etag, cancellationToken);
+            await _generations.WriteAsync(definition, etag, cancellationToken);
         }
         return View(definition, null);
     }
@@ -159,10 +171,23 @@ public sealed class StreamService
         await EnsureIsThereAsync(definition, to, now, cancellationToken);
         var active = await CurrentAsync(definition, cancellationToken);
         await using var suspension = await _runtime.SuspendAsync(active, cancellationToken);
+        if (await _move.TryMoveAsync(definition, etag, Start(to, now), cancellationToken) is { } moved)
+            return View(moved, null) with { Change = "It keeps its state and its results, and continues in the new log." };
+        if (active is not null)
+            TotalsUpdate.CheckRewind(active, to);
         var from = active is not null ? await _changes.ReplayAsync(active, Start(to, now), now, cancellationToken) : Start(to, now);
-        definition = definition with { Generation = definition.Generation + 1, UpdatedAt = now, From = from, IsReplay = true };
+        List<int> retained = active is null ? [] : [.. TotalsUpdate.Rewindable(active)];
+        definition = definition with
+        {
+            Generation = definition.Generation + 1,
+            UpdatedAt = now,
+            From = from,
+            Origin = retained.Count == 0 || to.Earliest ? null : definition.Origin ?? definition.From,
+            IsReplay = true,
+            Truncations = null,
+        };
         definition = await _sources.PinStartAsync(definition, now, cancellationToken);
-        await WriteAsync(definition, etag, cancellationToken);
+        definition = await _generations.BeginAsync(active, etag, definition, retained, cancellationToken);
         await _quarantine.ForgetReadAgainAsync(definition, _log, cancellationToken);
         return View(definition, null);
     }
@@ -230,7 +255,7 @@ public sealed class StreamService
     private static bool MustDrain(ActiveStream active, JsonElement document, CompiledStream compiled) =>
         (!active.Query.IsWindowed && (active.Compiled.GathersEvents || active.Query.HasHistory)
             && !StreamChanges.KeepsHistory(active, document, compiled))
-        || StreamChanges.ReadsOtherHub(active.Definition, document);
+        || (!active.Query.IsTotal && StreamChanges.ReadsOtherHub(active.Definition, document));
 
     // Bypasses the cache: another instance may just have created or changed the stream.
     private Task<ActiveStream?> CurrentAsync(StreamDefinition definition, CancellationToken cancellationToken)
@@ -242,29 +267,6 @@ public sealed class StreamService
     // The stream as it runs, to end it; null where it cannot run.
     private async Task<ActiveStream?> ActiveAsync(StreamDefinition definition, CancellationToken cancellationToken) =>
         (await _catalog.StreamsAsync(cancellationToken)).FirstOrDefault(s => s.Name == definition.Name && s.Definition.Generation == definition.Generation);
-
-    private async Task WriteAsync(StreamDefinition definition, string? etag, CancellationToken cancellationToken, DataUse? use = null)
-    {
-        if (use is not null)
-            DataFlow.Enter(use);
-        var before = etag is null ? null : await ActiveAsync(definition with { Generation = definition.Generation - 1 }, cancellationToken);
-        try
-        {
-            await _definitions.WriteAsync(definition, etag, cancellationToken);
-        }
-        catch (ConditionFailedException)
-        {
-            throw new ConflictException($"Stream '{definition.Name}' was modified concurrently. Reload it and try again.");
-        }
-        _catalog.Invalidate();
-        if (before is not null)
-            await _end.EndAsync(before, cancellationToken);
-        // Who still works on an earlier generation finds its state gone, and stops.
-        await _states.RemoveStreamAsync(definition.Name, definition.Generation, cancellationToken);
-    }
-
-    private async Task<int> TargetsAsync(CompiledStream compiled, CancellationToken cancellationToken) =>
-        compiled.IsShuffled ? await _shuffle.CountPartitionsAsync(cancellationToken) : 0;
 
     private static StreamPartitionView View(StreamDefinition definition, StreamPlace place, PartitionState state, long? lag, DateTimeOffset now) => new(
         place.Stage, place.Partition, Micros.ToTime(state.Watermark), Micros.ToTime(state.MaxEventTime), state.LastSequence, lag, Math.Round(state.Rate.Shown(now), 1),

@@ -33,6 +33,15 @@ public sealed record StreamAlarm(string Kind, string Message, DateTimeOffset Sin
     /// <summary>Events with the same partition key have arrived in different partitions, so their results are split.</summary>
     public const string KeySplit = "key-split";
 
+    /// <summary>Several rows of the result have the same key in a sink, which holds only one of them.</summary>
+    public const string DuplicateKey = "duplicate-key";
+
+    /// <summary>A sink has rejected rows that it can never take, and they are dead letters.</summary>
+    public const string RowsRejected = "rows-rejected";
+
+    /// <summary>Updates have left out large values of rows that were not stored, so these values are null.</summary>
+    public const string ValuesMissing = "values-missing";
+
     /// <summary>The stream cannot be started.</summary>
     public const string CannotRun = "cannot-run";
 }

@@ -52,7 +52,7 @@ internal sealed class RequestHandler(KafkaServices services, int port) : IDispos
                 break;
             case ApiKey.Produce:
                 var records = Produce.Read(from);
-                Produce.Write(to, await services.Writer.WriteAsync(records));
+                Produce.Write(to, header.Version, await services.Writer.WriteAsync(records));
                 return records.Acknowledgements != 0;
             case ApiKey.Fetch:
                 await _reader.ReadAsync(Fetch.Read(from), to, gone);

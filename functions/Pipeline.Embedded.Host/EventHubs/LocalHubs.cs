@@ -25,6 +25,8 @@ internal sealed class LocalHubs(Func<EventHubsEndpoint?> endpoint, IConfiguratio
 
         public int PartitionCount => hub.Partitions.Count;
 
+        public DateTimeOffset CreatedAt => hub.CreatedAt;
+
         public LogRange Range(int partition)
         {
             var state = LogOf(partition).State;

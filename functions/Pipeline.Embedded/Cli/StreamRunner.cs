@@ -52,7 +52,8 @@ internal sealed class StreamRunner(CliContext context, AppConnection app, Stream
     private void ThrowIfStalled(StreamStateView state)
     {
         var alarm = state.Alarms.FirstOrDefault(
-            a => a.Kind is StreamAlarm.SinkFailing or StreamAlarm.Failing or StreamAlarm.OutOfMemory or StreamAlarm.CannotRun);
+            a => a.Kind is StreamAlarm.SinkFailing or StreamAlarm.Failing or StreamAlarm.OutOfMemory or StreamAlarm.CannotRun
+                or StreamAlarm.OtherHub);
         if (alarm is null)
             _stall = null;
         else if (_stall is not var (events, lag, since) || events != state.Counters.Events || lag != state.Lag)

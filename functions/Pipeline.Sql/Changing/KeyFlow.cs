@@ -29,6 +29,31 @@ internal static class KeyFlow
         }
     }
 
+    /// <summary>For each grouping key of a SELECT, the result columns that hold it.</summary>
+    public static List<List<int>> GroupColumns(JsonObject select, IReadOnlyList<ColumnSchema> result)
+    {
+        var items = select.Objects("select_list").ToList();
+        var arePlain = items.Count == result.Count && !items.Exists(IsStar);
+        return [.. Groups(select)
+            .Select(group => Enumerable.Range(0, arePlain ? items.Count : 0).Where(i => IsLike(items[i], group)).ToList())];
+    }
+
+    /// <summary>
+    /// The same as <see cref="Separating(IReadOnlyList{string?}, IEnumerable{JsonObject})"/> for the one table that a query reads.
+    /// </summary>
+    public static List<int> Separating(IReadOnlyList<string?> keys, JsonObject query, StreamChecks checks)
+    {
+        try
+        {
+            return Separating(keys, [.. NestedQuery.Around(query.Everything().Single(checks.Reads), checks)]);
+        }
+        catch (SqlException)
+        {
+            // It is read where all its rows are needed at once, as on the right of an outer join.
+            return [];
+        }
+    }
+
     /// <summary>The names under which a SELECT returns its grouping keys.</summary>
     public static List<string?> GroupNames(JsonObject select, IReadOnlyList<string>? outputs = null)
     {
@@ -40,7 +65,7 @@ internal static class KeyFlow
 
     /// <summary>
     /// Which keys of some rows the SELECTs around them never look across: rows that differ in one of these can be processed in different
-    /// partitions.
+    /// partitions. States that version 1.1 began stay partitioned by this rule.
     /// </summary>
     /// <param name="keys">The names of the keys.</param>
     /// <param name="outer">The SELECTs, from the inside out.</param>

@@ -21,6 +21,9 @@ internal sealed record StreamRules
     /// <summary>Whether the stream's state was laid out and partitioned by an earlier version, and must stay so.</summary>
     public bool HasFormerLayout { get; init; }
 
+    /// <summary>Whether its state was laid out and partitioned by version 1.1 or earlier, and must stay so.</summary>
+    public bool HasReleasedLayout { get; init; }
+
     /// <summary>Whether events have the column <see cref="Retractions.Gone"/>.</summary>
     public bool HasDeletes => Changelog != ChangelogKind.None || PrimaryKey.Count > 0;
 }

@@ -1,123 +1,150 @@
 namespace Pipeline.Sql;
 
 /// <summary>
-/// A changing table, stored as the state of running totals. With a primary key, a state is a version of a row and the latest one wins.
-/// Without one, a state says how many copies of a row were added or retracted. Either way states merge in any order, so they are
-/// shuffled and checkpointed like those of any aggregate.
+/// The rows of a stream's sources, stored as the state of running totals. A state is a version of a row, or a number of its copies. Either
+/// way states merge in any order, so they are shuffled and checkpointed like those of any aggregate. With several sources, a state has the
+/// columns of all, and the number of its own.
 /// </summary>
 internal sealed class TableState
 {
-    private const string Enqueued = "enqueued_time";
-    private const string Sequence = "sequence_number";
+    private readonly List<ColumnSchema> _keys;
+    private readonly List<ColumnSchema> _states;
+    private readonly bool _hasVersions;
+    private readonly string _copies;
 
-    // The records of one event share its sequence number.
-    private const int RecordBits = 22;
-
-    private static readonly string s_copies = SplitNames.State(0);
-    private static readonly string s_position = SplitNames.State(1);
-    private static readonly string s_deleted = SplitNames.State(2);
-
-    private readonly TableSchema _events;
-    private readonly List<ColumnSchema> _own;
-
-    /// <param name="events">The table of events.</param>
-    /// <param name="primaryKey">The key; empty for none.</param>
-    public TableState(TableSchema events, IReadOnlyList<string> primaryKey)
+    public TableState(IReadOnlyList<EventTable> sources)
     {
-        (_events, HasKey) = (events, primaryKey.Count > 0);
-        _own = [.. events.Columns.Where(c => c.Name is not (Retractions.Gone or Enqueued or Sequence))];
-        Key = HasKey
-            ? [.. primaryKey.Select(name => _own.First(c => c.Name.Equals(name, StringComparison.OrdinalIgnoreCase))).Distinct()]
-            : _own;
-        Keys = [.. Key.Select((c, i) => c with { Name = SplitNames.Group(i) })];
-        Values = [.. _own.Except(Key).Select((c, i) => (c, SplitNames.State(i + 3)))];
+        var tables = new List<StoredTable>();
+        foreach (var source in sources)
+            tables.Add(new StoredTable(source, tables.Sum(t => t.Key.Count), 3 + tables.Sum(t => t.Values.Count)));
+        Tables = tables;
+        _keys = [.. tables.SelectMany(t => t.Key).Select(key => key.Column with { Name = key.State })];
+        if (tables.Count > 1) _keys.Add(new(SplitNames.Group(_keys.Count), "INTEGER"));
+        _hasVersions = tables is not [{ Identity: RowIdentity.Values }];
+        _states = !_hasVersions ? [] :
+        [
+            new(UpdatedAt, "BIGINT"), new(Position, "BIGINT"), new(Deleted, "BOOLEAN"),
+            .. tables.SelectMany(t => t.Values).Select(value => value.Column with { Name = value.State }),
+        ];
+        _copies = SplitNames.State(_states.Count);
+        if (HasCopies) _states.Add(new(_copies, "BIGINT"));
     }
 
     /// <summary>The state's column with the time at which the hub received a version, in microseconds.</summary>
     public static string UpdatedAt { get; } = SplitNames.State(0);
 
-    /// <summary>Whether rows have a primary key.</summary>
-    public bool HasKey { get; }
+    /// <summary>The state's column with the position of a version in its partition.</summary>
+    public static string Position { get; } = SplitNames.State(1);
 
-    /// <summary>The columns by which states are grouped: the primary key, or all.</summary>
-    public IReadOnlyList<ColumnSchema> Key { get; }
+    /// <summary>The state's column that is true in a tombstone.</summary>
+    public static string Deleted { get; } = SplitNames.State(2);
 
-    /// <summary>The other columns, and their names in a state.</summary>
-    public IReadOnlyList<(ColumnSchema Column, string State)> Values { get; }
+    /// <summary>The sources, in their order.</summary>
+    public IReadOnlyList<StoredTable> Tables { get; }
 
-    /// <summary>The table as the query sees it.</summary>
-    public TableSchema Table => _events with { Columns = HasKey ? [.. _events.Columns.Where(c => c.Name != Retractions.Gone)] : _own };
+    /// <summary>For each source whose events the result does not all need: a query for those it does, over <see cref="Rows"/>.</summary>
+    public Dictionary<int, string> Needed { get; } = [];
 
-    private IReadOnlyList<ColumnSchema> Keys { get; }
+    /// <summary>The name under which <see cref="Needed"/> and <see cref="CurrentRows.Sql"/> read states.</summary>
+    public static string Rows { get; } = SplitNames.Block(0);
 
-    private string KeyNames => string.Join(", ", Keys.Select(c => c.Name));
+    private bool HasCopies => Tables.Any(table => table.Identity == RowIdentity.Values);
 
-    private IReadOnlyList<ColumnSchema> States => HasKey
-        ? [new(UpdatedAt, "BIGINT"), new(s_position, "BIGINT"), new(s_deleted, "BOOLEAN"),
-            .. Values.Select(v => v.Column with { Name = v.State })]
-        : [new(s_copies, "BIGINT")];
+    private string Pane => SplitNames.Group(_keys.Count);
 
-    private IReadOnlyList<string> Merges => HasKey
-        ? [.. States.Select(c => $"arg_max_null({c.Name}, {Version("")}) AS {c.Name}")]
-        : [$"CAST(sum({s_copies}) AS BIGINT) AS {s_copies}"];
+    /// <summary>The condition for the states of one source.</summary>
+    public string IsOf(int source) => Tables.Count == 1 ? "true" : $"{_keys[^1].Name} = {SqlText.Number(source)}";
 
-    private string RowsSql
+    /// <summary>The SQL for each state column that has one value in all states of a source.</summary>
+    public Dictionary<string, string> ConstantsOf(int source) =>
+        Tables.Count == 1 ? new() { [Pane] = "0" } : new() { [Pane] = "0", [_keys[^1].Name] = SqlText.Number(source) };
+
+    /// <summary>The state's column that counts the copies of a row without a key.</summary>
+    public string Copies => _copies;
+
+    /// <summary>The current rows of a source, under the names of the state's columns.</summary>
+    public CurrentRows CurrentRowsOf(int source)
     {
-        get
+        var table = Tables[source];
+        var (keys, own) = (table.Key.Select(key => key.State).ToList(), OwnStates(table));
+        var (names, states) = (string.Join(", ", keys), $"{Rows} WHERE {IsOf(source)}");
+        var merged = $"(SELECT {names}, {string.Join(", ", own.Select(Merge))} FROM {states} GROUP BY {names})";
+        var sql = table.Identity switch
         {
-            var names = Key.Zip(Keys, (column, key) => (Column: column, State: key.Name)).Concat(Values).ToDictionary();
-            var columns = string.Join(", ", _own.Select(c => $"{names[c]} AS {SqlText.Name(c.Name)}"));
-            var merged = $"(SELECT {KeyNames}, {string.Join(", ", Merges)} FROM {SplitNames.Block(0)} GROUP BY {KeyNames})";
-            return HasKey
-                ? $"SELECT {columns}, make_timestamp({UpdatedAt}) AS {Enqueued}, {s_position} >> {RecordBits} AS {Sequence} "
-                    + $"FROM {merged} WHERE NOT {s_deleted}"
-                : $"SELECT {columns} FROM (SELECT *, unnest({SizeGuards.Unguarded($"range({s_copies})")}) "
-                    + $"FROM {merged} WHERE {s_copies} > 0)";
-        }
+            RowIdentity.PrimaryKey => $"SELECT * EXCLUDE ({Deleted}) FROM {merged} WHERE NOT {Deleted}",
+            RowIdentity.Values => $"SELECT {names} FROM (SELECT *, unnest({SizeGuards.Unguarded($"range({_copies})")}) FROM {merged})",
+            _ => $"SELECT {names}, {string.Join(", ", own.Where(name => name != Deleted))} FROM {states}",
+        };
+        return new CurrentRows(source, sql, [.. keys.Select(key => (key, key))])
+        {
+            States = IsOf(source),
+            HasNullKeys = table.Identity == RowIdentity.Values,
+            IsIncomplete = string.Join(
+                " OR ", table.Values.Where(v => table.MayBeUnavailable(v.Column)).Select(v => $"{v.State} = {UnavailableValue.Literal}")),
+        };
     }
 
-    /// <summary>The plan that stores the table and runs a query over it.</summary>
-    /// <param name="result">The query's result.</param>
-    /// <param name="finalSql">The query, as a <see cref="WindowedPlan.FinalSql"/> over <see cref="CurrentRows.Table"/>.</param>
-    /// <param name="references">The reference tables that it reads.</param>
-    public StreamPlan Plan(IReadOnlyList<ColumnSchema> result, string finalSql, IReadOnlyList<string> references)
+    /// <summary>The plan that stores the sources' rows.</summary>
+    public StreamPlan Plan(IReadOnlyList<ColumnSchema> result, IReadOnlyList<string> references)
     {
-        var (pane, end) = (SplitNames.Group(Keys.Count), SplitNames.Group(Keys.Count + 1));
+        var end = SplitNames.Group(_keys.Count + 1);
+        List<string> names = [.. Tables.SelectMany(t => t.Key).Select(key => key.Column.Name), .. _keys.Skip(Tables.Sum(t => t.Key.Count))
+            .Select(key => key.Name)];
         var windowed = new WindowedPlan(
-            new WindowCall(WindowCall.Always, Enqueued, 0, 0, 0), [.. Key.Select(c => c.Name)], pane, [.. Keys.Select(c => c.Name)], [],
-            [.. Keys, new(pane, "BIGINT"), .. States], Merges, IsOrdered: false, LooksAcrossGroups: false, SplitNames.Block(0),
-            [.. Keys, new(pane, "TIMESTAMP"), new(end, "TIMESTAMP"), .. States], end, finalSql)
+            new WindowCall(WindowCall.Always, StoredTable.Enqueued, 0, 0, 0), names, Pane, [.. _keys.Select(c => c.Name)], [],
+            [.. _keys, new(Pane, "BIGINT"), .. _states], [.. _states.Select(c => Merge(c.Name))], IsOrdered: false,
+            LooksAcrossGroups: false, Rows, [.. _keys, new(Pane, "TIMESTAMP"), new(end, "TIMESTAMP"), .. _states], end, FinalSql: "")
         {
             Table = this,
-            Current = new CurrentRows(RowsSql, [.. Key.Select(c => c.Name)]),
         };
-        var description = HasKey
-            ? $"stores the latest row for each {string.Join(", ", Key.Select(c => c.Name))}, and emits the query's result as it changes"
-            : "stores the table's current rows, and emits the query's result as it changes";
-        return new StreamPlan(result, PartialSql(pane), references, windowed, [description]);
+        var partials = Tables.Select((_, source) => PartialSql(source, windowed.StateColumns)).ToList();
+        return new StreamPlan(result, partials[0], references, windowed, [.. Tables.Select(Describe)]) { JoinedSql = partials[1..] };
     }
 
     /// <summary>States without the tombstones that meet a condition, and without the versions that these have deleted.</summary>
-    public string WithoutDeleted(string states, string condition) => !HasKey ? states
-        : $"(SELECT s.* FROM {states} s ANTI JOIN (SELECT * FROM {states} WHERE {s_deleted} AND {condition}) d ON "
-            + $"{string.Concat(Keys.Select(k => $"s.{k.Name} = d.{k.Name} AND "))}{Version("s.")} <= {Version("d.")})";
+    public string WithoutDeleted(string states, string condition) => Tables.All(t => t.Identity != RowIdentity.PrimaryKey) ? states
+        : $"(SELECT s.* FROM {states} s ANTI JOIN (SELECT * FROM {states} WHERE {Deleted} AND {condition}) d ON "
+            + $"{string.Concat(_keys.Select(k => $"s.{k.Name} IS NOT DISTINCT FROM d.{k.Name} AND "))}{Version("s.")} <= {Version("d.")})";
 
-    /// <summary>Merged states without those whose additions and retractions cancel out.</summary>
-    public string WithoutCancelled(string merged) => HasKey ? merged : $"SELECT * FROM ({merged}) WHERE {s_copies} <> 0";
-
-    private static string Version(string table) => $"((CAST({table}{UpdatedAt} AS HUGEINT) << 63) + {table}{s_position})";
-
-    private string PartialSql(string pane)
+    /// <summary>Merged states without those whose additions and retractions cancel out, and without events that are not needed.</summary>
+    public string WithoutUnused(string merged)
     {
-        var deleted = $"coalesce(CAST({Retractions.Gone} AS VARCHAR) = 'true', false)";
-        IEnumerable<string> states = HasKey
-            ? [
-                $"epoch_us({Enqueued})", $"({Sequence} << {RecordBits}) + least(row_number() OVER (), (1 << {RecordBits}) - 1)", deleted,
-                .. Values.Select(v => $"CASE WHEN NOT {deleted} THEN {SqlText.Name(v.Column.Name)} END"),
-            ]
-            : [$"CASE WHEN {deleted} THEN -1 ELSE 1 END"];
-        var items = Key.Select(c => SqlText.Name(c.Name)).Concat(states).Zip(Keys.Concat(States), (value, c) => $"{value} AS {c.Name}");
-        return $"SELECT {KeyNames}, CAST(0 AS BIGINT) AS {pane}, {string.Join(", ", Merges)} "
-            + $"FROM (SELECT {string.Join(", ", items)} FROM {SqlText.Name(_events.Name)}) GROUP BY {KeyNames}";
+        var rows = HasCopies ? $"SELECT * FROM ({merged}) WHERE {_copies} IS DISTINCT FROM 0" : merged;
+        var parts = Tables.Select((_, source) => Needed.GetValueOrDefault(source) ?? $"SELECT * FROM {Rows} WHERE {IsOf(source)}");
+        return Needed.Count == 0 ? rows : $"SELECT * FROM (WITH {Rows} AS ({rows}) ({string.Join(") UNION ALL (", parts)}))";
+    }
+
+    private static string Version(string table) => $"((CAST({table}{UpdatedAt} AS HUGEINT) << 63) + {table}{Position})";
+
+    private string Describe(StoredTable table, int source)
+    {
+        var of = Tables.Count > 1 ? $" of {table.Events.Name}" : "";
+        return table.Identity switch
+        {
+            RowIdentity.PrimaryKey => $"stores the latest row{of} for each {string.Join(", ", table.Key.Select(key => key.Column.Name))}",
+            RowIdentity.Values => $"stores the table's current rows{of}",
+            _ => Needed.ContainsKey(source) ? $"stores the top events{of}" : $"stores every event{of}",
+        } + (source == Tables.Count - 1 ? ", and emits the query's result as it changes" : "");
+    }
+
+    private List<string> OwnStates(StoredTable table) =>
+        table.Identity == RowIdentity.Values ? [_copies] : [UpdatedAt, Position, Deleted, .. table.Values.Select(value => value.State)];
+
+    private string Merge(string state)
+    {
+        if (HasCopies && state == _copies) return $"CAST(sum({state}) AS BIGINT) AS {state}";
+        // A placeholder loses to every version that has a value.
+        var version = Tables.Any(t => t.Values.Any(v => v.State == state && t.MayBeUnavailable(v.Column)))
+            ? $"CASE WHEN {state} = {UnavailableValue.Literal} THEN -1 ELSE {Version("")} END"
+            : Version("");
+        return $"arg_max_null({state}, {version}) AS {state}";
+    }
+
+    // Versions are merged where the state is: few keys change twice in one batch.
+    private string PartialSql(int source, IReadOnlyList<ColumnSchema> columns)
+    {
+        var values = Tables[source].StateOfEvent(_copies).Concat(ConstantsOf(source)).ToDictionary();
+        var items = columns.Select(c => $"CAST({values.GetValueOrDefault(c.Name, "NULL")} AS {c.Type}) AS {c.Name}");
+        return $"SELECT {string.Join(", ", items)} FROM {SqlText.Name(Tables[source].Events.Name)}";
     }
 }

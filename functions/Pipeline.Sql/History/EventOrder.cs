@@ -12,8 +12,7 @@ internal sealed class EventOrder(QueryBinder binder, StreamChecks checks, EventR
 
     private EventRelation Events => events;
 
-    // The event at the horizon itself has been given out already, unless it has come since.
-    private string IsDue => $"({events.Column(_time)} > {HistoryPlan.Time(1)} OR ({events.Column(_time)} = {HistoryPlan.Time(1)} AND {events.Column(HistoryPlan.Batch)} > {HistoryPlan.Parameter(3)})) AND {events.Column(_time)} <= {HistoryPlan.Time(2)}";
+    private string IsDue => HistoryPlan.IsDue(events.Column(_time), events.Column(HistoryPlan.Batch));
 
     /// <summary>Plans a query with functions over the events before.</summary>
     public async Task<HistoryPlan> PlanAsync(JsonObject query, CancellationToken cancellationToken)

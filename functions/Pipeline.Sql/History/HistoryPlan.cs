@@ -44,6 +44,10 @@ internal sealed record HistoryPlan(IReadOnlyList<RememberedEvents> Tables, IRead
     /// <summary>A parameter with microseconds since 1970, as a TIMESTAMP.</summary>
     public static string Time(int parameter) => $"make_timestamp({Parameter(parameter)})";
 
+    /// <summary>The condition for events whose rows are due. One at the former horizon was emitted, unless it has arrived since.</summary>
+    public static string IsDue(string time, string batch) =>
+        $"({time} > {Time(1)} OR ({time} = {Time(1)} AND {batch} > {Parameter(3)})) AND {time} <= {Time(2)}";
+
     /// <summary>A query with its parameters.</summary>
     public static string Fill(string sql, params ReadOnlySpan<long> values)
     {

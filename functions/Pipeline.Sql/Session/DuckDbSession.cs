@@ -235,6 +235,9 @@ public sealed partial class DuckDbSession : IDisposable
     /// <summary>How often tables, views or functions were made, changed or dropped.</summary>
     internal int CatalogChanges { get; private set; }
 
+    /// <summary>Records that a prepared statement has made or dropped a table.</summary>
+    internal void NoteCatalogChange() => CatalogChanges++;
+
     /// <summary>The memory that a statement may use, in bytes.</summary>
     internal long MemoryLimit => _options.MemoryLimitBytes;
 

@@ -12,6 +12,9 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
 
     private readonly WindowReader _reader = new(binder, sql, stream: null, "time");
 
+    /// <summary>Writes a window, given how many keys stand beside it.</summary>
+    public Func<WindowCall, int, StoredWindow> WindowOf { get; init; } = StoredWindow.Of;
+
     /// <summary>Whether a query has any window.</summary>
     public static bool In(JsonObject query) => query.Everything().Any(WindowReader.IsCall);
 
@@ -63,7 +66,7 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
             }
         }
 
-        var window = StoredWindow.Of(call, parts.Count - 1);
+        var window = WindowOf(call, parts.Count - 1);
         var expressions = await ExpressionsAsync([window.Start, window.End, window.Condition], node, parts, cancellationToken);
         var (start, end) = (expressions[0], expressions[1]);
         if (window.Windows is { } windows)

@@ -19,6 +19,12 @@ internal sealed record StreamPlan(
     /// <summary>What a query has more that looks at other events beside each one; null for others.</summary>
     public HistoryPlan? History { get; init; }
 
+    /// <summary>The <see cref="PartialSql"/> of each further source; none where <see cref="History"/> reads them.</summary>
+    public IReadOnlyList<string> JoinedSql { get; init; } = [];
+
+    /// <summary>What maintains the result over stored rows or running totals; null where the final step computes it.</summary>
+    public IncrementalPlan? Incremental { get; init; }
+
     /// <summary>Of running totals: the result columns that identify a row; null if only the whole row does.</summary>
     public IReadOnlyList<int>? ResultKey { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using System.Text.Json.Nodes;
 
 namespace Pipeline.Sql;
@@ -9,7 +10,8 @@ namespace Pipeline.Sql;
 /// </summary>
 internal sealed class StreamPlanner
 {
-    private static readonly string[] EngineColumns = ["enqueued_time", "sequence_number"];
+    /// <summary>The columns that every source has.</summary>
+    public static readonly string[] EngineColumns = [StoredTable.Enqueued, StoredTable.Sequence];
 
     private readonly string _sql;
     private readonly IReadOnlyList<EventTable> _events;
@@ -51,14 +53,18 @@ internal sealed class StreamPlanner
     private async Task<StreamPlan> PlanAsync(CancellationToken cancellationToken)
     {
         var query = await _binder.Parser.ParseAsync(_sql, cancellationToken);
-        var written = _stream with { Columns = [.. _stream.Columns.Where(c => !_rules.HasDeletes || c.Name != Retractions.Gone)] };
-        new SqlChecker(_sql, [written, written with { Name = _hub }, .. _events.Skip(1).Select(e => e.Schema), .. _references]).Check(query);
-        UseOneName(query);
+        var written = _events.Select(e => e.Schema with
+        {
+            Columns = [.. e.Schema.Columns.Where(c => !e.Rules.HasDeletes || c.Name is not (Retractions.Gone or Retractions.ChangedAt))],
+        }).ToList();
+        var hasHubName = !_events.Skip(1).Any(e => Same(e.Schema.Name, _hub));
+        new SqlChecker(_sql, [.. written, .. hasHubName ? new[] { written[0] with { Name = _hub } } : [], .. _references]).Check(query);
+        if (hasHubName) UseOneName(query);
         try
         {
-            var plan = _rules.PrimaryKey.Count > 0 ? await TableAsync(query, cancellationToken)
-                : _rules.Changelog == ChangelogKind.Declared ? await ChangelogAsync(query, cancellationToken)
-                : await EventsAsync(query, cancellationToken);
+            var plan = _rules.PrimaryKey.Count > 0 || (_events.Count > 1 && _events.Any(e => e.Rules.HasDeletes))
+                ? (await StepsAsync(query, cancellationToken))!
+                : await OneStepOrMoreAsync(query, cancellationToken);
             return plan.Windowed is { } windowed ? plan with { Windowed = windowed with { Ttl = _rules.Ttl } } : plan;
         }
         catch (CannotSplitException e)
@@ -79,39 +85,65 @@ internal sealed class StreamPlanner
             if (inner.History is not null)
                 throw _checks.Fault("Totals of a join must be in the outermost SELECT. Send them to a hub and continue in another stream",
                     query);
-            return await new ChangingTables(_binder, _sql, _checks).OfTotalsAsync(totals, inner, _rules.Ttl is not null, cancellationToken);
+            return await Steps(cancellationToken).OverTotalsAsync(totals, inner);
         }
 
         var written = query.Copy();
         var plan = await PlanAsync(query, cancellationToken);
-        return plan.Windowed?.Window.Function == WindowCall.Always
-            ? plan with { ResultKey = KeyFlow.ResultKey(written, plan.Result, _ => null) }
-            : plan;
+        if (plan.Windowed is not { Window.Function: WindowCall.Always } windowed) return plan;
+        plan = plan with { ResultKey = KeyFlow.ResultKey(written, plan.Result, _ => null) };
+        var columns = KeyFlow.GroupColumns(written, plan.Result);
+        if (windowed.LooksAcrossGroups || plan.History is not null || columns.Count != windowed.Keys.Count) return plan;
+        var results = windowed.Keys.Zip(columns).ToDictionary();
+        var partitioning = windowed.Partitioning.Select(k => k with { Results = results[k.State.Name] });
+        return plan with { Windowed = windowed.PartitionedBy(partitioning) };
     }
 
-    /// <summary>Retracts from aggregates where that is possible, which needs no stored rows; otherwise stores the table.</summary>
-    private async Task<StreamPlan> ChangelogAsync(JsonObject query, CancellationToken cancellationToken)
+    /// <summary>Prefers a plan of one step, which stores aggregates or recent events and not all rows.</summary>
+    private async Task<StreamPlan> OneStepOrMoreAsync(JsonObject query, CancellationToken cancellationToken)
     {
         try
         {
-            if (await EventsAsync(query.Copy(), cancellationToken) is { History: null } plan) return plan;
+            var plan = await EventsAsync(query.Copy(), cancellationToken);
+            if (plan.History is null || _rules.Changelog != ChangelogKind.Declared) return plan;
         }
-        catch (Exception e) when (e is SqlException or CannotSplitException)
+        catch (Exception e) when (e is SqlException { Kind: not SqlErrorKind.TooLarge } or CannotSplitException
+            && _rules.Changelog != ChangelogKind.Implied)
         {
-            // If the query is invalid, the other plan reports that too.
+            // Where the query reads events once, the first error is the more exact one.
+            var isSimple = !_rules.HasDeletes && _events.Count == 1 && query.Everything().Count(_checks.Reads) <= 1;
+            try
+            {
+                if (await StepsAsync(query, cancellationToken) is { } steps) return steps;
+            }
+            catch (SqlException) when (isSimple)
+            {
+                ExceptionDispatchInfo.Throw(e);
+            }
+
+            throw;
         }
 
-        return await TableAsync(query, cancellationToken);
+        return (await StepsAsync(query, cancellationToken))!;
     }
 
-    private async Task<StreamPlan> TableAsync(JsonObject query, CancellationToken cancellationToken)
+    private MultiStepPlanner Steps(CancellationToken cancellationToken) =>
+        new(_binder, _sql, _checks, _events, _references, cancellationToken);
+
+    private async Task<StreamPlan?> StepsAsync(JsonObject query, CancellationToken cancellationToken)
     {
-        if (!query.Everything().Any(_checks.Reads))
-            throw _checks.Fault($"The query does not read the stream. Write FROM {_stream.Name}", query);
         await RewriteAsync(query.Copy(), cancellationToken);
-        if (_rules.PrimaryKey.Count > 0) HideEngineColumns(query);
-        var state = new TableState(_stream, _rules.PrimaryKey);
-        return await new ChangingTables(_binder, _sql, _checks).OfRowsAsync(query, state, _references, cancellationToken);
+        return await Steps(cancellationToken).PlanAsync(query, async plain =>
+        {
+            try
+            {
+                return await EventsAsync(plain, cancellationToken) is { Incremental: not null } totals ? totals : null;
+            }
+            catch (Exception e) when (e is SqlException or CannotSplitException)
+            {
+                return null;
+            }
+        });
     }
 
     /// <summary>Plans a query over the rows of a subquery with a state; null for other queries.</summary>
@@ -131,7 +163,8 @@ internal sealed class StreamPlanner
 
     private async Task RewriteAsync(JsonObject query, CancellationToken cancellationToken)
     {
-        if (await new FunctionRewriter(_binder, [_stream, .. _references], TimeProvider.System).RewriteAsync(query, cancellationToken) is { } reason)
+        if (await new FunctionRewriter(_binder, [.. _events.Select(e => e.Schema), .. _references], TimeProvider.System)
+            .RewriteAsync(query, cancellationToken) is { } reason)
         {
             throw StreamChecks.CannotRun(reason);
         }
@@ -153,7 +186,7 @@ internal sealed class StreamPlanner
         }
 
         _checks.CheckShape(query, related?.Count ?? 1);
-        if (related is null) HideEngineColumns(query);
+        if (related is null) HideEngineColumns(query, [_stream.Name], inJoins: false);
         else HistoryPlanner.Hide(query, related, EngineColumns);
 
         var window = await new WindowReader(_binder, _sql, _stream, _timeColumn).FindAsync(query, cancellationToken) ?? (related is null && RowWise.Aggregates(query) ? Totals(query) : null);
@@ -175,7 +208,7 @@ internal sealed class StreamPlanner
         await RewriteAsync(normal, cancellationToken);
         QueryPlanner.NameColumns(normal, result);
         if (_rules.Changelog != ChangelogKind.None)
-            await Retractions.FollowAsync(normal, _events[0], window?.Call, _binder.Parser, _checks, cancellationToken);
+            await Retractions.FollowAsync(normal, _events[0], window?.Call, _binder, _checks, cancellationToken);
         if (related is not null)
         {
             var references = _references.Where(r => normal.Everything().Any(n => n.Type() == "BASE_TABLE" && Same(n.Text("table_name"), r.Name))).Select(r => r.Name).ToList();
@@ -294,7 +327,9 @@ internal sealed class StreamPlanner
         }
 
         var partial = await PanePartial.MakeAsync(compiler, _binder, call, block, _rules, cancellationToken);
-        var groups = GroupNames(query, [.. query.Objects("group_expressions").Select(g => compiler.Print(GroupTarget(query, g)))]);
+        var grouping = new GroupingColumns(_stream, _references);
+        var texts = query.Objects("group_expressions").Select(g => compiler.Print(grouping.Target(query, g)));
+        var groups = grouping.Names(query, [.. texts]);
         var finalSql = before + split.FinalSql + after;
         var keys = partial.GroupColumns.Where(g => g != partial.StartColumn).ToList();
         var shuffleKeys = _rules.HasFormerLayout ? null : KeysOfAllSets(query, keys.Count);
@@ -309,7 +344,8 @@ internal sealed class StreamPlanner
                 looksAcrossGroups, block.Name, block.Columns, partial.EndColumn, finalSql)
             {
                 EmptyStateSql = partial.EmptySql,
-                ShuffleKeys = shuffleKeys,
+                ShuffleKeys = shuffleKeys?.ConvertAll(i => new PartitionColumn(
+                    groups.ElementAt(i), partial.StateColumns.First(c => c.Name == keys[i]), [])),
             },
             [.. block.Description.Where(d =>
                 !d.StartsWith("groups by ", StringComparison.Ordinal) && !d.Contains(Retractions.Gone, StringComparison.Ordinal))]);
@@ -340,22 +376,27 @@ internal sealed class StreamPlanner
     }
 
     /// <summary>The enqueued time and the sequence number are there to be named; a star means the stream's own columns.</summary>
-    private static void HideEngineColumns(JsonObject query)
+    public static void HideEngineColumns(JsonObject query, IReadOnlyList<string> sources, bool inJoins)
     {
-        foreach (var select in query.Everything().Where(n => n.Type() == "SELECT_NODE" && n.Object("from_table")?.Type() == "BASE_TABLE"))
+        foreach (var select in query.Everything().Where(n => n.Type() == "SELECT_NODE"))
         {
-            var table = select.Object("from_table")!;
+            var names = Tables(select.Object("from_table"))
+                .Select(t => t.Text("alias") is { Length: > 0 } alias ? alias : t.Text("table_name"));
             foreach (var star in select.Objects("select_list").Where(i => i.IsExpression("STAR") && !i.Flag("columns")))
             {
-                if (table.Text("table_name") == "events" && star["exclude_list"] is JsonArray excluded)
-                {
-                    foreach (var name in EngineColumns.Where(n => !excluded.Any(e => e is JsonValue v && v.TryGetValue<string>(out var text) && Same(text, n))))
-                    {
-                        excluded.Add(name);
-                    }
-                }
+                var relation = star.Text("relation_name");
+                if (!names.Any(name => relation.Length == 0 || Same(name, relation)) || star["exclude_list"] is not JsonArray excluded)
+                    continue;
+                foreach (var name in EngineColumns.Except(star.Texts("exclude_list"), StringComparer.OrdinalIgnoreCase)) excluded.Add(name);
             }
         }
+
+        IEnumerable<JsonObject> Tables(JsonObject? from) => from?.Type() switch
+        {
+            "BASE_TABLE" when sources.Contains(from.Text("table_name"), StringComparer.OrdinalIgnoreCase) => [from],
+            "JOIN" when inJoins => Tables(from.Object("left")).Concat(Tables(from.Object("right"))),
+            _ => [],
+        };
     }
 
     private async Task<(JsonObject Start, JsonObject End)> MarkersAsync(JsonObject time, CancellationToken cancellationToken)
@@ -396,39 +437,6 @@ internal sealed class StreamPlanner
             return copy;
         }
     }
-
-    /// <summary>What the query groups by beside the window: plain columns of the stream by their names.</summary>
-    private IEnumerable<string> GroupNames(JsonObject query, IReadOnlyList<string> texts)
-    {
-        var joined = _references.Where(r => query.Object("from_table")!.Everything().Any(n => n.Type() == "BASE_TABLE" && Same(n.Text("table_name"), r.Name))).ToList();
-        foreach (var (group, text) in query.Objects("group_expressions").Select(g => GroupTarget(query, g)).Zip(texts).Where(p => !WindowMarkers.In(p.First)))
-        {
-            var name = group.IsExpression("COLUMN_REF") ? group.Texts("column_names")[^1] : "";
-            var column = _stream.Columns.FirstOrDefault(c => Same(c.Name, name));
-            var isOwn = column is not null && !Renames(query, name) && !joined.Any(r => r.Columns.Any(c => Same(c.Name, name)));
-
-            // Parentheses keep what only looks like a column of the stream apart from it.
-            yield return isOwn ? column!.Name : _stream.Columns.Any(c => Same(c.Name, text)) ? $"({text})" : text;
-        }
-    }
-
-    /// <summary>A number in GROUP BY stands for a select item; so does an alias that is no column.</summary>
-    private JsonObject GroupTarget(JsonObject query, JsonObject group)
-    {
-        var items = query.Objects("select_list").ToList();
-        if (group.WholeNumber() is { } position && position >= 1 && position <= items.Count)
-        {
-            return items[(int)position - 1];
-        }
-
-        return group.IsExpression("COLUMN_REF") && group.Texts("column_names") is [var name] && !_stream.Columns.Any(c => Same(c.Name, name))
-            ? items.Find(i => Same(i.Text("alias"), name)) ?? group
-            : group;
-    }
-
-    /// <summary>True if a subquery in FROM gives that name to something else.</summary>
-    private static bool Renames(JsonObject query, string name) => query.Object("from_table")!.Everything().Any(n =>
-        Same(n.Text("alias"), name) && !(n.IsExpression("COLUMN_REF") && Same(n.Texts("column_names")[^1], name)));
 
     private static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
 }

@@ -41,14 +41,17 @@ internal sealed record WindowedPlan(
     /// <summary>The state's column that keeps events apart which may be a <see cref="Ttl"/> away from each other.</summary>
     public const string TtlBucket = SplitNames.Prefix + "d_ttl";
 
-    /// <summary>Which of the <see cref="Keys"/> decide a state's partition of the shuffle; null for all.</summary>
-    public IReadOnlyList<int>? ShuffleKeys { get; init; }
+    /// <summary>What decides a state's partition of the shuffle; null for all <see cref="Keys"/>.</summary>
+    public IReadOnlyList<PartitionColumn>? ShuffleKeys { get; init; }
 
-    /// <summary>The changing table that the states are; null if they are those of the query's aggregates.</summary>
+    /// <summary>What decides a state's partition of the shuffle.</summary>
+    public IReadOnlyList<PartitionColumn> Partitioning => ShuffleKeys ?? [.. Keys.Select((_, i) => PartitionColumnOf(i))];
+
+    /// <summary>Whether the <see cref="Keys"/> are the columns of events, and not what the query groups by.</summary>
+    public bool HoldsEvents { get; init; }
+
+    /// <summary>The stored rows that the states are; null if they are those of the query's aggregates.</summary>
     public TableState? Table { get; init; }
-
-    /// <summary>What <see cref="FinalSql"/> reads in place of the <see cref="Block"/>; null if it reads that.</summary>
-    public CurrentRows? Current { get; init; }
 
     /// <summary>Of running totals: how long a key is retained after its last event, in microseconds; null for no limit.</summary>
     public long? Ttl { get; init; }
@@ -56,7 +59,20 @@ internal sealed record WindowedPlan(
     /// <summary>A query for the aggregates' states of a window without events; null if such windows are not emitted.</summary>
     public string? EmptyStateSql { get; init; }
 
-    /// <summary>Those of some names, one for each of the <see cref="Keys"/>, that are <see cref="ShuffleKeys"/>.</summary>
-    public IReadOnlyList<string> Shuffled(IReadOnlyList<string> names) =>
-        ShuffleKeys is null ? names : [.. ShuffleKeys.Select(i => names[i])];
+    /// <summary>One of the <see cref="Keys"/>, as a column to partition by.</summary>
+    public PartitionColumn PartitionColumnOf(int key) =>
+        new(GroupKeys.ElementAtOrDefault(key) ?? Keys[key], StateColumns.First(c => c.Name == Keys[key]), []);
+
+    /// <summary>The plan with its states hash-partitioned by some columns; without any, one partition holds all.</summary>
+    public WindowedPlan PartitionedBy(IEnumerable<PartitionColumn> columns)
+    {
+        var keys = columns.ToList();
+        return this with { ShuffleKeys = keys, LooksAcrossGroups = keys.Count == 0 };
+    }
 }
+
+/// <summary>A value by which states are hash-partitioned.</summary>
+/// <param name="Name">The column of the stream, or the text of an expression.</param>
+/// <param name="State">Its SQL over a state, and its type.</param>
+/// <param name="Results">The result's columns that hold it.</param>
+internal sealed record PartitionColumn(string Name, ColumnSchema State, IReadOnlyList<int> Results);

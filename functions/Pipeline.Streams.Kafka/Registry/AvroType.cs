@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Avro;
 
 namespace Pipeline.Streams.Kafka;
@@ -9,6 +10,7 @@ internal enum AvroMeaning
 {
     Plain,
     Decimal,
+    VariableScaleDecimal,
     Date,
     Milliseconds,
     Microseconds,
@@ -20,22 +22,24 @@ internal enum AvroMeaning
 /// <param name="Aliases">Its names in earlier versions.</param>
 /// <param name="Type">Its type.</param>
 /// <param name="Default">Its value in records that lack it; null for none.</param>
-internal sealed record AvroField(string Name, IList<string> Aliases, AvroType Type, JsonElement? Default)
-{
-    /// <summary>The name, as it is written.</summary>
-    public JsonEncodedText JsonName { get; } = JsonEncodedText.Encode(Name);
-}
+internal sealed record AvroField(string Name, IList<string> Aliases, AvroType Type, JsonElement? Default);
 
 /// <summary>An Avro type with its logical type resolved. A recursive record refers to itself.</summary>
 internal sealed class AvroType
 {
-    private AvroType(Schema schema) => (Tag, Name) = (schema.Tag, schema.Name);
+    // Apache Avro refuses a logical type that is unknown or invalid, which readers must ignore. So it does not get to see any.
+    private const string LogicalType = "pipeline.logicalType";
+
+    private AvroType(Schema schema) => (Tag, Name, FullName) = (schema.Tag, schema.Name, schema.Fullname);
 
     /// <summary>How values are encoded.</summary>
     public Schema.Type Tag { get; }
 
     /// <summary>The name of a record, enum or fixed, without its namespace.</summary>
     public string Name { get; }
+
+    /// <summary>The name of this type as a branch of a union.</summary>
+    public string FullName { get; }
 
     /// <summary>What values stand for.</summary>
     public AvroMeaning Meaning { get; private set; }
@@ -63,6 +67,7 @@ internal sealed class AvroType
     public string ColumnType => (Meaning, Tag) switch
     {
         (AvroMeaning.Decimal, _) => JsonValues.DecimalType(Digits.Precision, Digits.Scale),
+        (AvroMeaning.VariableScaleDecimal, _) => JsonValues.VariableDecimalType,
         (AvroMeaning.Date, _) => "DATE",
         (not AvroMeaning.Plain, _) => "TIMESTAMP",
         (_, Schema.Type.Boolean) => "BOOLEAN",
@@ -71,19 +76,44 @@ internal sealed class AvroType
         _ => "VARCHAR",
     };
 
-    /// <summary>The type of a schema.</summary>
-    public static AvroType Of(Schema schema) => Of(schema, new Dictionary<string, AvroType>(StringComparer.Ordinal));
-
-    private static AvroType Of(Schema declared, Dictionary<string, AvroType> named)
+    /// <summary>Parses a schema.</summary>
+    /// <param name="text">The schema.</param>
+    /// <param name="references">The schemas that it refers to, each after its own references.</param>
+    public static AvroType Parse(string text, IEnumerable<string> references)
     {
-        var schema = (declared as LogicalSchema)?.BaseSchema ?? declared;
+        var names = new SchemaNames();
+        foreach (var reference in references)
+            Schema.Parse(HideLogicalTypes(reference), names);
+        return Of(Schema.Parse(HideLogicalTypes(text), names), new Dictionary<string, AvroType>(StringComparer.Ordinal));
+    }
+
+    private static string HideLogicalTypes(string text)
+    {
+        var root = JsonNode.Parse(text, documentOptions: new() { MaxDepth = 256, CommentHandling = JsonCommentHandling.Skip });
+        Hide(root);
+        return root?.ToJsonString(new() { MaxDepth = 256 }) ?? text;
+
+        static void Hide(JsonNode? node)
+        {
+            if (node is JsonObject schema && schema.Remove("logicalType", out var name))
+                schema[LogicalType] = name;
+            var parts = node as JsonArray ?? (node as JsonObject)?.Where(p => p.Key != "default").Select(p => p.Value) ?? [];
+            foreach (var part in parts)
+                Hide(part);
+        }
+    }
+
+    private static AvroType Of(Schema schema, Dictionary<string, AvroType> named)
+    {
         if (schema is NamedSchema && named.TryGetValue(schema.Fullname, out var known))
             return known;
         var type = new AvroType(schema);
         if (schema is NamedSchema)
             named[schema.Fullname] = type;
-        type.Meaning = MeaningOf((declared as LogicalSchema)?.LogicalTypeName ?? Property(declared, "connect.name"), schema.Tag);
-        type.Digits = (Number(declared, "precision"), Number(declared, "scale"));
+        type.Digits = (Number(schema, "precision"), Number(schema, "scale"));
+        type.Meaning = MeaningOf(Property(schema, LogicalType) ?? Property(schema, "connect.name"), schema.Tag);
+        if (type is { Meaning: AvroMeaning.Decimal, Digits: var (precision, scale) } && (scale < 0 || precision < Math.Max(scale, 1)))
+            type.Meaning = AvroMeaning.Plain;
         type.Size = (schema as FixedSchema)?.Size ?? 0;
         type.Symbols = (schema as EnumSchema)?.Symbols ?? [];
         type.Fields = [.. ((schema as RecordSchema)?.Fields ?? []).Select(field => new AvroField(
@@ -96,6 +126,9 @@ internal sealed class AvroType
             MapSchema map => [Of(map.ValueSchema, named)],
             _ => [],
         };
+        if (type is { FullName: "io.debezium.data.VariableScaleDecimal", Fields: [{ Type.Tag: Schema.Type.Int }, var unscaled] }
+            && unscaled.Type.Tag == Schema.Type.Bytes)
+            type.Meaning = AvroMeaning.VariableScaleDecimal;
         return type;
     }
 

@@ -15,7 +15,8 @@ internal interface IPayloadSchema
 
     /// <summary>What converts payloads that were written with this schema.</summary>
     /// <param name="reader">The schema by which fields are named and missing ones are filled; null for this one.</param>
-    PayloadConverter ConverterTo(IPayloadSchema? reader);
+    /// <param name="columns">The fields that columns read; null if that is not known.</param>
+    PayloadConverter ConverterTo(IPayloadSchema? reader, ColumnTree? columns);
 }
 
 /// <summary>Writes a payload as JSON.</summary>

@@ -13,7 +13,7 @@ internal sealed class JsonPayloads(string text) : IPayloadSchema
 
     public IEnumerable<(string[] Path, string Type)> Fields(string? message) => Fields(Resolve(_root), [], []);
 
-    public PayloadConverter ConverterTo(IPayloadSchema? reader) => static (payload, json) =>
+    public PayloadConverter ConverterTo(IPayloadSchema? reader, ColumnTree? columns) => static (payload, json) =>
     {
         try
         {

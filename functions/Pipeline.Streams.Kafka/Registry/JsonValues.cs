@@ -8,21 +8,22 @@ namespace Pipeline.Streams.Kafka;
 /// <summary>Writes the values of binary formats as the JSON from which streams read their columns.</summary>
 internal static class JsonValues
 {
+    /// <summary>The column type of decimals that each have their own scale.</summary>
+    public const string VariableDecimalType = "DECIMAL(38,18)";
+
     // The limits of a JSON event. They also end recursive schemas, and arrays of values that take no bytes.
     private const int MaxBytes = 1 << 20;
     private const int MaxDepth = 60;
 
     private const int MaxDecimalBytes = 128;
-    private const int MaxColumnPrecision = 18;
+    private const int MaxColumnPrecision = 38;
     private const long MinMicros = -62_135_596_800_000_000;
     private const long MaxMicros = 253_402_300_799_999_999;
     private const long MicrosPerDay = 86_400_000_000;
 
-    /// <summary>The column type of a decimal. A wider one keeps its scale if that leaves 12 digits before the point.</summary>
+    /// <summary>The column type of a decimal; a string if it has too many digits.</summary>
     public static string DecimalType(int precision, int scale) =>
-        scale >= 0 && precision >= Math.Max(scale, 1) && (precision <= MaxColumnPrecision || scale <= 6)
-            ? string.Create(CultureInfo.InvariantCulture, $"DECIMAL({Math.Min(precision, MaxColumnPrecision)},{scale})")
-            : "DOUBLE";
+        precision <= MaxColumnPrecision ? string.Create(CultureInfo.InvariantCulture, $"DECIMAL({precision},{scale})") : "VARCHAR";
 
     /// <summary>Ends an event that has grown too large or too deep.</summary>
     public static void CheckLimits(this Utf8JsonWriter json)

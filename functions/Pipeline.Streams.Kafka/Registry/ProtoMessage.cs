@@ -30,7 +30,7 @@ internal sealed record ProtoMessage(string FullName, ProtoField[] Fields, ProtoM
     {
         Timestamp => "TIMESTAMP",
         Date => "DATE",
-        Decimal => "DOUBLE",
+        Decimal => JsonValues.VariableDecimalType,
         _ => IsWrapper ? Fields[0].ColumnType : null,
     };
 }

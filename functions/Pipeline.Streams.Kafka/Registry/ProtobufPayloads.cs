@@ -32,7 +32,7 @@ internal sealed class ProtobufPayloads(string text, IEnumerable<ReferencedSchema
     }
 
     // Fields are identified by number, so the reader's version of a message gives renamed and added ones their names and defaults.
-    public PayloadConverter ConverterTo(IPayloadSchema? reader) => (payload, json) =>
+    public PayloadConverter ConverterTo(IPayloadSchema? reader, ColumnTree? columns) => (payload, json) =>
     {
         var from = new WireReader(payload);
         var message = ReadMessage(ref from);

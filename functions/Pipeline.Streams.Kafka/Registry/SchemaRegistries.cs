@@ -72,7 +72,9 @@ internal sealed class SchemaRegistries(IConfiguration configuration) : ISchemaRe
         }
     }
 
-    private SchemaRegistry Of(string connection)
+    /// <summary>The registry of a connection.</summary>
+    /// <exception cref="EventHubException">Its settings are missing or not valid.</exception>
+    public SchemaRegistry Of(string connection)
     {
         lock (_registries)
         {

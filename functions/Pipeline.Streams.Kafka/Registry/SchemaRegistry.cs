@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Net;
 using System.Text.Json;
 using Confluent.SchemaRegistry;
 using Microsoft.Extensions.Configuration;
@@ -66,8 +67,8 @@ internal sealed class SchemaRegistry : IDisposable
         var wanted = await ReaderAsync(reader, cancellationToken);
         try
         {
-            var written = await AskAsync(() => _client.GetSchemaAsync(id), $"The registry '{_name}' does not have it.", cancellationToken);
-            return (_decoders[key] = (Decoder(id, await ParseAsync(written, cancellationToken), wanted), null)).Decoder;
+            var written = await ParseAsync(await WriterAsync(id, reader.Subject, cancellationToken), cancellationToken);
+            return (_decoders[key] = (Decoder(id, written, written.ConverterTo(wanted, reader.Columns)), null)).Decoder;
         }
         catch (FormatException e)
         {
@@ -76,12 +77,16 @@ internal sealed class SchemaRegistry : IDisposable
         }
     }
 
+    /// <summary>Registers an Avro schema, unless the subject has it, and returns its id.</summary>
+    /// <exception cref="EventHubException">The registry refuses it, or cannot be reached.</exception>
+    public Task<int> RegisterAsync(string subject, string schema, CancellationToken cancellationToken) => AskAsync(
+        () => _client.RegisterSchemaAsync(subject, new Schema(schema, SchemaType.Avro)), "It was not registered.", cancellationToken);
+
     /// <inheritdoc/>
     public void Dispose() => _client.Dispose();
 
-    private static SchemaDecoder Decoder(int id, IPayloadSchema writer, IPayloadSchema? reader)
+    private static SchemaDecoder Decoder(int id, IPayloadSchema writer, PayloadConverter convert)
     {
-        var convert = writer.ConverterTo(reader);
         return (payload, json) =>
         {
             try
@@ -95,6 +100,20 @@ internal sealed class SchemaRegistry : IDisposable
                 return $"the event is not valid {writer.Format} of schema id {id}: {e.Message}";
             }
         };
+    }
+
+    // Ids are unique only within the context of a subject. The id alone finds those of a producer with another subject name strategy.
+    private async Task<Schema> WriterAsync(int id, string subject, CancellationToken cancellationToken)
+    {
+        var missing = $"The registry '{_name}' does not have it.";
+        try
+        {
+            return await AskAsync(() => _client.GetSchemaBySubjectAndIdAsync(subject, id), missing, cancellationToken);
+        }
+        catch (FormatException) when (!subject.StartsWith(":.", StringComparison.Ordinal))
+        {
+            return await AskAsync(() => _client.GetSchemaAsync(id), missing, cancellationToken);
+        }
     }
 
     private async Task<IPayloadSchema?> ReaderAsync(RegistrySpec reader, CancellationToken cancellationToken)
@@ -162,6 +181,12 @@ internal sealed class SchemaRegistry : IDisposable
         catch (SchemaRegistryException e) when (e.ErrorCode is SubjectNotFound or VersionNotFound or SchemaNotFound)
         {
             throw new FormatException(missing, e);
+        }
+        catch (SchemaRegistryException e) when (e.Status is HttpStatusCode.Conflict or HttpStatusCode.UnprocessableContent)
+        {
+            throw new EventHubException(
+                $"The schema registry '{_name}' refuses the schema of the query's result: {_scrubber.Scrub(e.Message).TrimEnd('.')}. "
+                + "Restore the result's columns, or change the subject's compatibility.");
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {

@@ -52,7 +52,8 @@ internal sealed class KafkaClients(KafkaSettings settings, SecretScrubber scrubb
             ErrorCode.UnknownTopicOrPart or ErrorCode.Local_UnknownTopic => $"The {name} does not exist. Create it, or correct its name.",
             ErrorCode.TopicAuthorizationFailed => $"Access to the {name} is denied. Grant it to the connection's user.",
             _ => $"The {name} failed: {error.Reason.TrimEnd('.')}.",
-        }));
+        }))
+        { IsTooLarge = error.Code is ErrorCode.MsgSizeTooLarge or ErrorCode.RecordListTooLarge };
     }
 
     private T Build<T>(Func<T> build)

@@ -53,7 +53,7 @@ internal sealed class KafkaLog(KafkaClusters clusters, TimeProvider clock) : IKa
             yield return batch;
     }
 
-    private static async Task<LogBatch> NextAsync(PartitionSubscription subscription, string hub, CancellationToken cancellationToken)
+    private async Task<LogBatch> NextAsync(PartitionSubscription subscription, string hub, CancellationToken cancellationToken)
     {
         try
         {
@@ -62,6 +62,8 @@ internal sealed class KafkaLog(KafkaClusters clusters, TimeProvider clock) : IKa
         }
         catch (TimeoutException e)
         {
+            // Fails with the cause, if that is the cluster.
+            await RangeAsync(hub, subscription.Partition, cancellationToken);
             throw new EventHubException($"Timed out reading the {KafkaTopic.Of(hub)}, although it has records.", e);
         }
     }

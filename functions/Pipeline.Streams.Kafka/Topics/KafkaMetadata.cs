@@ -5,11 +5,14 @@ using Confluent.Kafka;
 namespace Pipeline.Streams.Kafka;
 
 /// <summary>
-/// Asks a cluster for partitions and offsets. While it is unreachable, calls fail at once and one retries in the background: the
-/// timer that asks for all streams must not wait for the timeouts of one.
+/// Asks a cluster for partitions and offsets. While it or a topic is unreachable, calls fail at once and one retries in the
+/// background: the timer that asks for all streams must not wait for the timeouts of one.
 /// </summary>
 internal sealed class KafkaMetadata(KafkaClients clients) : IDisposable
 {
+    // The scope of an outage of the whole cluster; no topic has this name.
+    private const string Cluster = "";
+
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_countLifetime = TimeSpan.FromSeconds(10);
 
@@ -17,11 +20,10 @@ internal sealed class KafkaMetadata(KafkaClients clients) : IDisposable
     private static readonly TimeSpan s_outageLifetime = TimeSpan.FromSeconds(15);
 
     private readonly ConcurrentDictionary<string, (int Count, long At)> _counts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Outage> _outages = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
     private IConsumer<byte[]?, byte[]?>? _consumer;
     private IAdminClient? _admin;
-    private (string Message, long At)? _outage;
-    private Task _retry = Task.CompletedTask;
     private int _calls;
     private bool _isDisposed;
 
@@ -32,7 +34,7 @@ internal sealed class KafkaMetadata(KafkaClients clients) : IDisposable
         ThrowIfUnreachable(topic);
         if (_counts.TryGetValue(topic, out var known) && Stopwatch.GetElapsedTime(known.At) < s_countLifetime)
             return known.Count;
-        var count = await AskAsync(topic, () => CountPartitions(topic)).WaitAsync(cancellationToken);
+        var count = await AskAsync(Cluster, topic, () => CountPartitions(topic)).WaitAsync(cancellationToken);
         _counts[topic] = (count, Stopwatch.GetTimestamp());
         return count;
     }
@@ -41,7 +43,7 @@ internal sealed class KafkaMetadata(KafkaClients clients) : IDisposable
     public async Task<LogRange> RangeAsync(string topic, int partition, CancellationToken cancellationToken)
     {
         await CountPartitionsAsync(topic, cancellationToken);
-        var offsets = await AskAsync(topic, () => _consumer!.QueryWatermarkOffsets(new TopicPartition(topic, partition), s_timeout))
+        var offsets = await AskAsync(topic, topic, () => _consumer!.QueryWatermarkOffsets(new TopicPartition(topic, partition), s_timeout))
             .WaitAsync(cancellationToken);
         return new LogRange(offsets.Low.Value, offsets.High.Value - 1, default);
     }
@@ -52,7 +54,7 @@ internal sealed class KafkaMetadata(KafkaClients clients) : IDisposable
         // The end first: a record that is written between the two questions must not be skipped.
         var end = (await RangeAsync(topic, partition, cancellationToken)).Last + 1;
         var timestamp = new Timestamp(Math.Max(0, time.ToUnixTimeMilliseconds()), TimestampType.CreateTime);
-        var found = await AskAsync(topic, () =>
+        var found = await AskAsync(topic, topic, () =>
             _consumer!.OffsetsForTimes([new TopicPartitionTimestamp(topic, partition, timestamp)], s_timeout))
             .WaitAsync(cancellationToken);
         return found[0].Offset.IsSpecial ? end : Math.Min(found[0].Offset.Value, end);
@@ -78,19 +80,20 @@ internal sealed class KafkaMetadata(KafkaClients clients) : IDisposable
     {
         lock (_gate)
         {
-            if (_outage is not { } outage || Stopwatch.GetElapsedTime(outage.At) > s_outageLifetime)
+            if (((string[])[Cluster, topic]).Select(_outages.GetValueOrDefault)
+                .FirstOrDefault(one => one is not null && Stopwatch.GetElapsedTime(one.At) <= s_outageLifetime) is not { } outage)
                 return;
-            if (_retry.IsCompleted)
-                _retry = AskAsync(topic, () => CountPartitions(topic)).ContinueWith(retry => retry.Exception, TaskScheduler.Default);
+            outage.Retrying ??= outage.Retry().ContinueWith(retry => retry.Exception, TaskScheduler.Default);
             throw new EventHubException(outage.Message);
         }
     }
 
-    // The client's calls block, so each gets a thread outside the pool.
-    private Task<T> AskAsync<T>(string topic, Func<T> ask) => Task.Factory.StartNew(
-        () => Ask(topic, ask), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    // The client's calls block, so each gets a thread outside the pool. Any broker answers for metadata, so a failure of that is the
+    // cluster's; offsets need a partition's leader, so a failure of those is the topic's.
+    private Task<T> AskAsync<T>(string scope, string topic, Func<T> ask) => Task.Factory.StartNew(
+        () => Ask(scope, topic, ask), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private T Ask<T>(string topic, Func<T> ask)
+    private T Ask<T>(string scope, string topic, Func<T> ask)
     {
         lock (_gate)
         {
@@ -118,7 +121,10 @@ internal sealed class KafkaMetadata(KafkaClients clients) : IDisposable
             ServeCallbacks();
             lock (_gate)
             {
-                _outage = outage is null ? null : (outage, Stopwatch.GetTimestamp());
+                if (outage is null)
+                    _outages.Remove(scope);
+                else
+                    _outages[scope] = new Outage(outage, Stopwatch.GetTimestamp(), () => AskAsync(scope, topic, ask));
                 _calls--;
                 CloseIfUnused();
             }
@@ -145,5 +151,10 @@ internal sealed class KafkaMetadata(KafkaClients clients) : IDisposable
         _admin?.Dispose();
         _consumer?.Dispose();
         (_admin, _consumer) = (null, null);
+    }
+
+    private sealed record Outage(string Message, long At, Func<Task> Retry)
+    {
+        public Task? Retrying { get; set; }
     }
 }

@@ -1,7 +1,9 @@
+using Pipeline.Sql;
+
 namespace Pipeline.Streams.Kafka;
 
-/// <summary><c>{ "kafka": "prod", "topic": "bars", "key": "symbol" }</c>: writes rows to a Kafka topic, as JSON.</summary>
-internal sealed class KafkaSinkKind(KafkaClusters clusters) : IStreamSinkKind
+/// <summary><c>{ "kafka": "prod", "topic": "bars", "key": "symbol" }</c>: writes rows to a Kafka topic, as JSON or Avro.</summary>
+internal sealed class KafkaSinkKind(KafkaClusters clusters, SchemaRegistries registries) : IStreamSinkKind
 {
     private static readonly SpecTable s_fields = new();
     private static readonly SpecField<string?> s_topic =
@@ -15,6 +17,12 @@ internal sealed class KafkaSinkKind(KafkaClusters clusters) : IStreamSinkKind
 
     private static readonly SpecField<string?> s_revisionField = s_fields.Text(
         "revisionField", "The field in which to put the window's revision; a higher revision replaces earlier rows.", maxLength: 200);
+
+    private static readonly SpecField<IReadOnlyList<string>> s_primaryKey = s_fields.Texts(
+        "primaryKey", "The columns that identify a row, for a compacted topic: they are the key, and a deleted row is a tombstone.");
+
+    private static readonly SpecField<string?> s_registry = s_fields.Text(
+        "registry", "The name of a schema registry in the app's settings, to write Avro with the subject TOPIC-value.", maxLength: 100);
 
     public string Field => "topic";
 
@@ -39,10 +47,34 @@ internal sealed class KafkaSinkKind(KafkaClusters clusters) : IStreamSinkKind
             return null;
         }
 
+        var (primaryKey, registry) = (reader.Read(s_primaryKey), reader.Read(s_registry));
+        var result = ParquetCarrier.WithStoredNames(context.Result ?? []);
+        var unknown = context.Result is null ? null
+            : primaryKey.FirstOrDefault(name => !result.Any(column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase)));
+        List<ColumnSchema> fields = [.. result];
+        if (idField is not null) fields.Add(new(idField, "VARCHAR"));
+        if (revisionField is not null) fields.Add(new(revisionField, "BIGINT"));
+        if (context.IsTotal && primaryKey.Count == 0) fields.Add(new(ChangingSources.DeletedField, "BOOLEAN"));
+        var (field, detail) = key is not null && primaryKey.Count > 0 ? ("key", "The primary key is the record's key. Remove 'key'.")
+            : unknown is not null ? ("primaryKey",
+                $"The query's result has no column '{unknown}'.{NearestName.Hint(unknown, result.Select(column => column.Name))}")
+            : ("registry", registry is null ? null : registries.FaultOf(registry) ?? AvroFault(fields));
+        if (detail is not null)
+        {
+            reader.Fault(field, detail);
+            return null;
+        }
+
         return new HubSink(topic.Name, key, (idField, revisionField), clusters.Of(topic.Connection).Sender)
         {
             Topic = topic,
             LeavesBy = $"the {topic}",
+            Key = primaryKey.Count > 0 ? primaryKey : null,
+            Encoder = registry is null ? null : new AvroEncoder(registries.Of(registry), $"{topic.Name}-value", fields),
         };
     }
+
+    private static string? AvroFault(List<ColumnSchema> fields) => fields.Find(one => !AvroEncoder.FieldName.IsMatch(one.Name)) is { } bad
+        ? $"Avro has no field name '{bad.Name}'. Use letters, digits and _, with AS in the query."
+        : null;
 }

@@ -42,6 +42,7 @@ internal sealed class PartitionSubscription(int partition, long first, TimeProvi
         _pending.Add(new StreamEvent(record.Value, offset, enqueued, offset.ToString(CultureInfo.InvariantCulture))
         {
             Carrier = new RecordProperties(record),
+            Timestamp = timestamp,
         });
     }
 

@@ -15,24 +15,33 @@ internal static class ChangingSources
     public static StreamSpec Declare(StreamSpec spec, List<SpecFault> faults)
     {
         spec = spec with { Rules = spec.Rules with { Ttl = spec.State.Ttl is { } ttl ? Micros.Of(ttl) : null } };
-        var hasKey = spec.Rules.PrimaryKey.Count > 0;
-        if (spec.Joins.Count > 0 && (hasKey || spec.Sources.Any(source => source.Format.IsDebezium)))
+        var joins = spec.Joins.Zip(spec.Sources.Skip(1), (joined, source) =>
         {
-            faults.Add(new("/join", "A table that changes cannot be joined with another hub, as joined rows cannot be retracted. "
-                + "Write the table to a dataset with one stream, and list that dataset in the other stream's 'tables'."));
-        }
+            var own = Declare(source, $"/join/{SpecReader.Escape(joined.Name)}", isJoined: true, faults);
+            return joined with
+            {
+                Events = joined.Events with { Format = own.Format, Columns = own.Columns, Properties = own.Properties, Rules = own.Rules },
+            };
+        });
+        return Declare(spec, "", spec.Joins.Count > 0, faults) with { Joins = [.. joins] };
+    }
 
+    private static StreamSpec Declare(StreamSpec spec, string at, bool isJoined, List<SpecFault> faults)
+    {
+        var hasKey = spec.Rules.PrimaryKey.Count > 0;
         if (hasKey && spec.Deduplicate is not null)
             faults.Add(new("/deduplicate", "Remove it: with a 'primaryKey', a repeated event only replaces its row."));
         if (spec.Format.IsDebezium && !hasKey
             && spec.Properties.Any(p => p.Value is not (EventProperties.PartitionKey or EventProperties.KafkaKey)))
-            faults.Add(new("/properties", "A change event lacks the properties of the row's previous version. Set a 'primaryKey'."));
+            faults.Add(new($"{at}/properties", "A change event lacks the properties of the row's previous version. Set a 'primaryKey'."));
 
         if (spec.Format.IsDebezium)
         {
             var columns = spec.Columns.Select(c => c with { Path = [RowChanges.After, .. c.Path] });
             if (spec.Columns.Any(c => (RowChanges.ImageOf(c.Path, false) ?? RowChanges.ImageOf(c.Path, true)) is not null))
-                faults.Add(new("/columns", "With the format debezium, paths start at the row: write $.amount, not $.after.amount."));
+                faults.Add(new($"{at}/columns", "With the format debezium, paths start at the row: write $.amount, not $.after.amount."));
+            if (isJoined && hasKey)
+                columns = columns.Append(new StreamColumn(Retractions.ChangedAt, "TIMESTAMP", ["source", "ts_ms"]));
             return Retracting(spec with { Columns = [.. columns] }, ChangelogKind.Declared, isWrapped: false);
         }
 
@@ -52,7 +61,8 @@ internal static class ChangingSources
             var images = spec.Columns.ToLookup(c => RowChanges.ImageOf(c.Path, isWrapped));
             var envelope = images[null].Select(c => c.Name).Concat(spec.Properties.Select(p => p.Key));
             // What reads the previous row, or groups by the time or kind of a change, is about the changes themselves.
-            var isOfRows = images.Contains(RowChanges.After) && !images.Contains(RowChanges.Before) && !query.HasHistory;
+            var isOfRows = images.Contains(RowChanges.After) && !images.Contains(RowChanges.Before) && !query.HasHistory
+                && spec.Joins.Count == 0;
             var hasWindowsOfRows = query.IsWindowed && query.TimeColumn != EventBatch.EnqueuedTimeColumn
                 && !envelope.Any(name => Mentions($"{spec.Query} {spec.TimeExpression}", name));
             if (isOfRows && (query.IsTotal || (!spec.Rules.HasFormerLayout && hasWindowsOfRows)))
@@ -68,8 +78,9 @@ internal static class ChangingSources
     public static void Check(StreamSpec spec, StreamQuery query, List<SpecFault> faults)
     {
         if (spec.State.Ttl is not null && (!query.IsTotal || query.HasHistory))
-            faults.Add(new("/state/ttl", "A time to live applies to running totals and to a 'primaryKey', not to windows, joins or OVER."));
-        else if (spec.State.Ttl is not null && spec.Rules is { Changelog: not ChangelogKind.None, PrimaryKey: [] })
+            faults.Add(new(
+                "/state/ttl", "A time to live applies to running totals and stored rows, not to windows, interval joins or OVER."));
+        else if (spec.State.Ttl is not null && spec.Sources.Any(IsRetracting))
             faults.Add(
                 new("/state/ttl", "A later change could retract a row that has expired. Use the format debezium with a 'primaryKey'."));
 
@@ -81,10 +92,16 @@ internal static class ChangingSources
                 + "window has no keys. To count by key, use a column for each: count(*) FILTER (kind = 'x')."));
         }
 
-        if (spec.Rules is { Changelog: ChangelogKind.Declared, PrimaryKey: [] } && spec.State.WhenFull == FullStatePolicy.RejectNewKeys)
+        if (spec.Deduplicate is not null && query.Plan.JoinedSql.Count > 0)
+            faults.Add(new(
+                "/deduplicate", "With several sources, use QUALIFY row_number() OVER (PARTITION BY … ORDER BY …) = 1 instead."));
+        if (spec.Sources.Any(source => source.Format.IsDebezium && IsRetracting(source))
+            && spec.State.WhenFull == FullStatePolicy.RejectNewKeys)
             faults.Add(
                 new("/state/whenFull", "A later change could retract a row that was rejected. Use \"pause\", or set a 'primaryKey'."));
     }
+
+    private static bool IsRetracting(StreamSpec source) => source.Rules is { Changelog: not ChangelogKind.None, PrimaryKey: [] };
 
     private static StreamSpec Retracting(StreamSpec spec, ChangelogKind kind, bool isWrapped)
     {

@@ -4,6 +4,7 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using Pipeline.Sql;
 
 namespace Pipeline.Streams;
 
@@ -21,12 +22,14 @@ internal sealed class DebeziumValues
     // Null where the field is read as it is.
     private readonly Dictionary<string, EventColumnType?> _types = new(StringComparer.OrdinalIgnoreCase);
     private readonly bool _isDeclared;
+    private readonly HashSet<string> _stored = new(StringComparer.OrdinalIgnoreCase);
     private volatile Schema? _last;
 
     /// <param name="columns">The columns, with paths from the row.</param>
     /// <param name="pseudonyms">The columns whose values have been replaced.</param>
     /// <param name="isDeclared">Whether the format is debezium. Otherwise a value that JSON streams can read stays as it is.</param>
-    public DebeziumValues(IEnumerable<StreamColumn> columns, IReadOnlyList<string> pseudonyms, bool isDeclared)
+    /// <param name="hasKey">Whether rows are stored by key, so that a placeholder in a string column can stay.</param>
+    public DebeziumValues(IEnumerable<StreamColumn> columns, IReadOnlyList<string> pseudonyms, bool isDeclared, bool hasKey)
     {
         _isDeclared = isDeclared;
         foreach (var column in columns)
@@ -34,6 +37,10 @@ internal sealed class DebeziumValues
             EventColumnType? type = EventColumnSchema.Read(column.Name, column.Type)!.Type;
             var isRaw = column.Path.Count > 1 || pseudonyms.Contains(column.Name, StringComparer.OrdinalIgnoreCase)
                 || (type == EventColumnType.Varchar && !isDeclared) || _types.GetValueOrDefault(column.Path[0], type) != type;
+            if (hasKey && column.Path.Count == 1 && type == EventColumnType.Varchar && !_types.ContainsKey(column.Path[0]))
+                _stored.Add(column.Path[0]);
+            else
+                _stored.Remove(column.Path[0]);
             _types[column.Path[0]] = isRaw ? null : type;
         }
     }
@@ -97,8 +104,8 @@ internal sealed class DebeziumValues
             isFirst = false;
             WriteName(field, record);
             var (name, value) = (field.Name, field.Value);
-            if (_types.TryGetValue(name, out var type) && _isDeclared && IsUnavailable(value)) value = Previous(previous, name);
-            if (type is { } known && Convert(name, value, known, encodings.GetValueOrDefault(name)) is { } plain)
+            if (_types.TryGetValue(name, out var type) && _isDeclared && IsUnavailable(value)) value = Previous(previous, name, value);
+            if (type is { } known && !IsUnavailable(value) && Convert(name, value, known, encodings.GetValueOrDefault(name)) is { } plain)
                 Encoding.UTF8.GetBytes(plain, record);
             else record.Write(Raw(value));
         }
@@ -106,11 +113,15 @@ internal sealed class DebeziumValues
         record.Write("}"u8);
     }
 
-    private static bool IsUnavailable(JsonElement value) => Raw(value).SequenceEqual("\"__debezium_unavailable_value\""u8);
+    private static bool IsUnavailable(JsonElement value) => Raw(value).Length is >= 30 and <= 400 && value.ValueKind != JsonValueKind.Number
+        && UnavailableValue.Is(value.ValueKind == JsonValueKind.String ? value.GetString()! : value.GetRawText());
 
-    private static JsonElement Previous(JsonElement row, string name) =>
+    private JsonElement Previous(JsonElement row, string name, JsonElement placeholder) =>
         RowChanges.Field(row, name) is { ValueKind: not (JsonValueKind.Undefined or JsonValueKind.Null) } value && !IsUnavailable(value)
+            // A previous row with only its key has an empty string in the other columns.
+            && !(_stored.Contains(name) && Raw(value).Length <= 2)
             ? value
+            : _stored.Contains(name) ? placeholder
             : throw new InvalidDataException(
                 $"the event omits the unchanged TOAST value of '{name}'. Set REPLICA IDENTITY FULL for the table");
 

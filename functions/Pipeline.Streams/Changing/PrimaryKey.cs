@@ -23,6 +23,9 @@ internal sealed class PrimaryKey
     /// <summary>Whether an event without a body has a key.</summary>
     public bool IsInProperties { get; }
 
+    /// <summary>Whether the event that was appended last deletes its row.</summary>
+    public bool IsDelete => _deleted.BytesOf(_batch.Count) is var value && (value is [1] || value.SequenceEqual("true"u8));
+
     /// <summary>Whether a body is empty, or JSON's null.</summary>
     public static bool IsTombstone(ReadOnlySpan<byte> body) =>
         body.IsEmpty || body.Trim(" \r\n\t"u8) is var text && text.SequenceEqual("null"u8);
@@ -45,10 +48,15 @@ internal sealed class PrimaryKey
             if (!column.IsValid(_batch.Count)) return $"the event has no value for '{column.Name}', which is in the primary key";
         }
 
-        if (!isTombstone) return null;
+        if (isTombstone) MarkTombstone();
+        return null;
+    }
+
+    /// <summary>Marks the event whose body and properties were appended last as a delete.</summary>
+    public void MarkTombstone()
+    {
         _deleted.Truncate(_batch.Count);
         if (_deleted.Type == EventColumnType.Boolean) _deleted.Append(true);
         else _deleted.Append("true"u8);
-        return null;
     }
 }

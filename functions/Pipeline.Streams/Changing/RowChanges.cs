@@ -17,6 +17,10 @@ internal sealed class RowChanges
 
     public const string Before = "before";
     public const string After = "after";
+
+    /// <summary>The fault of a TRUNCATE. Streams that can apply one look for it.</summary>
+    public const string Truncate = "the table was truncated (TRUNCATE), which a temporal join cannot apply";
+
     private const string Payload = "payload";
 
     private const string FullImages = "With PostgreSQL, set REPLICA IDENTITY FULL for the table";
@@ -43,7 +47,7 @@ internal sealed class RowChanges
         _fields = [.. columns.Select(c => c.Path[0]).Distinct(StringComparer.OrdinalIgnoreCase)];
         _keyFields = [.. columns.Where(c => spec.Rules.PrimaryKey.Contains(c.Name, StringComparer.OrdinalIgnoreCase))
             .Select(c => c.Path[0])];
-        _values = new DebeziumValues(columns, spec.Pseudonyms, isDeclared: _kind == ChangelogKind.Declared);
+        _values = new DebeziumValues(columns, spec.Pseudonyms, isDeclared: _kind == ChangelogKind.Declared, _hasKey);
     }
 
     /// <summary>The row image that a path leads into; null for paths to other places.</summary>
@@ -109,8 +113,7 @@ internal sealed class RowChanges
             (false, true, _) => [Record(s_new, false)],
             (_, _, "m") => [], // A logical decoding message.
             (_, _, "d") when _hasKey && _keyFields.Count == 0 => [], // Its tombstone follows.
-            (_, _, "t") => [(body, "the table was truncated (TRUNCATE), and the event does not list the deleted rows, so results still "
-                + "include them. Rewind the stream to the time of this event")],
+            (_, _, "t") => [(body, Truncate)],
             _ => [(body, $"the event has no {Before} or {After} row")],
         };
 

@@ -3,61 +3,89 @@ using Pipeline.Storage;
 
 namespace Pipeline.Streams;
 
-/// <summary>The running totals that an output replaces.</summary>
-/// <param name="Blob">Their rows.</param>
+/// <summary>The rows that an output of running totals replaces.</summary>
+/// <param name="Blob">The rows.</param>
 /// <param name="RepeatsAll">Whether unchanged rows are sent too: the stream was updated since, and may have a new sink.</param>
 internal sealed record TotalsBase(StateBlob Blob, bool RepeatsAll);
 
 /// <summary>
-/// Turns running totals into their changes, for sinks that cannot replace what they have sent. Both versions are committed with the output,
-/// so a retry computes the same changes.
+/// Turns two versions of a result into their changes, for sinks that cannot replace what they have sent. Both are committed with the
+/// output, so a retry computes the same changes. A sink with a key gets the changes of that key, whatever identifies a row of the query.
 /// </summary>
 internal static class TotalsChanges
 {
-    /// <summary>What a partition's next results are compared with; null if no sink needs that.</summary>
-    public static TotalsBase? BaseOf(ActiveStream stream, PartitionState state) =>
-        stream.Query.IsTotal && stream.Compiled.Sinks.Any(sink => sink.TakesChanges) && state.Results is [.., var last]
-            ? new TotalsBase(last.Blob, RepeatsAll: !(last.CommittedAt >= stream.Definition.UpdatedAt))
-            : null;
-
     /// <summary>Gives a sink an output, or its changes if the sink takes those.</summary>
     public static async Task PublishAsync(
         IStreamSink sink, StreamOutput output, TotalsBase? previous, StreamQuery query, StateStore states, IStreamFence fence,
         CancellationToken cancellationToken)
     {
-        if (previous is null || !sink.TakesChanges)
+        if (!query.IsTotal || !sink.TakesChanges || (previous is null && sink.Key is not { Count: > 0 }))
         {
             await sink.PublishAsync(output, fence, cancellationToken);
             return;
         }
 
         using var folder = TaskFolder.Create();
-        var before = await states.CopyAsync(previous.Blob, folder, cancellationToken);
-        var changes = await CompareAsync(output, before, query.Plan.ResultKey, previous.RepeatsAll, folder, cancellationToken);
-        if (changes.Rows > 0) await sink.PublishAsync(changes, fence, cancellationToken);
+        var (columns, file) = (ParquetCarrier.WithStoredNames(output.Columns), folder.File("changes.parquet"));
+        using (var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path }))
+        {
+            session.AddTable(new TableSchema("former", columns),
+                previous is null ? [] : [new ParquetFile(await states.FetchAsync(previous.Blob, folder, cancellationToken))]);
+            session.AddTable(new TableSchema("latest", columns), [new ParquetFile(output.File)]);
+            session.Confine(file);
+            // A key that only the sink knows is unique among the rows, so it is right to delete each row that has gone.
+            var key = sink.Key is null ? query.Plan.ResultKey : sink.Key is [] ? null : PositionsOf(sink.Key, output.Columns);
+            if (sink.Key is not null && key is not null)
+                output.Report?.NoteDuplicates(sink, KeepOneRowOfEachKey(session, columns, key, cancellationToken));
+            output = await CompareAsync(session, output with { File = file, Key = key }, previous?.RepeatsAll ?? true, cancellationToken);
+        }
+
+        if (output.Rows > 0) await sink.PublishAsync(output, fence, cancellationToken);
+    }
+
+    /// <summary>The positions of a sink's key in a result.</summary>
+    public static List<int> PositionsOf(IReadOnlyList<string> key, IReadOnlyList<ColumnSchema> result) =>
+        [.. key.Select(name => result.ToList().FindIndex(column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))];
+
+    // Returns whether the latest rows repeat a key. The greatest row of a key counts, so both versions agree on it.
+    private static bool KeepOneRowOfEachKey(
+        DuckDbSession session, IReadOnlyList<ColumnSchema> columns, IReadOnlyList<int> key, CancellationToken cancellationToken)
+    {
+        var (names, repeats) = (string.Join(", ", key.Select(i => SqlText.Name(columns[i].Name))), false);
+        var order = string.Join(", ", columns.Select(column => $"{SqlText.Name(column.Name)} DESC"));
+        foreach (var table in (string[])["former", "latest"])
+        {
+            repeats = session.Count($"(SELECT 1 FROM {table} GROUP BY {names} HAVING count(*) > 1 LIMIT 1)") > 0;
+            if (!repeats) continue;
+            session.Create($"{table}_unique", $"FROM {table} QUALIFY row_number() OVER (PARTITION BY {names} ORDER BY {order}) = 1",
+                cancellationToken);
+            session.Execute($"CREATE OR REPLACE VIEW {table} AS FROM {table}_unique");
+        }
+
+        return repeats;
     }
 
     private static async Task<StreamOutput> CompareAsync(
-        StreamOutput output, string before, IReadOnlyList<int>? key, bool repeatsAll, TaskFolder folder,
-        CancellationToken cancellationToken)
+        DuckDbSession session, StreamOutput output, bool repeatsAll, CancellationToken cancellationToken)
     {
-        var (columns, file) = (ParquetCarrier.WithStoredNames(output.Columns), folder.File("changes.parquet"));
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
-        session.AddTable(new TableSchema("former", columns), [new ParquetFile(before)]);
-        session.AddTable(new TableSchema("latest", columns), [new ParquetFile(output.File)]);
-        session.Confine(file);
-        var sameKey = key?.Select(i => SqlText.Name(columns[i].Name)).Select(name => $"former.{name} IS NOT DISTINCT FROM latest.{name}");
-        var deleted = sameKey is null
-            ? "FROM former EXCEPT ALL FROM latest"
-            : $"FROM former WHERE NOT EXISTS (FROM latest WHERE {string.Join(" AND ", sameKey.Prepend("true"))})";
-        session.Execute($"CREATE TABLE deleted AS {deleted}");
-        var count = session.Read("SELECT count(*) FROM deleted", reader => reader.Read() ? reader.GetInt64(0) : 0);
-        var changed = repeatsAll ? "FROM latest" : "FROM latest EXCEPT ALL FROM former";
+        var columns = ParquetCarrier.WithStoredNames(output.Columns);
+        string Same(IEnumerable<int> key) => string.Join(" AND ", key.Select(i => SqlText.Name(columns[i].Name))
+            .Select(name => $"former.{name} IS NOT DISTINCT FROM latest.{name}").Prepend("true"));
+
+        var deleted = output.Key is { } key ? $"FROM former ANTI JOIN latest ON {Same(key)}" : "FROM former EXCEPT ALL FROM latest";
+        var changed = repeatsAll ? "FROM latest"
+            : output.Key is null ? "FROM latest EXCEPT ALL FROM former"
+            : $"FROM latest ANTI JOIN former ON {Same(Enumerable.Range(0, columns.Count))}";
+        var count = session.Create("deleted", deleted, cancellationToken);
         var rows = await session.WriteResultAsync(
             $"SELECT * EXCLUDE ({SplitNames.Order}) FROM (SELECT 0 AS {SplitNames.Order}, * FROM deleted UNION ALL "
             + $"SELECT 1, * FROM ({changed}) ORDER BY ALL)",
-            columns, file, "snappy", [], cancellationToken);
-        var window = output.Windows![0] with { FirstRow = 0, Rows = checked((int)rows) };
-        return output with { File = file, Rows = rows, Windows = [window], Deleted = count, Key = key };
+            columns, output.File, "snappy", [], cancellationToken);
+        return output with
+        {
+            Rows = rows,
+            Windows = [output.Windows![0] with { FirstRow = 0, Rows = checked((int)rows) }],
+            Deleted = count,
+        };
     }
 }

@@ -26,6 +26,41 @@ public sealed record StreamDefinition(
     /// </summary>
     public bool HasCurrentLayout { get; init; }
 
+    /// <summary>The <see cref="Layout"/> of new generations.</summary>
+    internal const int CurrentLayout = 1;
+
+    /// <summary>
+    /// 0 in a generation that version 1.1 or earlier began: it stays partitioned as then, and sums DOUBLE values as then.
+    /// </summary>
+    [JsonInclude]
+    internal int Layout { get; init; }
+
+    /// <summary>How often the spec was applied again.</summary>
+    [JsonInclude]
+    internal int SpecVersion { get; init; }
+
+    /// <summary>From where on the state has all events, if it was handed over; null for <see cref="From"/>.</summary>
+    [JsonInclude]
+    internal StreamStart? Origin { get; init; }
+
+    /// <summary>
+    /// Of a generation with a handover: the last event that each partition must read before the first output; otherwise null.
+    /// </summary>
+    [JsonInclude]
+    internal IReadOnlyDictionary<int, long>? CatchUpTo { get; init; }
+
+    /// <summary>The TRUNCATEs that the generation begins behind, by partition; null for none.</summary>
+    [JsonInclude]
+    internal IReadOnlyDictionary<int, TruncatePosition>? Truncations { get; init; }
+
+    /// <summary>For the sources whose log was created again, where the new one began; null for none.</summary>
+    [JsonInclude]
+    internal IReadOnlyDictionary<int, LogStart>? LogStarts { get; init; }
+
+    /// <summary>The first generation that read these hubs: a replay cannot compute the output of earlier ones.</summary>
+    [JsonInclude]
+    internal int FirstGeneration { get; init; }
+
     /// <summary>The model that scores its rows; null where none does.</summary>
     public ModelPin? Model { get; init; }
 

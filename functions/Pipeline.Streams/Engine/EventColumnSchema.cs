@@ -33,7 +33,10 @@ public sealed record EventColumnSchema(string Name, EventColumnType Type, int Pr
         _ => 8,
     };
 
-    /// <summary>Makes a column of a type as a spec writes it: in any case, DECIMAL with up to 18 digits and by itself as DECIMAL(18,3); null for other types.</summary>
+    /// <summary>
+    /// Makes a column of a type as a spec writes it: in any case, DECIMAL with up to 38 digits and by itself as DECIMAL(18,3); null for
+    /// other types.
+    /// </summary>
     internal static EventColumnSchema? Read(string name, string type)
     {
         var text = type.Replace(" ", "", StringComparison.Ordinal).ToUpperInvariant();
@@ -47,7 +50,7 @@ public sealed record EventColumnSchema(string Name, EventColumnType Type, int Pr
             "DATE" => new(name, EventColumnType.Date),
             "DECIMAL" => new(name, EventColumnType.Decimal, 18, 3),
             _ when text.StartsWith("DECIMAL(", StringComparison.Ordinal) && text[^1] == ')' && text["DECIMAL(".Length..^1].Split(',') is [var all, var behind]
-                && int.TryParse(all, NumberStyles.None, CultureInfo.InvariantCulture, out var precision) && precision is >= 1 and <= 18
+                && int.TryParse(all, NumberStyles.None, CultureInfo.InvariantCulture, out var precision) && precision is >= 1 and <= 38
                 && int.TryParse(behind, NumberStyles.None, CultureInfo.InvariantCulture, out var scale) && scale <= precision => new(name, EventColumnType.Decimal, precision, scale),
             _ => null,
         };

@@ -26,7 +26,7 @@ internal sealed class GroupedRows(DuckDbSession session, EventTable rows, Window
         if (earliest is not { } time) return;
         try
         {
-            state.Append(time, long.MinValue, cancellationToken);
+            state.Append(0, time, long.MinValue, cancellationToken);
         }
         finally
         {

@@ -14,7 +14,7 @@ internal sealed class RowOutput : IRowTarget, IDisposable
     private readonly IReadOnlyList<ColumnSchema> _stored;
     private readonly string _folder;
     private readonly string _next;
-    private readonly PreparedSql? _copy;
+    private readonly List<PreparedSql> _copies;
     private readonly List<string> _files = [];
     private long _rows;
     private int _number;
@@ -26,14 +26,15 @@ internal sealed class RowOutput : IRowTarget, IDisposable
     {
         (_session, _result, _stored, _folder) = (session, plan.Result, ParquetCarrier.StoredColumns(plan.Result), folder);
         _next = Path.Combine(folder, "rows.parquet");
-        _copy = plan.History is null ? session.PrepareResult(plan.PartialSql, plan.Result, _next) : null;
+        _copies = plan.History is not null ? []
+            : [.. plan.JoinedSql.Prepend(plan.PartialSql).Select(sql => session.PrepareResult(sql, plan.Result, _next))];
     }
 
     /// <inheritdoc/>
     public (long Place, long Rows) Mark => (_files.Count, _rows);
 
-    /// <summary>Adds the rows of the events that the scan reads.</summary>
-    public void Append(CancellationToken cancellationToken) => Append(_copy!, cancellationToken);
+    /// <summary>Adds the rows of the events that a source's scan reads.</summary>
+    public void Append(int source, CancellationToken cancellationToken) => Append(_copies[source], cancellationToken);
 
     /// <inheritdoc/>
     public void Append(string sql, CancellationToken cancellationToken)
@@ -75,7 +76,7 @@ internal sealed class RowOutput : IRowTarget, IDisposable
         return rows;
     }
 
-    public void Dispose() => _copy?.Dispose();
+    public void Dispose() => _copies.ForEach(copy => copy.Dispose());
 
     private void Append(PreparedSql copy, CancellationToken cancellationToken)
     {

@@ -10,8 +10,11 @@ internal static class ShuffleHash
     {
         (1, _) or (_, ShuffleBy.Everything) => null,
         (_, ShuffleBy.Window) => Hash([$"CAST({plan.Pane} AS VARCHAR)"], partitions),
-        _ => Hash(plan.Shuffled(plan.Keys).Select(k => Text(plan.StateColumns.First(c => c.Name == k))), partitions),
+        _ => Of(plan.Partitioning.Select(key => key.State), partitions),
     };
+
+    /// <summary>The expression over some values, each with its type.</summary>
+    public static string Of(IEnumerable<ColumnSchema> values, int partitions) => Hash(values.Select(Text), partitions);
 
     /// <summary>
     /// The partition of some strings. It equals <c>md5_number_lower</c>, a slow macro that goes through a string of bits.

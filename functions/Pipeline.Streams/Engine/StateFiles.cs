@@ -7,24 +7,27 @@ namespace Pipeline.Streams;
 /// <param name="state">The states; null if the query has no windows.</param>
 /// <param name="deduplicator">The keys; null if events are not deduplicated.</param>
 /// <param name="history">The events that are remembered; null if the query looks at none.</param>
+/// <param name="result">The emitted result; null if it is not maintained incrementally.</param>
 /// <param name="deltaFile">Where <see cref="WindowState.WriteDelta"/> writes.</param>
-internal sealed class StateFiles(DuckDbSession session, WindowState? state, EventDeduplicator? deduplicator, EventHistory? history, string deltaFile)
+internal sealed class StateFiles(
+    DuckDbSession session, WindowState? state, EventDeduplicator? deduplicator, EventHistory? history, ResultTable? result,
+        string deltaFile)
 {
     /// <summary>Whether a snapshot is as cheap as a delta, and takes the place of many.</summary>
-    public bool IsMostlyForgotten => IsPlain && state?.IsMostlyForgotten == true;
+    public bool IsMostlyForgotten => IsPlain && result is null && state?.IsMostlyForgotten == true;
 
     private bool IsPlain => deduplicator is null && history is null;
 
     /// <summary>At most how many rows a snapshot and a delta would have.</summary>
     public (long All, long New) CountRows() => (
-        (state?.Rows ?? 0) + (deduplicator?.Count ?? 0) + (history?.Count ?? 0),
-        (state?.Undelivered ?? 0) + (deduplicator?.Unflushed ?? 0) + (history?.Undelivered ?? 0));
+        (state?.Rows ?? 0) + (deduplicator?.Count ?? 0) + (history?.Count ?? 0) + (result?.Rows ?? 0),
+        (state?.Undelivered ?? 0) + (deduplicator?.Unflushed ?? 0) + (history?.Undelivered ?? 0) + (result?.Undelivered ?? 0));
 
     /// <summary>Writes what is new since the last file; gives its rows, and no file if there are none.</summary>
     public long WriteDelta(string path, CancellationToken cancellationToken)
     {
         long rows;
-        if (state is not null && IsPlain)
+        if (state is not null && IsPlain && result is not { Undelivered: > 0 })
         {
             if (state.Undelivered == 0)
             {
@@ -38,7 +41,7 @@ internal sealed class StateFiles(DuckDbSession session, WindowState? state, Even
         else
         {
             deduplicator?.Flush(session.Connection);
-            rows = Write(state?.DeltaSql, history?.DeltaSql, path, cancellationToken);
+            rows = Write(state?.DeltaSql, history?.DeltaSql, result?.DeltaSql, path, cancellationToken);
         }
 
         state?.MergeIfWorthwhile();
@@ -58,7 +61,7 @@ internal sealed class StateFiles(DuckDbSession session, WindowState? state, Even
         deduplicator?.FlushAll(session.Connection);
         state?.Deliver();
         state?.Merge();
-        return Write(state?.SnapshotSql, history?.SnapshotSql, path, cancellationToken);
+        return Write(state?.SnapshotSql, history?.SnapshotSql, result?.SnapshotSql, path, cancellationToken);
     }
 
     /// <summary>Reads files back, in the order in which they were written.</summary>
@@ -66,7 +69,9 @@ internal sealed class StateFiles(DuckDbSession session, WindowState? state, Even
     {
         if (deduplicator is not null && files.Count > 0)
         {
-            var keys = $"SELECT {EventDeduplicator.Key}, {EventDeduplicator.Time} FROM read_parquet({SqlText.Literals(files)}, hive_partitioning = false) WHERE {EventDeduplicator.Time} IS NOT NULL";
+            var keys = $"SELECT {EventDeduplicator.Key}, {EventDeduplicator.Time} FROM "
+                + $"(FROM read_parquet({SqlText.Literals(files)}, hive_partitioning = false, union_by_name = true) "
+                + $"UNION ALL BY NAME {SqlText.EmptySelect(EventDeduplicator.Columns)}) WHERE {EventDeduplicator.Time} IS NOT NULL";
             session.Read(keys, reader =>
             {
                 while (reader.Read()) deduplicator.Restore(reader.IsDBNull(0) ? null : Bytes(reader.GetStream(0)), reader.GetInt64(1));
@@ -74,6 +79,7 @@ internal sealed class StateFiles(DuckDbSession session, WindowState? state, Even
             });
         }
 
+        if (files.Count > 0) result?.Restore(files);
         history?.Restore(files.Count == 0 ? null : $"SELECT * FROM read_parquet({SqlText.Literals(files)}, hive_partitioning = false, union_by_name = true)", position);
         if (state is not null)
         {
@@ -89,7 +95,8 @@ internal sealed class StateFiles(DuckDbSession session, WindowState? state, Even
         return rows;
     }
 
-    private long Write(string? stateSql, IEnumerable<string>? historySql, string path, CancellationToken cancellationToken)
+    private long Write(
+        string? stateSql, IEnumerable<string>? historySql, string? resultSql, string path, CancellationToken cancellationToken)
     {
         var selects = new List<string>();
         var columns = new List<ColumnSchema>();
@@ -111,6 +118,12 @@ internal sealed class StateFiles(DuckDbSession session, WindowState? state, Even
             columns.AddRange(history.FileColumns);
         }
 
+        if (resultSql is not null)
+        {
+            selects.Add(resultSql);
+            columns.AddRange(result!.FileColumns);
+        }
+
         if (selects.Count == 0)
         {
             return 0;
@@ -125,6 +138,7 @@ internal sealed class StateFiles(DuckDbSession session, WindowState? state, Even
 
         state?.Deliver();
         history?.Deliver();
+        result?.Deliver();
         if (deduplicator is not null)
         {
             session.Execute($"TRUNCATE {EventDeduplicator.Table}");

@@ -37,7 +37,7 @@ public sealed class StreamQuery
     public string TimeColumn => HasHistory ? Source.TimeColumn : Plan.Windowed?.Window.TimeColumn ?? Source.TimeColumn;
 
     /// <summary>The column whose times make the watermark of one of the <see cref="Sources"/>.</summary>
-    public string TimeColumnOf(int source) => source == 0 ? TimeColumn : Sources[source].TimeColumn;
+    public string TimeColumnOf(int source) => source == 0 || IsTable ? TimeColumn : Sources[source].TimeColumn;
 
     /// <summary>The names and types of the result.</summary>
     public IReadOnlyList<ColumnSchema> Result => Plan.Result;
@@ -58,8 +58,10 @@ public sealed class StreamQuery
     public IReadOnlyList<string> Description =>
     [
         .. Window is { } window && !IsTable ? [Describe(window)] : Array.Empty<string>(),
-        .. Source.Rules.HasDeletes && !IsTable ? ["retracts a row's contribution when it is updated or deleted"] : Array.Empty<string>(),
-        .. GroupKeys.Count > 0 && !IsTable ? [$"groups by {string.Join(", ", GroupKeys)}"] : Array.Empty<string>(),
+        .. Source.Rules.HasDeletes && !IsTable && !HasHistory
+            ? ["retracts a row's contribution when it is updated or deleted"] : Array.Empty<string>(),
+        .. GroupKeys.Count > 0 && !IsTable && Plan.Windowed?.HoldsEvents != true
+            ? [$"groups by {string.Join(", ", GroupKeys)}"] : Array.Empty<string>(),
         .. Plan.Description,
         .. Plan.Windowed?.Ttl is { } ttl ? [$"removes a key {Text(ttl)} after its last event"] : Array.Empty<string>(),
         .. Source.Rules.EmptyWindows ? ["emits windows without events"] : Array.Empty<string>(),
@@ -67,8 +69,11 @@ public sealed class StreamQuery
 
     internal StreamPlan Plan { get; }
 
-    /// <summary>Those of the <see cref="GroupKeys"/> that decide a group's partition of the shuffle.</summary>
-    internal IReadOnlyList<string> ShuffleKeys => Plan.Windowed?.Shuffled(GroupKeys) ?? [];
+    /// <summary>The columns and expressions that decide a group's partition of the shuffle.</summary>
+    internal IReadOnlyList<string> ShuffleKeys => [.. Plan.Windowed?.Partitioning.Select(key => key.Name) ?? []];
+
+    /// <summary>Whether it is shuffled even where the partitions of its hub hold whole groups.</summary>
+    private bool IsAlwaysShuffled { get; init; }
 
     private bool IsTable => Plan.Windowed?.Table is not null;
 
@@ -91,6 +96,42 @@ public sealed class StreamQuery
         var plan = await StreamPlanner.PlanAsync(sql, [.. sources.Select(s => s.ToEventTable())], references, cancellationToken);
         return new StreamQuery(sql, sources, references, plan);
     }
+
+    /// <summary>
+    /// Running totals, partitioned so that each key of a sink has one writer: a row that moved to another partition could otherwise be
+    /// deleted after it was inserted.
+    /// </summary>
+    /// <param name="sinkKeys">For each sink that takes changes, the result columns that identify its rows.</param>
+    /// <param name="isSeeded">Whether its partitions begin with rows of an earlier generation, which must be routed to them.</param>
+    internal StreamQuery ForSinks(IReadOnlyList<IEnumerable<int>> sinkKeys, bool isSeeded)
+    {
+        if (!IsTotal || Source.Rules.HasReleasedLayout)
+            return this;
+        var windowed = Plan.Windowed!;
+        var keys = (windowed.LooksAcrossGroups ? [] : windowed.Partitioning)
+            .Select(key => key with { Results = [.. sinkKeys.Aggregate(key.Results.AsEnumerable(), Enumerable.Intersect)] })
+            .Where(key => sinkKeys.Count == 0 || key.Results.Count > 0);
+        // The events of a join are hashed by their bytes, which rows cannot follow.
+        var history = isSeeded && Plan.History is { } join
+            ? join with { Tables = [.. join.Tables.Select(t => t with { Keys = [] })] } : null;
+        var plan = Plan with
+        {
+            Windowed = HasHistory && !isSeeded ? windowed : windowed.PartitionedBy(history is null ? keys : []),
+            History = history ?? Plan.History,
+        };
+        return new StreamQuery(Sql, Sources, References, plan) { IsAlwaysShuffled = isSeeded };
+    }
+
+    /// <summary>The same with all states in one partition.</summary>
+    internal StreamQuery InOnePartition() => new(Sql, Sources, References, Plan with { Windowed = Plan.Windowed!.PartitionedBy([]) });
+
+    /// <summary>Whether its states mean the same as those of another query, wherever they are.</summary>
+    internal bool HasStatesOf(StreamQuery other) =>
+        Plan.Windowed is { } own && other.Plan.Windowed is { } before && Plan.PartialSql == other.Plan.PartialSql
+        && Plan.JoinedSql.SequenceEqual(other.Plan.JoinedSql) && own.StateColumns.SequenceEqual(before.StateColumns)
+        && own.Merges.SequenceEqual(before.Merges) && own.IsOrdered == before.IsOrdered
+        && (before.Table?.Needed ?? []).All(needed => own.Table?.Needed.GetValueOrDefault(needed.Key) == needed.Value)
+        && (Plan.History?.OnArrival ?? []).SequenceEqual(other.Plan.History?.OnArrival ?? []);
 
     /// <summary>Whether the events that another query remembers are enough for this one.</summary>
     /// <param name="other">The other query.</param>
@@ -120,10 +161,10 @@ public sealed class StreamQuery
     /// <param name="partitionKey">The columns whose values senders used as the partition key.</param>
     public bool SharesStateWith(StreamQuery other, IReadOnlyList<string> partitionKey) =>
         Window is { } window && other.Window is { } before && window.IsLike(before) && TimeColumn == other.TimeColumn && Shuffle(partitionKey) == other.Shuffle(partitionKey)
-        && (Shuffle(partitionKey) != ShuffleBy.Keys || ShuffleKeys.SequenceEqual(other.ShuffleKeys))
-        && Plan.PartialSql == other.Plan.PartialSql && Plan.Windowed!.StateColumns.SequenceEqual(other.Plan.Windowed!.StateColumns)
-        && Plan.Windowed.Merges.SequenceEqual(other.Plan.Windowed.Merges) && Plan.Windowed.IsOrdered == other.Plan.Windowed.IsOrdered
-        && (Plan.History?.OnArrival ?? []).SequenceEqual(other.Plan.History?.OnArrival ?? []);
+        && (Shuffle(partitionKey) != ShuffleBy.Keys
+            || Plan.Windowed!.Partitioning.Select(key => key.State)
+                .SequenceEqual(other.Plan.Windowed!.Partitioning.Select(key => key.State)))
+        && HasStatesOf(other) && (Plan.Incremental is null) == (other.Plan.Incremental is null);
 
     /// <summary>How the states of a windowed query must be brought together before windows close.</summary>
     /// <param name="partitionKey">The columns whose values senders used as the partition key; events of equal values come through one partition.</param>
@@ -139,7 +180,8 @@ public sealed class StreamQuery
             return windowed is { Window.Function: "tumble", EmptyStateSql: null } ? ShuffleBy.Window : ShuffleBy.Everything;
         }
 
-        return partitionKey.Count > 0 && partitionKey.All(p => ShuffleKeys.Contains(p, StringComparer.OrdinalIgnoreCase))
+        return Plan.JoinedSql.Count == 0 && !IsAlwaysShuffled
+            && partitionKey.Count > 0 && partitionKey.All(p => ShuffleKeys.Contains(p, StringComparer.OrdinalIgnoreCase))
             ? ShuffleBy.Nothing
             : ShuffleBy.Keys;
     }

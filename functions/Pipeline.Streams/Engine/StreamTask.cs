@@ -29,19 +29,21 @@ public sealed class StreamTask : IDisposable
     private readonly EventHistory? _history;
     private readonly PreparedSql? _writeClosed;
     private ShuffleWriter? _shuffle;
-    private readonly int _timeColumn;
+    private readonly List<int> _timeColumns;
     private (long Bytes, long At)? _memory;
 
     private StreamTask(StreamQuery query, StreamTaskOptions options, DuckDbSession session)
     {
         (Query, _options, _session) = (query, options, session);
         var columns = query.Source.AllColumns;
-        _timeColumn = IndexOf(columns, query.TimeColumn);
+        _timeColumns = [.. query.Sources.Select((source, i) => IndexOf(source.AllColumns, query.TimeColumnOf(i)))];
         session.PlanWithoutStatistics();
         foreach (var source in query.Sources) _scans.Add(EventScan.Register(session, ScanOf(_scans.Count), source.AllColumns));
         var grouped = query.Plan.History?.Grouped;
         if (grouped is not null) session.Execute($"CREATE TABLE {GroupedRows.Table} AS {SqlText.EmptySelect(grouped.Schema.Columns)}");
         session.Execute($"CREATE VIEW {SqlText.Name(StreamSource.Table)} AS SELECT * FROM {(grouped is null ? $"{ScanOf(0)}()" : GroupedRows.Table)}");
+        for (var source = 1; source <= query.Plan.JoinedSql.Count; source++)
+            session.Execute($"CREATE VIEW {SqlText.Name(query.Sources[source].Name)} AS SELECT * FROM {ScanOf(source)}()");
         foreach (var reference in query.References)
         {
             session.LoadTable(reference, []);
@@ -49,14 +51,19 @@ public sealed class StreamTask : IDisposable
 
         if (options.Deduplicate is { } deduplicate)
         {
-            _deduplicator = new EventDeduplicator([.. deduplicate.By.Select(c => IndexOf(columns, c))], _timeColumn, Micros.Of(deduplicate.Within));
+            _deduplicator =
+                new EventDeduplicator([.. deduplicate.By.Select(c => IndexOf(columns, c))], _timeColumns[0], Micros.Of(deduplicate.Within));
             session.Execute($"CREATE TABLE {EventDeduplicator.Table} AS {SqlText.EmptySelect(EventDeduplicator.Columns)}");
         }
 
         session.Confine([.. options.OtherFolders.Prepend(options.Folder).Select(f => Path.TrimEndingDirectorySeparator(Path.GetFullPath(f)) + Path.DirectorySeparatorChar)]);
-        if (query.Window is { } window)
+        _state = query.Window is null ? null : new WindowState(session, query.Plan, query.Window, FileOf("delta"));
+        if (_state is not null && query.Plan.Incremental is not null)
         {
-            _state = new WindowState(session, query.Plan, window, FileOf("delta"));
+            Incremental = options.IsPartial ? null : new IncrementalQuery(session, query.Plan, _state, options);
+        }
+        else if (_state is not null && query.Window is { } window)
+        {
             _closer = new WindowCloser(session, query.Plan, window, _state, options.Since);
             _writeClosed = session.PrepareResult(_closer.RowsSql, query.Result, FileOf("closed"));
             _history = grouped is null ? null : new EventHistory(session, query.Plan.History!, new GroupedRows(session, grouped, _state), [.. query.Sources.Select((_, i) => ScanOf(i))]);
@@ -67,7 +74,7 @@ public sealed class StreamTask : IDisposable
             _history = query.Plan.History is { } history ? new EventHistory(session, history, _rows, [.. query.Sources.Select((_, i) => ScanOf(i))]) : null;
         }
 
-        _files = new StateFiles(session, _state, _deduplicator, _history, FileOf("delta"));
+        _files = new StateFiles(session, _state, _deduplicator, _history, Incremental?.Result, FileOf("delta"));
     }
 
     /// <summary>What it runs.</summary>
@@ -78,6 +85,12 @@ public sealed class StreamTask : IDisposable
 
     /// <summary>The watermark by which windows were closed last, in microseconds since 1970-01-01 UTC; <see cref="long.MinValue"/> for none.</summary>
     public long ClosedTo => _state?.Closed.Watermark ?? long.MinValue;
+
+    /// <summary>What maintains the result; null if it is computed from the states of its windows alone.</summary>
+    internal IncrementalQuery? Incremental { get; }
+
+    /// <summary>The partition of their hub that the next events are from.</summary>
+    internal int Partition { get; set; }
 
     /// <summary>How many events it remembers to look at them from others.</summary>
     internal long Remembered => _history?.Count ?? 0;
@@ -119,6 +132,8 @@ public sealed class StreamTask : IDisposable
         if (Query.References.FirstOrDefault(r => string.Equals(r.Name, table, StringComparison.OrdinalIgnoreCase)) is { } schema)
         {
             _session.LoadTable(schema, files);
+            Incremental?.Invalidate();
+            if (Incremental is not null && _state!.Rows > 0) _state.Correct();
         }
 
         return Task.CompletedTask;
@@ -249,8 +264,19 @@ public sealed class StreamTask : IDisposable
     {
         cancellationToken.ThrowIfCancellationRequested();
         Windowed();
-        return Task.FromResult(_closer!.Close(Before(watermark), cancellationToken));
+        return Task.FromResult(Incremental?.Close(watermark, cancellationToken) ?? _closer!.Close(Before(watermark), cancellationToken));
     }
+
+    /// <summary>Has running totals emitted at the next close, even if they have not changed.</summary>
+    internal void Repeat()
+    {
+        Windowed().Correct();
+        Incremental?.Repeat();
+    }
+
+    /// <summary>Writes the rows that the last output of an <see cref="Incremental"/> result replaces.</summary>
+    internal void WriteFormer(string path, CancellationToken cancellationToken) =>
+        WriteResult(Incremental!.FormerSql, path, cancellationToken);
 
     /// <summary>Writes rows of the windows that were closed last into Parquet for people and other programs.</summary>
     /// <param name="path">The file, within the task's folders.</param>
@@ -261,6 +287,12 @@ public sealed class StreamTask : IDisposable
     public Task<long> WriteClosedAsync(string path, long firstRow, long count, CancellationToken cancellationToken)
     {
         Windowed();
+        if (Incremental is { } result)
+        {
+            var range = $"LIMIT {SqlText.Number(count)} OFFSET {SqlText.Number(firstRow)}";
+            return Task.FromResult(WriteResult($"FROM ({result.LatestSql}) {range}", path, cancellationToken));
+        }
+
         var rows = _writeClosed!.Run(cancellationToken, firstRow, firstRow + count);
         File.Move(FileOf("closed"), path, overwrite: true);
         return Task.FromResult(rows);
@@ -342,12 +374,12 @@ public sealed class StreamTask : IDisposable
 
             if (_state is not { } state)
             {
-                _rows!.Append(cancellationToken);
+                _rows!.Append(source, cancellationToken);
                 return;
             }
 
-            var earliest = run.Earliest(_timeColumn, from, to);
-            var rows = state.Append(earliest, run.Horizon, cancellationToken);
+            var earliest = run.Earliest(_timeColumns[source], from, to);
+            var rows = state.Append(HubPartition.Number(source, Partition), earliest, run.Horizon, cancellationToken);
             // Only other events keep a session open for one that is older than the gap.
             var homeless = Query.Window!.LastCompleteAt(earliest) <= run.Horizon && !_options.IsPartial ? state.RejectHomeless() : 0;
             if (homeless == rows && rows > 0)
@@ -375,6 +407,12 @@ public sealed class StreamTask : IDisposable
         var middle = from + ((to - from) / 2);
         Apply(run, source, from, middle, refused, late, cancellationToken);
         Apply(run, source, middle, to, refused, late, cancellationToken);
+    }
+
+    private long WriteResult(string sql, string path, CancellationToken cancellationToken)
+    {
+        using var copy = _session.PrepareResult(sql, Query.Result, path);
+        return copy.Run(cancellationToken);
     }
 
     // It is shown to people: a look at each commit would cost as much as writing a few windows.

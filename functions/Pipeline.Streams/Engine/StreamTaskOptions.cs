@@ -18,6 +18,12 @@ public sealed record StreamTaskOptions
     /// <summary>Windows that start before this time, in microseconds since 1970-01-01 UTC, lack events and are not given out.</summary>
     public long Since { get; init; } = long.MinValue;
 
+    /// <summary>The keys of the sinks, as positions in the result.</summary>
+    internal IReadOnlyList<IReadOnlyList<int>> SinkKeys { get; init; } = [];
+
+    /// <inheritdoc cref="StreamOptions.MaxWholeResult"/>
+    internal long MaxWholeResult { get; init; } = long.MaxValue;
+
     /// <summary>Which events to drop because they came before; null for none.</summary>
     public DeduplicateSpec? Deduplicate { get; init; }
 }

@@ -16,10 +16,8 @@ internal sealed class WindowCloser : IDisposable
     private readonly WindowState _state;
     private readonly StreamWindow _window;
     private readonly EmptyWindows? _empty;
-    private readonly CurrentRowsCache? _current;
     private readonly long _since;
     private readonly string _block;
-    private readonly string _select;
     private readonly string _names;
     private PreparedSql _due;
     private bool _knowsLate;
@@ -38,15 +36,11 @@ internal sealed class WindowCloser : IDisposable
         var windowed = plan.Windowed!;
         _block = windowed.Block;
         _empty = windowed.EmptyStateSql is null ? null : new EmptyWindows(session, windowed, window, state, since);
-        _select = string.Join(", ", windowed.BlockColumns.Select(c => c.Name).Select(c =>
-            c == windowed.Pane ? $"make_timestamp({WindowSql.Start}) AS {c}"
-            : c == windowed.EndColumn ? $"make_timestamp({WindowSql.End}) AS {c}" : c));
         _names = string.Join(", ", plan.Result.Select((_, i) => SplitNames.Column(i)));
         IReadOnlyList<ColumnSchema> unit = [new(WindowSql.Start, "BIGINT"), new(WindowSql.End, "BIGINT"), new(WindowSql.Revision, "BIGINT")];
         Create(_block, [.. windowed.BlockColumns, new(SplitNames.Order, "HUGEINT"), .. unit]);
         Create(Closed, [new(Row, "BIGINT"), unit[0], unit[1], .. plan.Result.Select((c, i) => new ColumnSchema(SplitNames.Column(i), c.Type))]);
         Create(Units, [.. unit, new(Rows, "BIGINT")]);
-        _current = windowed.Current is null ? null : new CurrentRowsCache(session, windowed, state);
         _due = session.Prepare(InsertBlock(state.Sql.Due));
         _final = session.Prepare($"INSERT INTO {Closed} SELECT row_number() OVER () - 1, epoch_us({WindowMarkers.Start}), epoch_us({WindowMarkers.End}), {_names} FROM ({windowed.FinalSql})");
         _units = session.Prepare(
@@ -122,17 +116,10 @@ internal sealed class WindowCloser : IDisposable
             return _state.Due = _due.Run(cancellationToken, parameters);
         }
 
-        return _current?.Update(Insert, cancellationToken) ?? Insert(IsTotal ? _state.TotalsSql : _state.Sql.DueOrCorrected(last));
-
-        long Insert(string states)
-        {
-            using var statement = _session.Prepare(InsertBlock(states));
-            return statement.Run(cancellationToken, parameters);
-        }
+        return _session.Run(InsertBlock(IsTotal ? _state.TotalsSql : _state.Sql.DueOrCorrected(last)), cancellationToken, parameters);
     }
 
-    private string InsertBlock(string due) =>
-        $"INSERT INTO {_block} SELECT {_select}, {SplitNames.Order}, {WindowSql.Start}, {WindowSql.End}, {WindowSql.Revision} FROM {_state.OrderedByPanes(due)}"
+    private string InsertBlock(string due) => $"INSERT INTO {_block} {_state.BlockSql(due)}"
         + (_since == long.MinValue ? "" : $" WHERE {WindowSql.Start} >= {SqlText.Number(_since)}");
 
     private void Create(string table, IReadOnlyList<ColumnSchema> columns) => _session.Execute($"CREATE TABLE {table} AS {SqlText.EmptySelect(columns)}");

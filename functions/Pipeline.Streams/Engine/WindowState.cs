@@ -34,7 +34,7 @@ internal sealed class WindowState : IDisposable
     private readonly StreamWindow _window;
     private readonly WindowSql _sql;
     private readonly StateExpiry _expiry;
-    private readonly PreparedSql _append;
+    private readonly List<PreparedSql> _appends;
     private readonly string _columns;
     private readonly PreparedSql _delta;
     private readonly PreparedSql _clear;
@@ -61,10 +61,11 @@ internal sealed class WindowState : IDisposable
         _sql = new WindowSql(_plan, window);
         _expiry = new StateExpiry(_plan);
         _quarter = window.Size / 4;
-        Columns = [.. _plan.StateColumns, new(WindowSql.Source, "INTEGER"), new(WindowSql.Batch, "BIGINT"), new(WindowSql.Revision, "BIGINT"), new(WindowSql.Horizon, "BIGINT")];
+        Columns = FileColumns(_plan);
         _columns = string.Join(", ", Columns.Select(c => c.Name));
         session.Execute($"CREATE TABLE {WindowSql.State} AS {SqlText.EmptySelect(Columns)}");
-        _append = session.Prepare(Append($"({plan.PartialSql})", "0", StatementValues.Fourth));
+        _appends = [.. plan.JoinedSql.Prepend(plan.PartialSql)
+            .Select(sql => session.Prepare(Append($"({sql})", "0", StatementValues.Fourth)))];
         _clear = session.Prepare($"TRUNCATE {WindowSql.State}");
         _forget = session.Prepare($"DELETE FROM {WindowSql.State} WHERE {_sql.LastCompleteAt} <= {StatementValues.First}");
         _countKeys = session.Prepare($"SELECT count(*) FROM (SELECT DISTINCT {string.Join(", ", _plan.Keys.Append(_plan.Pane))} FROM {_sql.Open})");
@@ -101,21 +102,45 @@ internal sealed class WindowState : IDisposable
     /// <summary>Rows of the table, not merged.</summary>
     public long Rows { get; private set; }
 
+    /// <summary>Rows that were appended in this session.</summary>
+    public long Added { get; private set; }
+
     /// <summary>Rows that are not in files.</summary>
     public long Undelivered { get; private set; }
 
     /// <summary>The number of the batch that was appended last.</summary>
     public long Batch { get; private set; }
 
+    /// <summary>How often the rows were merged.</summary>
+    public long Merges { get; private set; }
+
+    /// <summary>The <see cref="Columns"/> of a plan's states.</summary>
+    public static IReadOnlyList<ColumnSchema> FileColumns(WindowedPlan plan) =>
+    [
+        .. plan.StateColumns, new(WindowSql.Source, "INTEGER"), new(WindowSql.Batch, "BIGINT"), new(WindowSql.Revision, "BIGINT"),
+        new(WindowSql.Horizon, "BIGINT"),
+    ];
+
+    /// <summary>A query for states with their windows, as the plan's final step reads them.</summary>
+    public string BlockSql(string due) => "SELECT " + string.Join(", ", _plan.BlockColumns.Select(c => c.Name).Select(c =>
+            c == _plan.Pane ? $"make_timestamp({WindowSql.Start}) AS {c}" : c == _plan.EndColumn
+                ? $"make_timestamp({WindowSql.End}) AS {c}" : c))
+        + $", {SplitNames.Order}, {WindowSql.Start}, {WindowSql.End}, {WindowSql.Revision} FROM {OrderedByPanes(due)}";
+
+    /// <summary>Counts a correction of running totals without an event, so that they are computed again.</summary>
+    public void Correct() => Revision++;
+
     /// <summary>Appends the partial results of the events that the scan reads.</summary>
+    /// <param name="partition">Where they are from, by <see cref="HubPartition"/>.</param>
     /// <param name="earliest">The least time among them.</param>
     /// <param name="horizon">Windows that were complete at this watermark do not take them; the least number where all do.</param>
     /// <param name="cancellationToken">Interrupts the statement; nothing is appended then.</param>
     /// <returns>The rows.</returns>
-    public long Append(long earliest, long horizon, CancellationToken cancellationToken)
+    public long Append(int partition, long earliest, long horizon, CancellationToken cancellationToken)
     {
         var isCorrection = _window.Kind == StreamWindowKind.Always ? Closed.Watermark > long.MinValue : Math.Max(_window.FirstCompleteAt(earliest), horizon + 1) <= Closed.Watermark;
-        var rows = _append.Run(cancellationToken, Batch + 1, Closed.Watermark, Revision + 1, horizon);
+        var rows = _appends[HubPartition.Of(partition).Source]
+            .Run(cancellationToken, Batch + 1, Closed.Watermark, Revision + 1, horizon, partition);
         _sql.HasLate |= horizon > long.MinValue;
         Appended(rows, isCorrection);
         return rows;
@@ -267,10 +292,10 @@ internal sealed class WindowState : IDisposable
         var old = _sql.Alive($"(SELECT * FROM {WindowSql.State} WHERE {WindowSql.Batch} <= {delivered})", Position.Horizon);
         var recent = $"SELECT {_columns} FROM {WindowSql.State} WHERE {WindowSql.Batch} > {delivered}";
         var merged = MergeSql(_expiry.Retained(old, Position));
-        _session.Execute($"CREATE TABLE {Merged} AS {_plan.Table?.WithoutCancelled(merged) ?? merged} UNION ALL {recent}");
+        _session.Execute($"CREATE TABLE {Merged} AS {_plan.Table?.WithoutUnused(merged) ?? merged} UNION ALL {recent}");
         _session.Execute($"DROP TABLE {WindowSql.State}; ALTER TABLE {Merged} RENAME TO {WindowSql.State}");
         (Rows, _sql.HasLate) = _session.Read($"SELECT count(*), {AnyLate} FROM {WindowSql.State}", reader => reader.Read() ? (reader.GetInt64(0), reader.GetBoolean(1)) : default);
-        (_mergedRows, _forgotten, _mergedAt) = (Rows, 0, Position.Settled);
+        (_mergedRows, _forgotten, _mergedAt, Merges) = (Rows, 0, Position.Settled, Merges + 1);
     }
 
     /// <summary>How many different keys and panes are not forgotten. A row that came since they were counted counts where it might pass a limit; they are
@@ -340,7 +365,8 @@ internal sealed class WindowState : IDisposable
 
     public void Dispose()
     {
-        foreach (var statement in (PreparedSql[])[_append, _delta, _clear, _forget, _countKeys, _measurePartials, _appendPartials, _clearPartials]) statement.Dispose();
+        foreach (var statement in (PreparedSql[])[.. _appends, _delta, _clear, _forget, _countKeys, _measurePartials, _appendPartials,
+            _clearPartials]) statement.Dispose();
     }
 
     /// <summary>Rows with the column by which the states of a group and pane are merged in the order of their events.</summary>
@@ -350,7 +376,9 @@ internal sealed class WindowState : IDisposable
     /// Rows with the column by which the states of a window are merged: in the order of its panes, and within a pane in that of events. For that
     /// of events alone, states would have to know each event.
     /// </summary>
-    public string OrderedByPanes(string rows) => _plan.IsOrdered ? $"(SELECT *, CAST({_plan.Pane} AS HUGEINT) * {PaneStep} + {Arrival} AS {SplitNames.Order} FROM {rows})" : $"(SELECT *, 0 AS {SplitNames.Order} FROM {rows})";
+    private string OrderedByPanes(string rows) => _plan.IsOrdered
+        ? $"(SELECT *, CAST({_plan.Pane} AS HUGEINT) * {PaneStep} + {Arrival} AS {SplitNames.Order} FROM {rows})"
+        : $"(SELECT *, 0 AS {SplitNames.Order} FROM {rows})";
 
     private static string AnyLate => $"coalesce(max({WindowSql.Horizon}) > {WindowSql.NoHorizon}, false)";
 
@@ -404,6 +432,7 @@ internal sealed class WindowState : IDisposable
     {
         Rows += rows;
         Undelivered += rows;
+        Added += rows;
         Batch++;
         if (isCorrection)
         {

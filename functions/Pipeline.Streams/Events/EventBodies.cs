@@ -43,10 +43,12 @@ internal static class EventBodies
 
     /// <summary>The records of an event that is not one itself, each with the reason if it is known to be of no use.</summary>
     public static IEnumerable<(ReadOnlyMemory<byte> Body, string? Fault)> Parts(ReadOnlyMemory<byte> body, StreamFormat format)
-    {
-        var records = Records(body, format);
-        return format.Rows is { } rows ? (records ?? [body]).SelectMany(rows.Of) : (records ?? []).Select(r => (r, (string?)null));
-    }
+        => Changes(body, format).SelectMany(change => change.Records);
+
+    /// <summary>The same, by the part of the event that they come from. The records of a part count all or not at all.</summary>
+    public static IEnumerable<(ReadOnlyMemory<byte> Part, IReadOnlyList<(ReadOnlyMemory<byte> Body, string? Fault)> Records)> Changes(
+        ReadOnlyMemory<byte> body, StreamFormat format) =>
+        (Records(body, format) ?? (format.Rows is null ? [] : [body])).Select(part => (part, format.Rows?.Of(part) ?? [(part, null)]));
 
     /// <summary>The text of a body that is compressed or UTF-16; null where it is none of these.</summary>
     public static byte[]? Unpack(ReadOnlyMemory<byte> body) => body.Span switch

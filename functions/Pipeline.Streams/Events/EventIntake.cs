@@ -81,6 +81,12 @@ internal sealed class EventIntake
         Counters = state.Counters;
     }
 
+    /// <summary>Whether a TRUNCATE throws <see cref="TableTruncatedException"/>. Otherwise it is a dead letter.</summary>
+    public bool StopsAtTruncate { get; init; }
+
+    /// <summary>The TRUNCATE that was applied, up to which records are skipped; null for none.</summary>
+    public TruncatePosition? Truncated { get; init; }
+
     /// <summary>The events for the query.</summary>
     public EventBatch Batch { get; }
 
@@ -160,19 +166,37 @@ internal sealed class EventIntake
             }
             Batch.Discard();
         }
-        var records = taken.Body.Length > MaxEventBytes ? [] : EventBodies.Parts(taken.Body, _format).ToList();
-        if (records.Count == 0 && reason is not null)
-            Refuse(taken, reason);
-        else if (records.Count == 0)
-            Counters = Counters with { Events = Counters.Events + 1 };
-        foreach (var (index, (body, known)) in records.Index())
+        var index = 0;
+        foreach (var (part, records) in taken.Body.Length > MaxEventBytes ? [] : EventBodies.Changes(taken.Body, _format))
         {
-            var record = taken with { Body = body };
-            var time = taken.Enqueued;
-            if ((known ?? Read(record, out time, index)) is { } fault)
-                Refuse(record, fault);
+            if (taken.SequenceNumber == Truncated?.Sequence && index <= Truncated.Record)
+                Counters = Counters with { Events = Counters.Events + 1 };
+            else if (StopsAtTruncate && records is [(_, RowChanges.Truncate)])
+                throw new TableTruncatedException(_partition, new TruncatePosition(taken.SequenceNumber, index), taken.Enqueued);
             else
-                Place(record, time);
+                Take(taken with { Body = part }, records, index);
+            index += records.Count;
+        }
+        if (index == 0 && reason is not null)
+            Refuse(taken, reason);
+        else if (index == 0)
+            Counters = Counters with { Events = Counters.Events + 1 };
+    }
+
+    // An update is a retraction and an insert. Its second half is checked before its first counts.
+    private void Take(in StreamEvent change, IReadOnlyList<(ReadOnlyMemory<byte> Body, string? Fault)> records, int index)
+    {
+        var fault = records is [_, var second] ? second.Fault ?? Read(change with { Body = second.Body }, out _, index + 1) : null;
+        Batch.Discard();
+        for (var i = 0; i < records.Count; i++)
+        {
+            var (record, time) = (change with { Body = records[i].Body }, change.Enqueued);
+            if ((fault ?? records[i].Fault ?? Read(record, out time, index + i)) is { } reason)
+            {
+                Refuse(records.Count > 1 ? change : record, reason);
+                return;
+            }
+            Place(record, time);
         }
     }
 
@@ -273,6 +297,9 @@ internal sealed class EventIntake
             AppendTime(Batch, own);
         if (!_hasTime)
             return null;
+        // A delete need not have a time, and does not move the watermark then.
+        if (_key is { IsDelete: true } && (own ?? 0) == 0)
+            own = MaxEventTime ?? taken.Enqueued;
         if (own is not { } eventTime)
             return _timeExpression is null ? "the event has no event time" : $"eventTime returns no time for the event: {_timeExpression}";
         time = eventTime;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Streams;
@@ -108,8 +109,11 @@ internal sealed class EventPseudonyms
             reader.Read();
             if (field >= 0 && fields.Columns(field).Count > 0 && reader.TokenType != JsonTokenType.Null)
             {
-                output.Write(text[copied..(int)reader.TokenStartIndex]);
-                Write(ring.Of(TextOf(ref reader, text)), '"', output);
+                var (start, value) = ((int)reader.TokenStartIndex, TextOf(ref reader, text));
+                // It stands for the value that is stored, which is a pseudonym already.
+                if (UnavailableValue.Is(Encoding.UTF8.GetString(text[start..(int)reader.BytesConsumed].Trim((byte)'"')))) continue;
+                output.Write(text[copied..start]);
+                Write(ring.Of(value), '"', output);
                 copied = (int)reader.BytesConsumed;
             }
             else if (field >= 0 && fields.Children(field) is { } children && reader.TokenType == JsonTokenType.StartObject)

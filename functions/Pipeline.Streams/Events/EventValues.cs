@@ -6,6 +6,7 @@ namespace Pipeline.Streams;
 internal static class EventValues
 {
     private const long MicrosPerSecond = 1_000_000;
+    private const int MaxDigits = 38;
     private const long SecondsPerDay = 86_400;
 
     /// <summary>A time as ISO 8601 writes it: <c>2026-01-31T12:30:00.123456Z</c>, also with a space for the T, without seconds or
@@ -52,25 +53,53 @@ internal static class EventValues
     {
         if (Utf8Parser.TryParse(text, out whole, out var read) && read == text.Length)
             return true;
-        if (!Utf8Parser.TryParse(text, out decimal number, out read, text.IndexOfAny((byte)'e', (byte)'E') >= 0 ? 'E' : 'G') || read != text.Length
-            || number != decimal.Truncate(number) || number is < long.MinValue or > long.MaxValue)
-            return false;
+        var isWhole = TryScale(text, 0, out var number) && number >= long.MinValue && number <= long.MaxValue;
         whole = (long)number;
-        return true;
+        return isWhole;
     }
 
-    /// <summary>A decimal number as the column's whole number of its last digits, rounded half away from zero.</summary>
-    public static bool TryDecimal(ReadOnlySpan<byte> text, EventColumnSchema column, out Int128 unscaled)
+    /// <summary>A decimal number as an integer of the column's last digit; false if a digit would be lost.</summary>
+    public static bool TryDecimal(ReadOnlySpan<byte> text, EventColumnSchema column, out Int128 unscaled) =>
+        TryScale(text, column.Scale, out unscaled) && Int128.Abs(unscaled) < Decimals.PowerOfTen(column.Precision);
+
+    /// <summary>A number times a power of ten, if that is an integer of up to 38 digits.</summary>
+    public static bool TryScale(ReadOnlySpan<byte> text, int scale, out Int128 scaled)
     {
-        unscaled = 0;
-        if (!Utf8Parser.TryParse(text, out decimal number, out var read, text.IndexOfAny((byte)'e', (byte)'E') >= 0 ? 'E' : 'G') || read != text.Length)
+        scaled = 0;
+        long shift = scale;
+        if (text.IndexOfAny((byte)'e', (byte)'E') is var mark and >= 0)
+        {
+            if (!Utf8Parser.TryParse(text[(mark + 1)..], out int exponent, out var read) || mark + 1 + read != text.Length)
+                return false;
+            shift += exponent;
+            text = text[..mark];
+        }
+
+        var isNegative = text is [(byte)'-', ..];
+        var (hasPoint, hasDigit, digits, zeros) = (false, false, 0, 0);
+        foreach (var one in text is [(byte)'-' or (byte)'+', .. var rest] ? rest : text)
+        {
+            if (one == '.' && !hasPoint)
+            {
+                hasPoint = true;
+                continue;
+            }
+
+            // Zeros are counted, and become digits only before another one.
+            if ((uint)(one - '0') > 9 || (one != '0' && (digits += zeros + 1) > MaxDigits))
+                return false;
+            if (one != '0')
+                scaled = (scaled * Decimals.PowerOfTen(zeros + 1)) + (one - '0');
+            zeros = one == '0' && digits > 0 ? zeros + 1 : 0;
+            shift -= hasPoint ? 1 : 0;
+            hasDigit = true;
+        }
+
+        shift = digits == 0 ? 0 : shift + zeros;
+        if (!hasDigit || shift < 0 || digits + shift > MaxDigits)
             return false;
-        var scale = Math.Min(column.Scale, 28);
-        var rounded = Math.Round(number, scale, MidpointRounding.AwayFromZero);
-        var whole = decimal.Truncate(rounded);
-        var rest = decimal.ToInt64(decimal.Round((rounded - whole) * (decimal)Decimals.PowerOfTen(Math.Min(scale, 18))));
-        unscaled = (Int128)whole * Decimals.PowerOfTen(column.Scale) + rest * Decimals.PowerOfTen(column.Scale - Math.Min(scale, 18));
-        return Int128.Abs(unscaled) < Decimals.PowerOfTen(column.Precision);
+        scaled *= isNegative ? -Decimals.PowerOfTen((int)shift) : Decimals.PowerOfTen((int)shift);
+        return true;
     }
 
     private static bool TryFraction(ReadOnlySpan<byte> text, ref int at, ref long micros)

@@ -14,6 +14,9 @@ namespace Pipeline.Streams;
 internal sealed record PoisonEvent(
     int Partition, long SequenceNumber, string? Offset, DateTimeOffset EnqueuedTime, string Reason, string? Body, string? BodyBase64)
 {
+    /// <summary>The <see cref="Partition"/> of a row that a sink has rejected.</summary>
+    public const int OfSink = -1;
+
     /// <summary>Makes the line of an event.</summary>
     /// <param name="partition">The partition of the hub.</param>
     /// <param name="refused">The event.</param>

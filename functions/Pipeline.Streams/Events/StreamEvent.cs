@@ -12,6 +12,9 @@ public readonly record struct StreamEvent(ReadOnlyMemory<byte> Body, long Sequen
 
     /// <summary>What knows the properties beside the body: an AMQP message, or <see cref="IEventProperties"/>.</summary>
     internal object? Carrier { get; init; }
+
+    /// <summary>Of a Kafka record: its timestamp as it is stored.</summary>
+    internal long Timestamp { get; init; }
 }
 
 /// <summary>A carrier that formats its event's offset on demand: only dead letters need it.</summary>

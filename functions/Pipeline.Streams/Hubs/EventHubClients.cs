@@ -31,6 +31,14 @@ internal sealed class EventHubClients(Func<EventHubConnectionSettings> settings)
         ? known
         : _partitions[hub] = await AskAsync(hub, producer => producer.GetPartitionIdsAsync(cancellationToken), cancellationToken);
 
+    /// <summary>Asks for a hub's properties. Partitions that were added to it are known from then on.</summary>
+    public async Task<EventHubProperties> PropertiesAsync(string hub, CancellationToken cancellationToken)
+    {
+        var properties = await AskAsync(hub, producer => producer.GetEventHubPropertiesAsync(cancellationToken), cancellationToken);
+        _partitions[hub] = properties.PartitionIds;
+        return properties;
+    }
+
     /// <summary>Forgets the partitions of a hub that was deleted.</summary>
     public void Forget(string hub) => _partitions.TryRemove(hub, out _);
 
@@ -67,10 +75,12 @@ internal sealed class EventHubClients(Func<EventHubConnectionSettings> settings)
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
             var isAway = e is SocketException or IOException or TimeoutException or OperationCanceledException or EventHubsException { IsTransient: true };
-            var advice = e is EventHubsException { Reason: EventHubsException.FailureReason.MessageSizeExceeded } ? " Put the data in storage and send its location." : "";
+            var isTooLarge = e is EventHubsException { Reason: EventHubsException.FailureReason.MessageSizeExceeded };
+            var advice = isTooLarge ? " Put the data in storage and send its location." : "";
             throw new EventHubException(
                 $"The event hub '{hub}' at {_settings.Value} {(isAway ? "cannot be reached" : "rejected the request")}: "
-                + $"{e.Message}{advice}", e);
+                + $"{e.Message}{advice}", e)
+            { IsTooLarge = isTooLarge };
         }
     }
 

@@ -44,6 +44,10 @@ internal sealed class EventHubLog(IConfiguration configuration, HubSlots slots, 
     }
 
     /// <inheritdoc/>
+    public async Task<DateTimeOffset?> CreatedAtAsync(string hub, CancellationToken cancellationToken) =>
+        local?.Find(hub)?.CreatedAt ?? (await _hubs.PropertiesAsync(hub, cancellationToken)).CreatedOn;
+
+    /// <inheritdoc/>
     public async Task<long> FirstSinceAsync(string hub, int partition, DateTimeOffset since, CancellationToken cancellationToken)
     {
         var range = await RangeAsync(hub, partition, cancellationToken);

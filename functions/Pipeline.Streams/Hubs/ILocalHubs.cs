@@ -15,6 +15,9 @@ internal interface ILocalHub
     /// <summary>The number of partitions.</summary>
     int PartitionCount { get; }
 
+    /// <summary>When it was created.</summary>
+    DateTimeOffset CreatedAt { get; }
+
     /// <summary>The events that a partition retains.</summary>
     LogRange Range(int partition);
 

@@ -9,6 +9,9 @@ internal interface IPartitionLog
     /// <summary>How far a partition's log goes.</summary>
     Task<LogRange> RangeAsync(string hub, int partition, CancellationToken cancellationToken);
 
+    /// <summary>When a hub was created; null where that is not known.</summary>
+    Task<DateTimeOffset?> CreatedAtAsync(string hub, CancellationToken cancellationToken) => Task.FromResult<DateTimeOffset?>(null);
+
     /// <summary>The first event that the hub took at a time or later; one more than the last event where there is none.</summary>
     Task<long> FirstSinceAsync(string hub, int partition, DateTimeOffset time, CancellationToken cancellationToken);
 

@@ -21,6 +21,10 @@ internal sealed class SourceLogs(IPartitionLog hubs, HubSlots slots, IKafkaLog? 
         Of(hub).RangeAsync(hub, partition, cancellationToken);
 
     /// <inheritdoc/>
+    public Task<DateTimeOffset?> CreatedAtAsync(string hub, CancellationToken cancellationToken) =>
+        Of(hub).CreatedAtAsync(hub, cancellationToken);
+
+    /// <inheritdoc/>
     public Task<long> FirstSinceAsync(string hub, int partition, DateTimeOffset time, CancellationToken cancellationToken) =>
         Of(hub).FirstSinceAsync(hub, partition, time, cancellationToken);
 

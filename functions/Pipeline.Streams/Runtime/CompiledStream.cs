@@ -24,6 +24,10 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
     /// <summary>Whether groups, or events, are brought together through the shuffle.</summary>
     public bool IsShuffled => GathersEvents || (Query.IsWindowed && Query.NeedsShuffle(Spec.PartitionKey));
 
+    /// <summary>The keys of its sinks, as positions in the result.</summary>
+    public IReadOnlyList<IReadOnlyList<int>> SinkKeys =>
+        [.. Sinks.Where(sink => sink.Key is { Count: > 0 }).Select(sink => TotalsChanges.PositionsOf(sink.Key!, Result))];
+
     /// <summary>A stream, as logs and rules call it.</summary>
     public static string OwnerOf(string name) => $"stream {name}";
 

@@ -11,6 +11,7 @@ internal sealed class EventReceiver(ActiveStream stream, int source)
     private readonly EventDecoder _decoder = EventDecoder.Create(stream.Spec.Sources[source], null);
     private readonly EventProperties _properties = EventProperties.Of(stream.Spec.Sources[source]);
     private readonly List<StreamEvent> _events = [];
+    private PrimaryKey? _key;
 
     /// <summary>The events that were read last.</summary>
     public EventBatch Batch { get; } = new(EventDecoder.SchemaOf(stream.Spec.Sources[source]));
@@ -35,8 +36,10 @@ internal sealed class EventReceiver(ActiveStream stream, int source)
             var body = bytes.Slice(at + EventSender.HeaderBytes, BinaryPrimitives.ReadInt32LittleEndian(header[32..]));
             at += EventSender.HeaderBytes + body.Length;
             Batch.Discard();
-            _decoder.Decode(body.Span, Batch);
+            var tombstone = _spec.Rules.PrimaryKey.Count > 0 && PrimaryKey.IsTombstone(body.Span) ? _key ??= new(_spec, Batch) : null;
+            _ = tombstone is null ? _decoder.Decode(body.Span, Batch) : tombstone.AppendTombstone();
             at = bytes.Length - _properties.Read(bytes.Span[at..], Batch).Length;
+            tombstone?.MarkTombstone();
             if ((stream.Query is { HasHistory: false, Window: { } window } && window.Kind != StreamWindowKind.Session && window.LastCompleteAt(time) <= horizon) || time + stream.Query.Reach(source) < horizon)
             {
                 late++;

@@ -7,7 +7,7 @@ internal sealed partial class InputProcessor
     public async Task<long?> NextAsync(CancellationToken cancellationToken)
     {
         var hub = session.Spec.Hub;
-        var range = await services.Log.RangeAsync(hub, session.Partition, cancellationToken);
+        var range = await RangeAsync(comparesRecord: true, cancellationToken);
         // Reads nothing, but counts what retention has deleted.
         await CatchUpAsync(range, range.First - 1, long.MaxValue, cancellationToken);
         var next = IsNew()

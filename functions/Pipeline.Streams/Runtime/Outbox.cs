@@ -9,9 +9,10 @@ namespace Pipeline.Streams;
 /// <param name="place">The partition.</param>
 /// <param name="services">What all workers share.</param>
 /// <param name="folder">For files that are read back from the store.</param>
-/// <param name="unsent">What the last commit left unsent, oldest first.</param>
+/// <param name="state">The last commit.</param>
 /// <param name="replay">What the generation makes again; null where it makes nothing again.</param>
-internal sealed class Outbox(ActiveStream stream, StreamPlace place, WorkerServices services, TaskFolder folder, IEnumerable<OutboxEntry> unsent, StreamReplay? replay)
+internal sealed class Outbox(
+    ActiveStream stream, StreamPlace place, WorkerServices services, TaskFolder folder, PartitionState state, StreamReplay? replay)
 {
     // So much is sent though the time has not come: all of it is written with each commit.
     private const int MostGathered = 500;
@@ -21,7 +22,7 @@ internal sealed class Outbox(ActiveStream stream, StreamPlace place, WorkerServi
     private readonly IReadOnlyList<ColumnSchema> _eventColumns =
         [.. EventDecoder.SchemaOf(stream.Spec).Select(c => c.ToColumn()), new(EventBatch.EnqueuedTimeColumn, "TIMESTAMP"), new(EventBatch.SequenceNumberColumn, "BIGINT")];
 
-    private readonly List<OutboxEntry> _unsent = [.. unsent];
+    private readonly List<OutboxEntry> _unsent = [.. state.Outbox];
     private readonly Dictionary<StateBlob, string> _files = [];
     private readonly IReadOnlyList<SinkReceiver> _receivers =
     [
@@ -31,6 +32,9 @@ internal sealed class Outbox(ActiveStream stream, StreamPlace place, WorkerServi
 
     // A replay begins with what the first seconds give, so that old results go when there are new ones.
     private readonly Dictionary<SinkReceiver, long> _gatheredAt = [];
+
+    /// <summary>What the sinks could not do with the output.</summary>
+    public SinkReport Report { get; } = new(stream, state.Alarms, services.Time);
 
     /// <summary>What is committed and not sent yet, oldest first.</summary>
     public IReadOnlyList<OutboxEntry> Unsent => _unsent;
@@ -78,7 +82,10 @@ internal sealed class Outbox(ActiveStream stream, StreamPlace place, WorkerServi
     public async Task ResetAsync(IStreamFence fence, CancellationToken cancellationToken)
     {
         foreach (var receiver in _receivers.Where(r => r.Sink.Gathers == TimeSpan.Zero))
-            await receiver.Sink.ResetAsync(place.Origin(0), replay?.Since, fence, cancellationToken);
+        {
+            await (receiver.Sink is DatasetSink dataset ? dataset.ResetAsync(place.Origin(0), replay!, fence, cancellationToken)
+                : receiver.Sink.ResetAsync(place.Origin(0), replay?.Since, fence, cancellationToken));
+        }
     }
 
     private async Task PublishAsync(OutboxEntry entry, IStreamFence fence, CancellationToken cancellationToken)
@@ -94,9 +101,11 @@ internal sealed class Outbox(ActiveStream stream, StreamPlace place, WorkerServi
         {
             if (entry.Blob is not null)
             {
-                var output = await OutputAsync(entry, cancellationToken);
+                var output = await OutputAsync(entry, cancellationToken) with { Report = Report };
+                Report.IsPart = entry.IsPart;
                 await TryAsync(receiver.Name, () => TotalsChanges.PublishAsync(
                     receiver.Sink, output, entry.Base, stream.Query, services.States, fence, cancellationToken), cancellationToken);
+                await TryAsync("quarantine", () => QuarantineAsync(entry, receiver, cancellationToken), cancellationToken);
             }
 
             entry = Taken(entry, receiver);
@@ -158,7 +167,18 @@ internal sealed class Outbox(ActiveStream stream, StreamPlace place, WorkerServi
     private async Task QuarantineAsync(OutboxEntry entry, CancellationToken cancellationToken)
     {
         await using var content = await services.States.OpenAsync(entry.Blob!, cancellationToken);
-        await services.Store.WriteAsync(Quarantine.Container, Quarantine.PathOf(place, entry.FirstSequence), content, WriteCondition.None, cancellationToken);
+        // The sequence numbers of a new log repeat those of the old one.
+        var path = Quarantine.PathOf(place, entry.FirstSequence, stream.Definition.LogStarts is null ? "" : $"-{entry.Commit}");
+        await services.Store.WriteAsync(Quarantine.Container, path, content, WriteCondition.None, cancellationToken);
+    }
+
+    private async Task QuarantineAsync(OutboxEntry entry, SinkReceiver receiver, CancellationToken cancellationToken)
+    {
+        if (Report.Rejected.Count == 0) return;
+        using var content = Quarantine.Lines(Report.Rejected.DistinctBy(row => row.SequenceNumber));
+        var path = Quarantine.PathOf(place, entry.Commit, $"-sink-{receiver.Index}-{Report.Rejected[0].SequenceNumber}");
+        await services.Store.WriteAsync(Quarantine.Container, path, content, WriteCondition.None, cancellationToken);
+        Report.Rejected.Clear();
     }
 
     private async Task SendAsync(OutboxEntry entry, CancellationToken cancellationToken)

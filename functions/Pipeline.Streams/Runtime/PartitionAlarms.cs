@@ -1,3 +1,5 @@
+using Pipeline.Sql;
+
 namespace Pipeline.Streams;
 
 /// <summary>Derives alarms from a partition's state.</summary>
@@ -8,6 +10,27 @@ internal static class PartitionAlarms
 
     // Clocks differ by less.
     private static readonly TimeSpan UsualSkew = TimeSpan.FromMinutes(1);
+
+    /// <summary>Stores the alarm of a failure after which the partition cannot commit.</summary>
+    public static async Task RaiseAsync(StreamPlace place, Exception error, WorkerServices services, CancellationToken cancellationToken)
+    {
+        var kind = error is SqlMemoryException ? StreamAlarm.OutOfMemory : StreamAlarm.Failing;
+        var message = $"Partition {place.Origin(0).Place} cannot continue and is retrying; the hub retains its events. {error.Message}";
+        var (state, etag) = await services.States.LoadAsync(place, cancellationToken);
+        if (state.Alarms.Any(a => a.Kind == kind))
+            return;
+        var alarm = new StreamAlarm(kind, message, services.Time.GetUtcNow());
+        await services.States.SaveAsync(place, state with { Alarms = [.. state.Alarms, alarm] }, etag, cancellationToken);
+    }
+
+    /// <summary>The alarm for stored rows that lack a value; null if there are none.</summary>
+    public static StreamAlarm? OfMissingValues(StreamTask task, PartitionState last, DateTimeOffset now)
+    {
+        var raised = last.Alarms.FirstOrDefault(alarm => alarm.Kind == StreamAlarm.ValuesMissing);
+        return (task.Incremental?.HasIncompleteRows ?? raised is not null) ? raised ?? new StreamAlarm(StreamAlarm.ValuesMissing,
+            "Updates left out the unchanged TOAST values of rows that the stream had not stored, so these values are null. "
+            + "Rewind to Debezium's snapshot, or have it send a new one.", now) : null;
+    }
 
     /// <summary>The alarms of the commit <paramref name="next"/>, which follows <paramref name="last"/>.</summary>
     public static IEnumerable<StreamAlarm> Of(StreamPlace place, StreamStateSpec limits, PartitionState last, PartitionState next)

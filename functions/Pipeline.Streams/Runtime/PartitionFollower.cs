@@ -17,7 +17,7 @@ internal sealed class PartitionFollower(PartitionWorker worker, ILogFollower log
             ? new PartitionFollower(worker, log, catalog, services.Logger)
             : null;
 
-    /// <summary>Starts reading, unless it is. Called in the worker's turn.</summary>
+    /// <summary>Starts reading, unless it is. Called in a command of the worker.</summary>
     public void Start(IPartitionProcessor processor)
     {
         if (_stop is not null && !_running.IsCompleted)
@@ -29,7 +29,7 @@ internal sealed class PartitionFollower(PartitionWorker worker, ILogFollower log
             _running = Task.Run(() => RunAsync((InputProcessor)processor, stop), CancellationToken.None);
     }
 
-    /// <summary>Stops reading, without waiting for that. It can be started again. Called in the worker's turn.</summary>
+    /// <summary>Stops reading, without waiting for that. It can be started again. Called in a command of the worker.</summary>
     public void Dispose()
     {
         _stop?.Cancel();
@@ -69,7 +69,7 @@ internal sealed class PartitionFollower(PartitionWorker worker, ILogFollower log
             return false;
         stop.ThrowIfCancellationRequested();
         var isCurrent = false;
-        await worker.FeedAsync(current => (isCurrent = ReferenceEquals(current, processor)) ? call() : Task.CompletedTask);
+        await worker.ContinueAsync(current => (isCurrent = ReferenceEquals(current, processor)) ? call() : Task.CompletedTask, default);
         return isCurrent;
     }
 }

@@ -5,21 +5,18 @@ using Microsoft.Extensions.Logging;
 namespace Pipeline.Streams;
 
 /// <summary>
-/// Drives this instance's partitions when the app runs on several. The timer function fires on one instance only, so each owner ticks its
-/// own partitions in the background, independently of each other, and releases those that stop, change or are requested elsewhere.
+/// Drives this instance's partitions. The timer function fires on one instance only, so each owner ticks its own partitions
+/// in the background, independently of each other, and releases those that stop, change or are requested elsewhere.
 /// A partition without an owner is adopted by the instance that receives its hub partition or, failing that, by the timer's.
 /// </summary>
 internal sealed partial class PartitionScheduler(
-    StreamCatalog catalog, PartitionWorkers workers, PartitionLeases leases, WorkerServices services) : IAsyncDisposable
+    StreamCatalog catalog, PartitionWorkers workers, IPartitionOwnership ownership, WorkerServices services,
+    Func<ActiveStream, TableTruncatedException, CancellationToken, Task> truncate) : IAsyncDisposable
 {
-    /// <summary>How long the timer leaves a partition without an owner to the instances that receive events.</summary>
-    public static readonly TimeSpan AdoptionDelay = TimeSpan.FromSeconds(3);
-
     // A tick that loads a state may go on to replay the hub's log. One stream must not take all of these slots.
     private const int MaxLoads = 16;
     private const int MaxLoadsPerStream = 4;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
@@ -37,6 +34,7 @@ internal sealed partial class PartitionScheduler(
 
     private enum Activity
     {
+        Adopt,
         Renew,
         Schedule,
         Trim,
@@ -53,7 +51,7 @@ internal sealed partial class PartitionScheduler(
                 return;
             // The loop outlives the invocation that starts it, and must not inherit its trace or data flow.
             using (ExecutionContext.SuppressFlow())
-                _timer = services.Time.CreateTimer(_ => Poll(), null, Interval, Interval);
+                _timer = services.Time.CreateTimer(_ => Poll(), null, services.Options.TickInterval, services.Options.TickInterval);
         }
     }
 
@@ -69,38 +67,24 @@ internal sealed partial class PartitionScheduler(
     {
         var hasWorkers = workers.All.Count > 0;
         if (hasWorkers)
-            Run(Activity.Renew, null, leases.RenewAsync);
+            _ = Run(Activity.Renew, null, ownership.RenewAsync);
         if (hasWorkers || !_received.IsEmpty)
-            Run(Activity.Schedule, null, ScheduleAsync);
+            _ = Run(Activity.Schedule, null, ScheduleAsync);
     }
 
-    /// <summary>Adopts the partitions that no other instance has taken. Their work runs in the background.</summary>
-    /// <param name="partitionsOf">Gives a stream's partitions.</param>
-    /// <param name="cancellationToken">Cancels the search.</param>
-    public async Task AdoptOrphansAsync(Func<ActiveStream, Task<List<StreamPlace>>> partitionsOf, CancellationToken cancellationToken)
+    /// <summary>Starts adopting the partitions that no other instance has taken.</summary>
+    /// <returns>The end of the search. The partitions' work goes on in the background.</returns>
+    public Task AdoptOrphansAsync()
     {
         Start();
-        var (streams, time) = (await catalog.StreamsAsync(cancellationToken), services.Time);
-        var freeSince = new Dictionary<StreamPlace, long>();
-        foreach (var stream in streams)
-        {
-            var places = await partitionsOf(stream);
-            var listing = _listed is { } listed && time.GetElapsedTime(listed.At) < 2 * Interval
-                ? listed.Listing
-                : await ListAsync(cancellationToken);
-            // The owner of a paused stream sends its buffered output before it releases a partition, unless it dies.
-            foreach (var place in places.Where(p => IsRunning(stream) ? listing.IsFree(p) : listing.IsExpired(p)))
-            {
-                freeSince[place] = _freeSince.GetValueOrDefault(place, time.GetTimestamp());
-                if (time.GetElapsedTime(freeSince[place]) >= AdoptionDelay)
-                    Adopt(stream, place);
-            }
-        }
-        _freeSince = freeSince;
-        if (_sweptAt is { } swept && time.GetElapsedTime(swept) < SweepInterval)
-            return;
-        _sweptAt = time.GetTimestamp();
-        await leases.SweepAsync(streams, cancellationToken);
+        return Run(Activity.Adopt, null, AdoptAllAsync);
+    }
+
+    /// <summary>Starts a stream that was just applied or resumed, unless it is left to the instances that receive its events.</summary>
+    public void AdoptSoon()
+    {
+        if (ownership.AdoptionDelay == TimeSpan.Zero)
+            _ = AdoptOrphansAsync();
     }
 
     /// <summary>Completes when no background work is running.</summary>
@@ -138,6 +122,47 @@ internal sealed partial class PartitionScheduler(
 
     private static bool IsRunning(ActiveStream stream) => stream.Definition.Status == StreamStatus.Running;
 
+    private async Task AdoptAllAsync(CancellationToken cancellationToken)
+    {
+        var (streams, time) = (await catalog.StreamsAsync(cancellationToken), services.Time);
+        var freeSince = new Dictionary<StreamPlace, long>();
+        foreach (var stream in streams)
+        {
+            var places = await PlacesAsync(stream, cancellationToken);
+            var listing = _listed is { } listed && time.GetElapsedTime(listed.At) < 2 * services.Options.TickInterval
+                ? listed.Listing
+                : await ListAsync(cancellationToken);
+            // The owner of a paused stream sends its buffered output before it releases a partition, unless it dies.
+            foreach (var place in places.Where(p => IsRunning(stream) ? listing.IsFree(p) : listing.IsExpired(p)))
+            {
+                freeSince[place] = _freeSince.GetValueOrDefault(place, time.GetTimestamp());
+                if (time.GetElapsedTime(freeSince[place]) >= ownership.AdoptionDelay)
+                    Adopt(stream, place);
+            }
+        }
+        _freeSince = freeSince;
+        if (_sweptAt is { } swept && time.GetElapsedTime(swept) < SweepInterval)
+            return;
+        _sweptAt = time.GetTimestamp();
+        await ownership.SweepAsync(streams, cancellationToken);
+    }
+
+    // Empty while a hub of the stream is unreachable.
+    private async Task<List<StreamPlace>> PlacesAsync(ActiveStream stream, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var inputs = await stream.InputsAsync(services.Log, cancellationToken);
+            return [.. inputs.Select(partition => stream.Place(StreamStage.Input, partition)), .. stream.Shuffles];
+        }
+        catch (EventHubException e)
+        {
+            if (IsRunning(stream))
+                LogHub(e, stream.Spec.Hub, stream.Name);
+            return [];
+        }
+    }
+
     private async Task ScheduleAsync(CancellationToken cancellationToken)
     {
         // Taken first, so that the definitions and leases are at least as recent as these workers.
@@ -151,10 +176,12 @@ internal sealed partial class PartitionScheduler(
             var isCurrent = running.GetValueOrDefault(worker.Place.Stream)?.ETag == worker.Stream.ETag;
             if (!isCurrent || worker.IsRetired || (isOwner && !listing.MayRetain(worker.Place)))
                 Release(worker);
+            else if (worker.Behind is TableTruncatedException reached)
+                _ = Run(Activity.Tick, worker.Place, token => truncate(worker.Stream, reached, token));
             else if (worker.IsTickDue)
-                Run(Activity.Tick, worker.Place, token => TickAsync(worker, token));
+                _ = Run(Activity.Tick, worker.Place, token => TickAsync(worker, token));
         }
-        Run(Activity.Trim, null, _ => workers.TrimAsync());
+        _ = Run(Activity.Trim, null, _ => workers.TrimAsync());
         if (running.Values.Any(stream => Adoptable(stream, listing).Any()))
         {
             // Whoever changes a stream releases its partitions afterwards, and the cached definition may predate that.
@@ -162,16 +189,14 @@ internal sealed partial class PartitionScheduler(
             foreach (var stream in (await catalog.StreamsAsync(cancellationToken)).Where(IsRunning))
                 Adoptable(stream, listing).ToList().ForEach(place => Adopt(stream, place));
         }
-        await leases.ReleaseUnusedAsync(listing, workers.All.Select(worker => worker.Place), cancellationToken);
+        await listing.ReleaseUnusedAsync(workers.All.Select(worker => worker.Place), cancellationToken);
     }
 
-    private IEnumerable<StreamPlace> Adoptable(ActiveStream stream, PartitionLeases.Listing listing)
+    private IEnumerable<StreamPlace> Adoptable(ActiveStream stream, IPartitionOwners listing)
     {
         var inputs = stream.Spec.Sources.SelectMany((source, index) =>
             Received(source.Hub).Select(partition => stream.Place(StreamStage.Input, HubPartition.Number(index, partition))));
-        var shuffles = Received(services.Shuffle.Hub)
-            .Where(partition => stream.Compiled.IsShuffled && partition < stream.Definition.ShufflePartitions)
-            .Select(partition => stream.Place(StreamStage.Shuffle, partition));
+        var shuffles = stream.Shuffles.IntersectBy(Received(services.Shuffle.Hub), place => place.Partition);
         return inputs.Concat(shuffles).Where(place => !workers.Contains(place) && listing.IsFree(place));
 
         IEnumerable<int> Received(string hub) =>
@@ -183,9 +208,9 @@ internal sealed partial class PartitionScheduler(
         if (workers.TryAdd(stream, place) is not { } worker)
             return;
         if (IsRunning(stream))
-            Run(Activity.Tick, place, token => TickAsync(worker, token));
+            _ = Run(Activity.Tick, place, token => TickAsync(worker, token));
         else
-            Run(Activity.Release, place, token => RecoverAsync(worker, token));
+            _ = Run(Activity.Release, place, token => RecoverAsync(worker, token));
     }
 
     private async Task TickAsync(PartitionWorker worker, CancellationToken cancellationToken)
@@ -217,28 +242,28 @@ internal sealed partial class PartitionScheduler(
     private async Task RecoverAsync(PartitionWorker worker, CancellationToken cancellationToken)
     {
         if (await worker.TryAcquireAsync(cancellationToken))
-            await worker.LoadAsync(cancellationToken);
+            await worker.ContinueAsync(_ => Task.CompletedTask, cancellationToken);
         await workers.RemoveAsync(worker);
     }
 
     private void Release(PartitionWorker worker)
     {
         worker.Interrupt();
-        Run(Activity.Release, worker.Place, _ => workers.RemoveAsync(worker));
+        _ = Run(Activity.Release, worker.Place, _ => workers.RemoveAsync(worker));
     }
 
-    private async Task<PartitionLeases.Listing> ListAsync(CancellationToken cancellationToken) =>
-        (_listed = new Listed(services.Time.GetTimestamp(), await leases.ListAsync(cancellationToken))).Listing;
+    private async Task<IPartitionOwners> ListAsync(CancellationToken cancellationToken) =>
+        (_listed = new Listed(services.Time.GetTimestamp(), await ownership.ListAsync(cancellationToken))).Listing;
 
     // Skipped while the previous run is still going; the next round retries what fails.
-    private void Run(Activity activity, StreamPlace? place, Func<CancellationToken, Task> work)
+    private Task Run(Activity activity, StreamPlace? place, Func<CancellationToken, Task> work)
     {
         lock (_running)
         {
             if (_isStopped || _running.ContainsKey((activity, place)))
-                return;
+                return Task.CompletedTask;
             using (ExecutionContext.SuppressFlow())
-                _running[(activity, place)] = Task.Run(RunAsync, CancellationToken.None);
+                return _running[(activity, place)] = Task.Run(RunAsync, CancellationToken.None);
         }
 
         async Task RunAsync()
@@ -247,7 +272,7 @@ internal sealed partial class PartitionScheduler(
             {
                 await work(_stopping.Token);
             }
-            catch (Exception e) when (e is PartitionInterruptedException || _stopping.IsCancellationRequested)
+            catch (Exception e) when (e is PartitionInterruptedException or TableTruncatedException || _stopping.IsCancellationRequested)
             {
                 // The partition's next owner continues from its last commit.
             }
@@ -266,11 +291,14 @@ internal sealed partial class PartitionScheduler(
         }
     }
 
+    [LoggerMessage(3, LogLevel.Warning, "Could not query hub '{Hub}' of stream '{Stream}'; retrying")]
+    private partial void LogHub(Exception error, string hub, string stream);
+
     [LoggerMessage(5, LogLevel.Warning, "{Place} of stream '{Stream}' could not continue; retrying")]
     private partial void LogTick(Exception error, string stream, string place);
 
-    [LoggerMessage(6, LogLevel.Warning, "Could not renew or check the leases of stream partitions; retrying")]
+    [LoggerMessage(6, LogLevel.Warning, "Could not check or renew the ownership of stream partitions; retrying")]
     private partial void LogRound(Exception error);
 
-    private sealed record Listed(long At, PartitionLeases.Listing Listing);
+    private sealed record Listed(long At, IPartitionOwners Listing);
 }

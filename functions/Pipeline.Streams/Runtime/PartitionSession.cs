@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Streams;
@@ -18,15 +17,15 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
 
     private readonly WorkerServices _services;
     private readonly Outbox _outbox;
+    private readonly TotalsOutput _totals;
     private readonly CheckpointWriter _checkpoints;
     private readonly List<OutboxEntry> _output = [];
     private readonly List<string> _garbage;
-    private readonly Dictionary<string, string> _references = new(StringComparer.OrdinalIgnoreCase);
+    private readonly LoadedReferences _references = new();
     private List<string> _abandoned = [];
     private string? _etag;
     private readonly long? _replayedSince;
     private StreamAlarm? _sinkAlarm;
-    private StreamAlarm? _referenceAlarm;
 
     private PartitionSession(
         ActiveStream stream, StreamPlace place, WorkerServices services, List<string> garbage, PartitionState state, string? etag,
@@ -40,7 +39,9 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         Spec = stream.Spec.Sources[Source];
         Totals = new TotalsPace(services.Time);
         Times = place.Stage == StreamStage.Input && Spec.TimeExpression is not null ? new EventTimes(Spec) : null;
-        _outbox = new Outbox(stream, place, services, folder, state.Outbox, stream.Definition.IsReplay ? new StreamReplay(replayedSince) : null);
+        _outbox = new Outbox(stream, place, services, folder, state, StreamReplay.Of(stream.Definition, replayedSince));
+        _totals = new TotalsOutput(this, services.States);
+        task.Partition = Partition;
     }
 
     /// <summary>The stream, at one version of its definition.</summary>
@@ -111,6 +112,10 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
                 Since = replayedSince ?? long.MinValue,
                 IsPartial = place.Stage == StreamStage.Input && stream.Compiled.IsShuffled,
                 Deduplicate = place.Stage == (stream.Compiled.GathersEvents ? StreamStage.Shuffle : StreamStage.Input) ? stream.Spec.Deduplicate : null,
+                SinkKeys = stream.Compiled.SinkKeys,
+                MaxWholeResult = stream.Compiled.SinkKeys.Any(key => key.Any(column => column >= stream.Query.Result.Count))
+                    ? long.MaxValue
+                    : services.Options.MaxWholeResult,
             };
             task = await StreamTask.OpenAsync(stream.Query, options, cancellationToken);
             var session = new PartitionSession(stream, place, services, garbage, state, etag, task, options, folder, replayedSince);
@@ -128,26 +133,13 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     /// <summary>Brings the reference tables up to date. One that cannot be read stays as it was, with an alarm.</summary>
     public async Task RefreshReferencesAsync(CancellationToken cancellationToken)
     {
-        _referenceAlarm = null;
-        foreach (var table in Stream.Query.References)
-        {
-            var dataset = Stream.Spec.Tables.First(t => t.Key.Equals(table.Name, StringComparison.OrdinalIgnoreCase)).Value;
-            try
-            {
-                var (version, file) = await _services.References.GetAsync(table, dataset, cancellationToken);
-                if (_references.GetValueOrDefault(table.Name) == version)
-                    continue;
-                await Task.SetReferenceAsync(table.Name, [new ParquetFile(file)], cancellationToken);
-                _references[table.Name] = version;
-            }
-            catch (StorageException e) when (_references.ContainsKey(table.Name))
-            {
-                _referenceAlarm = new StreamAlarm(StreamAlarm.ReferenceStale,
-                    $"Reference table '{table.Name}' cannot be refreshed; the previous data is still used: {e.Message}",
-                    _services.Time.GetUtcNow());
-            }
-        }
+        if (await _references.RefreshAsync(this, _services, cancellationToken) && Task.Incremental is not null && State.Keys > 0)
+            Totals.Owe();
     }
+
+    /// <summary>The same between events, for a result that follows its reference tables.</summary>
+    public Task FollowReferencesAsync(CancellationToken cancellationToken) =>
+        Task.Incremental is null ? System.Threading.Tasks.Task.CompletedTask : RefreshReferencesAsync(cancellationToken);
 
     /// <summary>Refuses further events where the state is full and the policy is to wait.</summary>
     /// <exception cref="StreamFullException">The state is full.</exception>
@@ -185,8 +177,9 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     /// <returns>Whether there are any.</returns>
     public async Task<bool> CloseWindowsAsync(long watermark, long eventTime, long settled, CancellationToken cancellationToken)
     {
-        if (Stream.Query.IsTotal && !Totals.TryGive())
+        if (Stream.Query.IsTotal && !Totals.TryGive(Task.Incremental?.HasFewChanges == true))
             return false;
+        _totals.Prepare();
         Task.Expire(TotalsPace.ExpiryTime(this, watermark, eventTime, settled), settled);
         var isFull = OldestToClose() is not null;
         var closed = await Task.CloseAsync(isFull ? Math.Max(watermark, Task.ClosedTo) : watermark, cancellationToken);
@@ -196,11 +189,11 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
             await Task.WriteClosedAsync(file, 0, closed.Rows, cancellationToken);
             file = await Stream.Compiled.ScoreAsync(file, NewFile("parquet"), cancellationToken);
             var windows = closed.Windows.Select(w => new OutputWindow(w.Start, w.End, (int)w.Revision, w.FirstRow, checked((int)w.Rows))).ToList();
-            var previous = TotalsChanges.BaseOf(Stream, State);
+            var (previous, isPart) = (await _totals.BaseAsync(cancellationToken), Task.Incremental?.IsPart == true);
             await AddAsync(OutboxKind.Results, file, closed.Rows,
-                e => e with { Windows = windows, EventTime = eventTime, Base = previous }, cancellationToken);
-            Totals.Given();
+                e => e with { Windows = windows, EventTime = eventTime, Base = previous, IsPart = isPart }, cancellationToken);
         }
+        Totals.Given();
         Task.Confirm(isFull ? settled : settled - Micros.Of(Stream.Spec.Late.Allowed));
         return closed.Windows.Count > 0;
     }
@@ -314,7 +307,8 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
             var next = State with
             {
                 Outbox = [.. _outbox.Unsent],
-                Alarms = [.. State.Alarms.Where(a => a.Kind != StreamAlarm.SinkFailing || _sinkAlarm is not null)],
+                Alarms = [.. State.Alarms.Where(a => a.Kind != StreamAlarm.SinkFailing || _sinkAlarm is not null)
+                    .Concat(_outbox.Report.Alarms).DistinctBy(a => a.Kind)],
             };
             _etag = await _services.States.SaveAsync(Place, next, _etag, cancellationToken);
             _garbage.AddRange(State.Files().Except(next.Files()));
@@ -366,10 +360,13 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
 
     private async Task RestoreAsync(CancellationToken cancellationToken)
     {
-        await RefreshReferencesAsync(cancellationToken);
         var files = await _services.States.CopyAsync(State.RowFiles(), Folder, cancellationToken);
         await Task.RestoreAsync(files, State.Position, cancellationToken);
         files.ForEach(File.Delete);
+        await RefreshReferencesAsync(cancellationToken);
+        // The last session may have ended before it emitted what it had committed.
+        if (_totals.IsOutdated || (_totals.IsEmitter && State.Keys > 0))
+            Totals.Owe();
         if (State.Commit == 0 && Stream.Definition.IsReplay)
             await _outbox.ResetAsync(this, cancellationToken);
         // Garbage once this session has committed: until then, their writer may still do so.
@@ -394,6 +391,12 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         }
         var keys = size.Keys + size.DeduplicationKeys;
         var fullAt = IsFull || keys > Stream.Spec.State.MaxKeys ? now : State.FullAt;
+        var results = _output.FindAll(e => e is { Kind: OutboxKind.Results, Blob: not null }).ConvertAll(e =>
+            new KeptResult(position.Commit, e.Blob!, e.Rows, e.Windows, now)
+            {
+                IsPart = e.IsPart,
+                SpecVersion = Stream.Query.IsTotal ? Stream.Definition.SpecVersion : null,
+            });
         var next = position with
         {
             CommittedAt = now,
@@ -401,14 +404,16 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
             Snapshot = files.Snapshot,
             Deltas = files.Deltas,
             Outbox = [.. _outbox.Unsent, .. _output],
-            Results = KeptResult.Latest([.. State.Results, .. _output.Where(e => e is { Kind: OutboxKind.Results, Blob: not null }).Select(e => new KeptResult(position.Commit, e.Blob!, e.Rows, e.Windows, now))]),
+            Results = KeptResult.Latest([.. State.Results, .. results]),
+            Inherited = results.Count > 0 ? null : State.Inherited,
             Rate = position.Rate.At(now, position.Counters.Events),
             Position = Task.Position,
             Keys = keys,
             Bytes = size.Bytes,
             FullAt = fullAt,
         };
-        var raised = new[] { _sinkAlarm, _referenceAlarm, HubAlarm }.OfType<StreamAlarm>();
+        var raised = new[] { _sinkAlarm, _references.Alarm, HubAlarm, PartitionAlarms.OfMissingValues(Task, State, now) }
+            .OfType<StreamAlarm>().Concat(_outbox.Report.Alarms);
         next = next with { Alarms = [.. PartitionAlarms.Of(Place, Stream.Spec.State, State, next), .. raised] };
         _etag = await _services.States.SaveAsync(Place, next, _etag, cancellationToken);
         _garbage.AddRange(State.Files().Except(next.Files()).Concat(_abandoned));

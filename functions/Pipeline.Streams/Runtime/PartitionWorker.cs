@@ -5,224 +5,333 @@ using Pipeline.Storage;
 namespace Pipeline.Streams;
 
 /// <summary>
-/// Runs the processor of one partition on this host, one call at a time. After a failure, the processor is discarded and the next call starts
-/// from the last commit.
+/// Runs one partition on this instance. Triggers, the follower and the scheduler only post commands, and only commands change its state.
+/// After a failure the session is discarded, and the next command starts from the last commit.
 /// </summary>
-/// <param name="stream">The stream, at one version of its definition.</param>
-/// <param name="place">The partition.</param>
-/// <param name="services">What all workers share.</param>
-/// <param name="leases">Where it holds the partition's lease, from its first work until it is retired; null in a single process.</param>
-internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, WorkerServices services, PartitionLeases? leases)
+internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, WorkerServices services, IPartitionOwnership ownership)
     : IAsyncDisposable
 {
     /// <summary>How often a partition is ticked whose state is not in memory.</summary>
     public static readonly TimeSpan ColdTickInterval = TimeSpan.FromSeconds(15);
 
-    // The tick retries sooner, but another host may run it.
-    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(5);
+    // The tick retries sooner, but another instance may run it.
+    private static readonly TimeSpan DeliveryBackoff = TimeSpan.FromSeconds(5);
 
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly CommandLoop _loop = new();
     private readonly List<string> _garbage = [];
     private readonly DataFlow _flow = DataFlow.Of(stream.Compiled.Use(stream.Name));
-    private PartitionSession? _session;
-    private IPartitionProcessor? _processor;
-    private long _behindAt;
-    private bool _retired;
-    private int _flushing;
-    private int _catchingUp;
-    private volatile bool _hasLease;
+    private volatile WorkerState _state;
     private volatile bool _isInterrupted;
-    private bool _awaitsHandover;
-    private bool _isFinishing;
-    private bool _isActive;
-    private bool _hasTicked;
+    private Loaded? _loaded;
+    private Command _command;
+    private Task? _flush;
+    private long _failedAt;
+    private long? _tickedAt;
+
+    //   Unowned ──tick──────────────────────────────▶ Owner ◀──▶ CatchingUp (a backlog is read in the background)
+    //      └──deliver, finish, suspend──▶ Acquiring ──▶ ┘
+    // An owner that is fenced and finds its lease gone is Unowned again. Suspend and release end in Retired, from any state; so does
+    // a tick that finds another owner while it is Unowned.
+    private enum WorkerState
+    {
+        Unowned,
+        Acquiring,
+        Owner,
+        CatchingUp,
+        Retired,
+    }
+
+    // Only Deliver and Finish acquire the partition. Finish has a caller who waits for all of it, so it is not interrupted.
+    private enum Command
+    {
+        Deliver,
+        Finish,
+        Continue,
+    }
 
     /// <summary>The partition.</summary>
     public StreamPlace Place => place;
+
+    /// <summary>The stream, at one version of its definition.</summary>
+    public ActiveStream Stream => stream;
 
     /// <summary>What reads the partition's source while its state is in memory; null where a trigger delivers the events.</summary>
     public PartitionFollower? Follower { get; set; }
 
     /// <summary>Whether it may work on the partition.</summary>
-    public bool IsOwner => leases is null || _hasLease;
+    public bool IsOwner => _state is WorkerState.Owner or WorkerState.CatchingUp;
+
+    /// <summary>Whether it reads a backlog in the background. Deliveries and ticks may skip it meanwhile.</summary>
+    public bool IsCatchingUp => _state == WorkerState.CatchingUp;
+
+    /// <summary>Whether it works no more: who needs the partition takes another worker.</summary>
+    public bool IsRetired => _state == WorkerState.Retired;
 
     /// <summary>Whether the partition's state is in memory.</summary>
-    public bool IsLoaded => _session is not null;
+    public bool IsLoaded => _loaded is not null;
 
-    /// <summary>Whether <see cref="TickAsync(CancellationToken)"/> may have something to do.</summary>
-    public bool IsTickDue =>
-        !IsCatchingUp && (!_hasTicked || IsLoaded || Behind is not null || services.Time.GetElapsedTime(UsedAt) >= ColdTickInterval);
-
-    /// <summary>The stream, at one version of its definition.</summary>
-    public ActiveStream Stream => stream;
+    /// <summary>Whether <see cref="TickAsync"/> may have something to do.</summary>
+    public bool IsTickDue => !IsCatchingUp
+        && (_tickedAt is not { } at || IsLoaded || Behind is not null || services.Time.GetElapsedTime(at) >= ColdTickInterval);
 
     /// <summary>When it was last used, as a timestamp of the clock.</summary>
     public long UsedAt { get; private set; }
-
-    /// <summary>Whether it works no more: who needs the partition takes another worker.</summary>
-    public bool IsRetired => Volatile.Read(ref _retired);
 
     /// <summary>Why events that were delivered are not in the state yet; null where all are.</summary>
     public Exception? Behind { get; private set; }
 
     /// <summary>Whether deliveries should skip it: it has just failed, or its ticks are waiting for a handover.</summary>
-    public bool IsResting => Behind is not null && (_awaitsHandover || services.Time.GetElapsedTime(_behindAt) < Rest);
+    public bool IsBackingOff =>
+        Behind is not null && (_state == WorkerState.Acquiring || services.Time.GetElapsedTime(_failedAt) < DeliveryBackoff);
 
-    /// <summary>Whether it reads a backlog in the background. Deliveries and ticks may skip it meanwhile.</summary>
-    public bool IsCatchingUp => Volatile.Read(ref _catchingUp) == 1;
+    /// <summary>Gives the processor what a trigger has delivered, once it owns the partition and the outbox is empty.</summary>
+    public Task DeliverAsync(Func<IPartitionProcessor, Task> work, CancellationToken cancellationToken) =>
+        PostAsync(Command.Deliver, loaded => work(loaded.Processor), cancellationToken);
 
-    /// <summary>Runs a call of the processor in its turn, once it owns the partition and the outbox is empty.</summary>
-    public Task RunAsync<TProcessor>(Func<TProcessor, Task> work, CancellationToken cancellationToken) where TProcessor : IPartitionProcessor =>
-        InTurnAsync(acquires: true, (_, processor) =>
-        {
-            _isActive = true;
-            return work((TProcessor)processor);
-        }, cancellationToken);
-
-    /// <summary>Runs a call of the <see cref="Follower"/> in its turn, if it still owns the partition.</summary>
-    public Task FeedAsync(Func<IPartitionProcessor, Task> work) =>
-        InTurnAsync(acquires: false, (_, processor) => work(processor), CancellationToken.None);
+    /// <summary>Loads the last commit, sends the output that is due and calls the processor, if it still owns the partition.</summary>
+    public Task ContinueAsync(Func<IPartitionProcessor, Task> work, CancellationToken cancellationToken = default) =>
+        PostAsync(Command.Continue, loaded => work(loaded.Processor), cancellationToken);
 
     /// <summary>Acquires the partition if it is free. Otherwise the worker retires, unless it has deliveries to catch up on.</summary>
     public async Task<bool> TryAcquireAsync(CancellationToken cancellationToken)
     {
-        // A call that has the turn acquires the partition itself.
-        if (IsOwner || !await _turn.WaitAsync(0, cancellationToken))
-            return IsOwner;
-        try
+        // A command that is running acquires the partition itself.
+        if (!IsOwner && !_loop.IsBusy)
+            await _loop.PostAsync(AcquireAsync, cancellationToken);
+        return IsOwner;
+
+        async Task AcquireAsync()
         {
-            if (!_retired && !IsOwner)
-            {
-                _hasLease = await leases!.TryAcquireAsync(place, _awaitsHandover, cancellationToken);
-                _retired = !_hasLease && !_awaitsHandover;
-                _awaitsHandover &= !_hasLease;
-            }
-            return IsOwner;
-        }
-        finally
-        {
-            _turn.Release();
+            if (IsRetired || IsOwner)
+                return;
+            if (await ownership.TryAcquireAsync(place, requestsHandover: _state == WorkerState.Acquiring, cancellationToken))
+                _state = WorkerState.Owner;
+            else if (_state == WorkerState.Unowned)
+                _state = WorkerState.Retired;
         }
     }
 
-    /// <summary>Loads the last commit, and sends the output that is due.</summary>
-    public Task LoadAsync(CancellationToken cancellationToken) =>
-        InTurnAsync(acquires: false, (_, _) => Task.CompletedTask, cancellationToken);
-
-    /// <summary>Ticks a partition that it owns. An empty one that has had no events does not stay in memory.</summary>
-    public Task TickAsync(CancellationToken cancellationToken) => InTurnAsync(acquires: false, async (session, processor) =>
+    /// <summary>Advances time, and retries what could not be sent. An empty partition without events does not stay in memory.</summary>
+    public Task TickAsync(CancellationToken cancellationToken) => PostAsync(Command.Continue, async loaded =>
     {
         ThrowIfInterrupted();
-        _isActive |= await TickAsync(session, processor, !_hasTicked, cancellationToken);
-        _hasTicked = true;
-        if (!_isActive && Follower is null && session is { State.Keys: 0, IsSending: false })
+        await loaded.Processor.TickAsync(isFirst: _tickedAt is null, Behind is not null, cancellationToken);
+        await loaded.Session.TidyAsync(cancellationToken);
+        _tickedAt = services.Time.GetTimestamp();
+        if (Follower is null && !IsCatchingUp && loaded.IsUnused)
         {
-            await session.RecordSentAsync(cancellationToken);
+            await loaded.Session.RecordSentAsync(cancellationToken);
             Drop();
         }
     }, cancellationToken);
 
-    /// <summary>Advances time where no events arrive, and retries what could not be sent.</summary>
-    /// <param name="isFirst">Whether the stream has just started or resumed on this host, so that it may have missed something.</param>
-    /// <param name="cancellationToken">Cancels the work.</param>
-    /// <returns>Whether there was anything to commit.</returns>
-    public async Task<bool> TickAsync(bool isFirst, CancellationToken cancellationToken)
+    /// <summary>Emits all results of the events that the hub has, and has the sinks take them at once.</summary>
+    public Task FinishAsync(CancellationToken cancellationToken) => PostAsync(Command.Finish, async loaded =>
     {
-        var committed = false;
-        await InTurnAsync(
-            acquires: false, async (session, processor) => committed = await TickAsync(session, processor, isFirst, cancellationToken),
-            cancellationToken);
-        return committed;
-    }
-
-    /// <summary>Gives out all results of the events that the hub has, and has the sinks take them at once.</summary>
-    public Task FinishAsync(CancellationToken cancellationToken) => InTurnAsync(acquires: true, async (session, processor) =>
-    {
-        _isFinishing = true;
-        await processor.FinishAsync(cancellationToken);
-        await session.PublishAsync(cancellationToken, isLast: true);
-        await session.TidyAsync(cancellationToken);
+        await loaded.Processor.FinishAsync(cancellationToken);
+        await loaded.Session.PublishAsync(cancellationToken, isLast: true);
+        await loaded.Session.TidyAsync(cancellationToken);
     }, cancellationToken);
 
     /// <summary>Stops a replay of the hub's log at its next batch, so that the worker can be retired soon.</summary>
     public void Interrupt() => _isInterrupted = true;
 
-    /// <summary>Acquires the partition, sends its output, and blocks all other calls until <see cref="EndSuspension"/>.</summary>
-    public async Task SuspendAsync(CancellationToken cancellationToken)
+    /// <summary>Acquires the partition and sends its output. Other commands then wait until a task ends, and find it retired.</summary>
+    public async Task SuspendAsync(Task until, CancellationToken cancellationToken)
     {
         Interrupt();
-        try
+        var suspended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var command = _loop.PostAsync(async () =>
         {
-            await _turn.WaitAsync(cancellationToken);
-        }
-        finally
-        {
-            _isInterrupted = false;
-        }
-        try
-        {
-            await EnsureOwnerAsync(acquires: true, cancellationToken);
-            await CloseAsync();
-        }
-        catch
-        {
-            EndSuspension();
-            throw;
-        }
+            try
+            {
+                await EnsureOwnerAsync(acquires: true, cancellationToken);
+                await CloseAsync();
+                suspended.SetResult();
+                await until;
+            }
+            finally
+            {
+                await RetireAsync();
+            }
+        }, cancellationToken);
+        var first = await Task.WhenAny(suspended.Task, command);
+        _isInterrupted = false;
+        await first;
     }
 
-    /// <summary>Ends a suspension, and retires the worker.</summary>
-    public void EndSuspension()
-    {
-        _retired = true;
-        _turn.Release();
-    }
+    /// <summary>Frees the state's memory, and retains the partition.</summary>
+    public Task UnloadAsync() => _loop.PostAsync(CloseAsync, CancellationToken.None);
 
-    /// <summary>Frees the state's memory, and retains the lease.</summary>
-    public async Task UnloadAsync()
-    {
-        await _turn.WaitAsync();
-        await CloseAsync();
-        _turn.Release();
-    }
-
-    /// <inheritdoc/>
+    /// <summary>Sends what is pending, and releases the partition.</summary>
     public async ValueTask DisposeAsync()
     {
         if (IsCatchingUp)
             Interrupt();
-        await _turn.WaitAsync();
-        _retired = true;
-        await CloseAsync();
-        if (_hasLease || _awaitsHandover)
-            await BestEffortAsync(() => leases!.ReleaseAsync(place, CancellationToken.None));
-        (_hasLease, _awaitsHandover) = (false, false);
-        _turn.Release();
+        await _loop.PostAsync(RetireAsync, CancellationToken.None);
     }
 
-    private async Task<bool> TickAsync(
-        PartitionSession session, IPartitionProcessor processor, bool isFirst, CancellationToken cancellationToken)
+    /// <summary>For the processor, between the batches that it reads from the log.</summary>
+    public void ThrowIfInterrupted()
     {
-        var before = session.State.Commit;
-        await processor.TickAsync(isFirst, Behind is not null, cancellationToken);
-        await session.TidyAsync(cancellationToken);
-        return session.State.Commit != before;
+        if (_isInterrupted && _command != Command.Finish)
+            throw new PartitionInterruptedException(place);
+    }
+
+    /// <summary>For the processor: where no further events arrive, those that it has taken must not wait for the next tick.</summary>
+    public void FlushLater() => _flush ??= BestEffortAsync(async () =>
+    {
+        await Task.Delay(CommitPace.MinStepInterval, services.Time);
+        await _loop.PostAsync(() =>
+        {
+            _flush = null;
+            return RunAsync(Command.Continue, loaded => ((InputProcessor)loaded.Processor).FlushAsync(default), default);
+        }, CancellationToken.None);
+    });
+
+    /// <summary>For the processor: has a backlog read in the background.</summary>
+    public void CatchUpLater()
+    {
+        if (_state != WorkerState.Owner)
+            return;
+        _state = WorkerState.CatchingUp;
+        using (ExecutionContext.SuppressFlow())
+            _ = Task.Run(CatchUpAsync);
+    }
+
+    private async Task CatchUpAsync()
+    {
+        try
+        {
+            await services.Backlogs.RunAsync(() => _loop.PostAsync(ReadAsync, CancellationToken.None));
+            // For the deliveries that skipped it. If they are a backlog again, this starts over.
+            await ContinueAsync(processor => processor.TickAsync(isFirst: false, isBehind: true, CancellationToken.None));
+        }
+        catch (Exception e)
+        {
+            var level = e is PartitionInterruptedException or TableTruncatedException || IsRetired ? LogLevel.Debug : LogLevel.Warning;
+            services.Logger.Log(level, e, "{Place} of stream '{Stream}' could not catch up; retrying", place.Origin(0).Place, place.Stream);
+        }
+
+        async Task ReadAsync()
+        {
+            try
+            {
+                await RunAsync(Command.Continue, loaded => ((InputProcessor)loaded.Processor).CatchUpAsync(default), default);
+            }
+            finally
+            {
+                _state = IsCatchingUp ? WorkerState.Owner : _state;
+            }
+        }
+    }
+
+    private Task PostAsync(Command command, Func<Loaded, Task> work, CancellationToken cancellationToken) =>
+        _loop.PostAsync(() => RunAsync(command, work, cancellationToken), cancellationToken);
+
+    private async Task RunAsync(Command command, Func<Loaded, Task> work, CancellationToken cancellationToken)
+    {
+        DataFlow.Enter(_flow);
+        (UsedAt, _command) = (services.Time.GetTimestamp(), command);
+        try
+        {
+            // A state that another instance has changed is loaded again, once: the caller waits before its next attempt.
+            if (!await TryRunAsync(work, mayReload: true, cancellationToken))
+                await TryRunAsync(work, mayReload: false, cancellationToken);
+            Behind = null;
+        }
+        catch (Exception e)
+        {
+            (Behind, _failedAt) = (e, services.Time.GetTimestamp());
+            throw;
+        }
+    }
+
+    private async Task<bool> TryRunAsync(Func<Loaded, Task> work, bool mayReload, CancellationToken cancellationToken)
+    {
+        await EnsureOwnerAsync(acquires: _command != Command.Continue, cancellationToken);
+        try
+        {
+            var loaded = _loaded ??= await LoadAsync(cancellationToken);
+            await loaded.Session.PublishAsync(cancellationToken);
+            await work(loaded);
+            if (IsCatchingUp) Follower?.Dispose();
+            else Follower?.Start(loaded.Processor);
+            return true;
+        }
+        catch (Exception e) when (mayReload && e is StreamFencedException or ObjectNotFoundException)
+        {
+            // Another instance has committed, and may have removed files that the loaded state refers to.
+            services.Logger.LogWarning(
+                "Another host has committed {Place} of stream '{Stream}'; reloading its state", place.Origin(0).Place, place.Stream);
+            Drop();
+            // This instance may have stalled for longer than its leases last.
+            if (!await ownership.IsOwnerAsync(place, cancellationToken))
+                _state = WorkerState.Unowned;
+            return false;
+        }
+        catch (Exception e) when (e is not (SinkFailedException or StreamFullException or PartitionInterruptedException
+            or LogReplacedException))
+        {
+            Drop();
+            if (e is not (StreamFencedException or TableTruncatedException) && !cancellationToken.IsCancellationRequested)
+                await BestEffortAsync(() => PartitionAlarms.RaiseAsync(place, e, services, cancellationToken));
+            // The alarm is stored with the stream's data; logs are elsewhere.
+            if (e is SqlExecutionException && DataFlow.Current is { IsConfidential: true })
+                throw new ConflictException($"Partition {place.Origin(0).Place} cannot continue. "
+                    + $"The error may quote data covered by a policy: see GET /api/streams/{place.Stream}/state.");
+            throw;
+        }
+    }
+
+    private async Task EnsureOwnerAsync(bool acquires, CancellationToken cancellationToken)
+    {
+        if (IsOwner)
+            return;
+        if (!acquires)
+            throw new PartitionInterruptedException(place);
+        if (IsRetired)
+        {
+            throw new StreamFencedException(
+                $"Stream '{place.Stream}' has changed: another worker has taken over {place.Origin(0).Place} on this host.");
+        }
+        _state = WorkerState.Acquiring;
+        await ownership.AcquireAsync(place, cancellationToken);
+        _state = WorkerState.Owner;
+    }
+
+    private async Task<Loaded> LoadAsync(CancellationToken cancellationToken)
+    {
+        var session = await PartitionSession.OpenAsync(stream, place, services, _garbage, cancellationToken);
+        IPartitionProcessor processor = place.Stage == StreamStage.Input
+            ? new InputProcessor(session, services, this)
+            : new ShuffleProcessor(session, services);
+        return new Loaded(session, processor, session.State.Commit);
+    }
+
+    private async Task RetireAsync()
+    {
+        var hasRecord = _state is not (WorkerState.Unowned or WorkerState.Retired);
+        _state = WorkerState.Retired;
+        await CloseAsync();
+        if (hasRecord)
+            await BestEffortAsync(() => ownership.ReleaseAsync(place, CancellationToken.None));
     }
 
     // Buffered output must not wait until the stream is resumed, and the next session must not repeat what was sent.
     private async Task CloseAsync()
     {
-        if (_session is not { } session) return;
+        if (_loaded is not { Session: var session })
+            return;
         DataFlow.Enter(_flow);
         await BestEffortAsync(async () =>
         {
-            if (leases is not null && !await leases.IsOwnerAsync(place, CancellationToken.None))
+            if (!await ownership.IsOwnerAsync(place, CancellationToken.None))
                 return;
             await BestEffortAsync(() => session.PublishAsync(CancellationToken.None, isLast: true));
             await session.RecordSentAsync(CancellationToken.None);
         });
         Drop();
-        _isActive = false;
     }
 
     private async Task BestEffortAsync(Func<Task> work)
@@ -233,182 +342,21 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         }
         catch (Exception e)
         {
-            services.Logger.LogDebug(e,
-                "Stream '{Stream}': the rest of {Place} is left for the partition's next owner", place.Stream, place.Origin(0).Place);
-        }
-    }
-
-    private void ThrowIfInterrupted()
-    {
-        // A flush has a caller who waits for all of it.
-        if (_isInterrupted && !_isFinishing)
-            throw new PartitionInterruptedException(place);
-    }
-
-    private async Task EnsureOwnerAsync(bool acquires, CancellationToken cancellationToken)
-    {
-        if (leases is not null && !acquires && (_retired || !_hasLease))
-            throw new PartitionInterruptedException(place);
-        if (_retired)
-        {
-            throw new StreamFencedException(
-                $"Stream '{place.Stream}' has changed: another worker has taken over {place.Origin(0).Place} on this host.");
-        }
-        if (IsOwner)
-            return;
-        _awaitsHandover = true;
-        await leases!.AcquireAsync(place, cancellationToken);
-        (_hasLease, _awaitsHandover) = (true, false);
-    }
-
-    private async Task InTurnAsync(
-        bool acquires, Func<PartitionSession, IPartitionProcessor, Task> work, CancellationToken cancellationToken)
-    {
-        await _turn.WaitAsync(cancellationToken);
-        DataFlow.Enter(_flow);
-        try
-        {
-            (UsedAt, _isFinishing) = (services.Time.GetTimestamp(), false);
-            await EnsureOwnerAsync(acquires, cancellationToken);
-            await TryAsync(acquires, work, cancellationToken);
-            Behind = null;
-        }
-        catch (Exception e)
-        {
-            (Behind, _behindAt) = (e, services.Time.GetTimestamp());
-            throw;
-        }
-        finally
-        {
-            _turn.Release();
-        }
-    }
-
-    // A state that another host has changed is loaded again, once: the caller waits before its next attempt.
-    private async Task TryAsync(bool acquires, Func<PartitionSession, IPartitionProcessor, Task> work, CancellationToken cancellationToken)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                var session = _session ??= await PartitionSession.OpenAsync(stream, place, services, _garbage, cancellationToken);
-                var processor = _processor ??= place.Stage == StreamStage.Input
-                    ? new InputProcessor(session, services, FlushLater, ThrowIfInterrupted, CatchUpLater)
-                    : new ShuffleProcessor(session, services, (await stream.InputsAsync(services.Log, cancellationToken)).Count);
-                await session.PublishAsync(cancellationToken);
-                await work(session, processor);
-                if (IsCatchingUp) Follower?.Dispose();
-                else Follower?.Start(processor);
-                return;
-            }
-            catch (Exception e) when (attempt == 1 && e is StreamFencedException or ObjectNotFoundException)
-            {
-                // Another host has committed, and may have removed files that the loaded state refers to.
-                services.Logger.LogWarning("Another host has committed {Place} of stream '{Stream}'; reloading its state", place.Origin(0).Place, place.Stream);
-                Drop();
-                // This instance may have stalled for longer than its leases last.
-                _hasLease = leases is not null && await leases.IsOwnerAsync(place, cancellationToken);
-                await EnsureOwnerAsync(acquires, cancellationToken);
-            }
-            catch (Exception e) when (e is not SinkFailedException and not StreamFullException and not PartitionInterruptedException)
-            {
-                Drop();
-                if (e is not StreamFencedException && !cancellationToken.IsCancellationRequested)
-                    await RaiseAsync(e is SqlMemoryException ? StreamAlarm.OutOfMemory : StreamAlarm.Failing, e.Message, cancellationToken);
-                // The alarm is kept with the stream's data; logs are elsewhere.
-                if (e is SqlExecutionException && DataFlow.Current is { IsConfidential: true })
-                    throw new ConflictException($"Partition {place.Origin(0).Place} cannot continue. "
-                        + $"The error may quote data covered by a policy: see GET /api/streams/{place.Stream}/state.");
-                throw;
-            }
-        }
-    }
-
-    // Where no further events arrive, those that were taken must not wait for the next tick.
-    private void FlushLater()
-    {
-        if (Interlocked.Exchange(ref _flushing, 1) == 0)
-            _ = FlushAsync();
-
-        async Task FlushAsync()
-        {
-            await Task.Delay(CommitPace.MinStepInterval, services.Time);
-            Volatile.Write(ref _flushing, 0);
-            try
-            {
-                await InTurnAsync(
-                    acquires: false, (_, processor) => ((InputProcessor)processor).FlushAsync(CancellationToken.None),
-                    CancellationToken.None);
-            }
-            catch (Exception e)
-            {
-                services.Logger.LogDebug(e, "Stream '{Stream}': buffered events will wait for the next delivery or tick", place.Stream);
-            }
-        }
-    }
-
-    private void CatchUpLater()
-    {
-        if (Interlocked.Exchange(ref _catchingUp, 1) == 1)
-            return;
-        using (ExecutionContext.SuppressFlow())
-            _ = Task.Run(RunAsync);
-
-        async Task RunAsync()
-        {
-            try
-            {
-                try
-                {
-                    await services.Backlogs.RunAsync(() => CatchUpAsync(processor => processor.CatchUpAsync(CancellationToken.None)));
-                }
-                finally
-                {
-                    Volatile.Write(ref _catchingUp, 0);
-                }
-                // For the deliveries that skipped it. If they are a backlog again, this starts over.
-                await CatchUpAsync(processor => processor.TickAsync(isFirst: false, isBehind: true, CancellationToken.None));
-            }
-            catch (Exception e)
-            {
-                var level = e is PartitionInterruptedException || IsRetired ? LogLevel.Debug : LogLevel.Warning;
-                services.Logger.Log(level, e, "{Place} of stream '{Stream}' could not catch up; retrying", place.Origin(0).Place,
-                    place.Stream);
-            }
-        }
-
-        Task CatchUpAsync(Func<InputProcessor, Task> work) => InTurnAsync(acquires: false, (_, processor) =>
-        {
-            _isActive = true;
-            return work((InputProcessor)processor);
-        }, CancellationToken.None);
-    }
-
-    // No commit of the processor can show this alarm.
-    private async Task RaiseAsync(string kind, string reason, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var (state, etag) = await services.States.LoadAsync(place, cancellationToken);
-            if (state.Alarms.Any(a => a.Kind == kind))
-                return;
-            var alarm = new StreamAlarm(kind,
-                $"Partition {place.Origin(0).Place} cannot continue and is retrying; the hub retains its events. {reason}",
-                services.Time.GetUtcNow());
-            await services.States.SaveAsync(place, state with { Alarms = [.. state.Alarms, alarm] }, etag, cancellationToken);
-        }
-        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
-        {
-            // Another host has the partition and raises its own alarms, or the store is failing, which the log shows.
-            services.Logger.LogDebug(e, "Stream '{Stream}': could not save an alarm", place.Stream);
+            services.Logger.LogDebug(
+                e, "Stream '{Stream}': work on {Place} is left for its next tick or owner", place.Stream, place.Origin(0).Place);
         }
     }
 
     private void Drop()
     {
         Follower?.Dispose();
-        _session?.Dispose();
-        (_session, _processor) = (null, null);
+        _loaded?.Session.Dispose();
+        _loaded = null;
+    }
+
+    private sealed record Loaded(PartitionSession Session, IPartitionProcessor Processor, long FirstCommit)
+    {
+        public bool IsUnused => Session is { State.Keys: 0, IsSending: false } && Session.State.Commit == FirstCommit;
     }
 }
 
@@ -421,12 +369,22 @@ internal interface IPartitionProcessor
     /// <param name="cancellationToken">Cancels the work.</param>
     Task TickAsync(bool isFirst, bool isBehind, CancellationToken cancellationToken);
 
-    /// <summary>Processes what the hub has, and gives out all open windows, as at the end of the input. Events that still come correct them.</summary>
-    /// <param name="cancellationToken">Cancels the work.</param>
+    /// <summary>Processes what the hub has, and emits all open windows, as at the end of the input. Later events correct them.</summary>
     Task FinishAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>What the workers of all streams share.</summary>
 internal sealed record WorkerServices(
-    DefinitionStore Definitions, StateStore States, ReferenceTables References, IObjectStore Store, IPartitionLog Log, IShuffleChannel Shuffle, TimeProvider Time, ILogger<StreamRuntime> Logger,
-    PseudonymKeys Keys, StateCompactor Compactor, BacklogSlots Backlogs, BatchInterval Batches);
+    DefinitionStore Definitions, StateStore States, ReferenceTables References, IObjectStore Store, IPartitionLog Log,
+    IShuffleChannel Shuffle, TimeProvider Time, ILogger<StreamRuntime> Logger, PseudonymKeys Keys, StateCompactor Compactor,
+    BacklogSlots Backlogs, BatchInterval Batches, StreamOptions Options);
+
+/// <summary>Parameters of the runtime that are not settings.</summary>
+internal sealed record StreamOptions
+{
+    /// <summary>How often an instance ticks its partitions.</summary>
+    public TimeSpan TickInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>A partition's result of up to so many rows is emitted whole, so that <c>pipeline stream</c> can show it.</summary>
+    public long MaxWholeResult { get; init; } = 10_000;
+}

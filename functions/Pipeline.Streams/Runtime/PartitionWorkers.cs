@@ -5,8 +5,8 @@ namespace Pipeline.Streams;
 /// <summary>The workers of this instance: at most one for each partition.</summary>
 /// <param name="catalog">The streams.</param>
 /// <param name="services">What all workers share.</param>
-/// <param name="leases">The leases that workers must hold; null in a single process.</param>
-internal sealed class PartitionWorkers(StreamCatalog catalog, WorkerServices services, PartitionLeases? leases)
+/// <param name="ownership">Where workers acquire their partitions.</param>
+internal sealed class PartitionWorkers(StreamCatalog catalog, WorkerServices services, IPartitionOwnership ownership)
 {
     // Each holds a database in memory.
     private const int MaxWarm = 256;
@@ -69,14 +69,14 @@ internal sealed class PartitionWorkers(StreamCatalog catalog, WorkerServices ser
     {
         if (_workers.Count <= MaxWarm)
             return;
-        var warm = All.Where(w => (leases is null || w.IsLoaded) && !w.IsCatchingUp);
+        var warm = All.Where(w => w.IsLoaded && !w.IsCatchingUp);
         foreach (var worker in warm.OrderByDescending(w => w.UsedAt).Skip(MaxWarm))
-            await (leases is null ? RemoveAsync(worker) : worker.UnloadAsync());
+            await worker.UnloadAsync();
     }
 
     private PartitionWorker Create(ActiveStream stream, StreamPlace place)
     {
-        var worker = new PartitionWorker(stream, place, services, leases);
+        var worker = new PartitionWorker(stream, place, services, ownership);
         worker.Follower = PartitionFollower.Of(worker, catalog, services);
         return worker;
     }

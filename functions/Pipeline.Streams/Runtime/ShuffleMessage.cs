@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Pipeline.Streams;
@@ -42,6 +43,19 @@ internal sealed record ShuffleMessage(
         reference.CopyTo(at[(30 + stream.Length)..]);
         Rows.Span.CopyTo(at[(30 + stream.Length + reference.Length)..]);
         return bytes;
+    }
+
+    /// <summary>Reads a partition's messages from the hub's log. A batch is valid until the next one is requested.</summary>
+    public static async IAsyncEnumerable<List<ShuffleMessage>> ReadAsync(
+        StreamPlace place, long first, long last, WorkerServices services, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var range = await services.Log.RangeAsync(services.Shuffle.Hub, place.Partition, cancellationToken);
+        (first, last) = (Math.Max(first, range.First), Math.Min(last, range.Last));
+        if (first > last)
+            yield break;
+        await foreach (var events in services.Log.ScanAsync(services.Shuffle.Hub, place.Partition, first, last, false, cancellationToken))
+            yield return [.. events.Select(Decode).OfType<ShuffleMessage>()
+                .Where(m => (m.Stream, m.Generation) == (place.Stream, place.Generation))];
     }
 
     /// <summary>Reads a message; null for what is none of ours.</summary>

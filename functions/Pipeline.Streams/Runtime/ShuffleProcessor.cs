@@ -5,8 +5,7 @@ namespace Pipeline.Streams;
 /// <summary>Processes a partition of the shuffle: merges the partial rows of a stream's groups and closes their windows.</summary>
 /// <param name="session">The partition's state.</param>
 /// <param name="services">What all workers share.</param>
-/// <param name="sources">How many partitions send to it.</param>
-internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices services, int sources) : IPartitionProcessor
+internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices services) : IPartitionProcessor
 {
     // Who is silent for longer, in event time, may be gone for good.
     private static readonly TimeSpan Kept = TimeSpan.FromHours(1);
@@ -20,6 +19,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private readonly Dictionary<int, SourceState> _sources = new(session.State.Sources);
     private readonly List<EventReceiver> _receivers = session.Stream.Compiled.GathersEvents ? [.. session.Stream.Spec.Sources.Select((_, i) => new EventReceiver(session.Stream, i))] : [];
     private readonly List<PoisonEvent> _poison = [];
+    private int? _senders;
     private long _uncommittedBytes;
     private StreamCounters _counters = session.State.Counters;
     private DateTimeOffset? _wokeAt = session.State.WokeAt;
@@ -28,6 +28,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// log first.</summary>
     public async Task ProcessAsync(IReadOnlyList<ShuffleMessage> messages, bool isBehind, CancellationToken cancellationToken)
     {
+        await CountSendersAsync(cancellationToken);
         if (LastBeforeGap(messages, isBehind) is { } known)
             await CatchUpAsync(known + 1, messages[0].SequenceNumber - 1, cancellationToken);
         await TakeAsync(messages, cancellationToken);
@@ -36,6 +37,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// <inheritdoc/>
     public async Task TickAsync(bool isFirst, bool isBehind, CancellationToken cancellationToken)
     {
+        await CountSendersAsync(cancellationToken);
         // A stream that was failing when this host started may have missed messages that were delivered. Those of expected senders may be on their way.
         if (isBehind || (isFirst && session.State.Alarms.Count > 0) || HasWaitedEnough)
             await CatchUpAsync(session.State.LastSequence + 1, long.MaxValue, cancellationToken);
@@ -45,10 +47,11 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
             _wokeAt = null;
             await GoOnAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
         }
-        if (session.Totals.IsOwing && Latest() is { } now && await session.CloseWindowsAsync(now, now, Settled(now), cancellationToken))
+        await session.FollowReferencesAsync(cancellationToken);
+        if (session.Totals.IsOwing && TotalsTime() is { } now && await session.CloseWindowsAsync(now, now, Settled(now), cancellationToken))
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
         // Where all senders are idle, windows come early, as if event time went on with the clock.
-        if (_sources.Count < sources || _sources.Values.Any(s => !s.Idle) || Latest() is not { } latest || !session.Stream.Query.IsWindowed)
+        if (!HasHeardAll || _sources.Values.Any(s => !s.Idle) || Latest() is not { } latest || !session.Stream.Query.IsWindowed)
             return;
         if (await session.CloseWindowsAsync(latest + Micros.Of(services.Time.GetUtcNow() - session.State.LastArrival), latest, Settled(latest), cancellationToken))
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
@@ -57,16 +60,34 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// <inheritdoc/>
     public async Task FinishAsync(CancellationToken cancellationToken)
     {
+        await CountSendersAsync(cancellationToken);
         await CatchUpAsync(session.State.LastSequence + 1, long.MaxValue, cancellationToken);
+        await session.FollowReferencesAsync(cancellationToken);
         session.Totals.Hurry();
         if (session.Stream.Query is { HasHistory: true, IsWindowed: false })
         {
             await session.AddLastRowsAsync(e => e with { EventTime = Latest() ?? 0, Enqueued = Micros.Of(session.State.LastArrival) }, cancellationToken);
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
         }
-        else if (Latest() is { } latest && session.Task.CompletionOfAll() is { } last && await session.CloseWindowsAsync(last, latest, Settled(latest), cancellationToken))
+        else if (TotalsTime() is { } latest && (session.Stream.Query.IsTotal ? 0 : session.Task.CompletionOfAll()) is { } last
+            && await session.CloseWindowsAsync(last, latest, Settled(latest), cancellationToken))
             await CommitSourcesAsync(session.State.LastSequence, session.State.LastArrival, cancellationToken);
     }
+
+    // Partitions can be added to a source, and windows must wait for them too.
+    private async Task CountSendersAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            _senders = (await session.Stream.InputsAsync(services.Log, cancellationToken)).Count;
+        }
+        catch (EventHubException e) when (_senders is not null)
+        {
+            services.Logger.LogDebug(e, "Stream '{Stream}': could not count its partitions again", session.Stream.Name);
+        }
+    }
+
+    private bool HasHeardAll => _sources.Count >= _senders;
 
     private async Task TakeAsync(IReadOnlyList<ShuffleMessage> messages, CancellationToken cancellationToken)
     {
@@ -115,7 +136,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private async Task GoOnAsync(long sequence, DateTimeOffset arrival, CancellationToken cancellationToken)
     {
         // Totals wait for nobody.
-        var watermark = session.Stream.Query.IsTotal ? Latest() : Watermark();
+        var watermark = session.Stream.Query.IsTotal ? TotalsTime() : Watermark();
         if (!session.Stream.Query.IsWindowed)
             await session.AddRowsAsync(watermark is { } reached ? Horizon(reached) : null, e => e with { EventTime = Latest() ?? 0, Enqueued = Micros.Of(arrival) }, cancellationToken);
         else if (session.OldestToClose() is { } oldest && (watermark is null || oldest > watermark))
@@ -152,6 +173,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         var source = HubPartition.Of(partition).Source;
         var receiver = _receivers[source];
         var late = receiver.Read(events, session.Task.Position.Horizon);
+        session.Task.Partition = HubPartition.Of(partition).Partition;
         var outcome = await session.Task.ApplyAsync(receiver.Batch, cancellationToken, source);
         _poison.AddRange(outcome.Refused.Select(refused => PoisonEvent.Of(partition, receiver[refused.Index], refused)));
         _counters = _counters with { Duplicates = _counters.Duplicates + outcome.Duplicates, DeadLettered = _counters.DeadLettered + outcome.Refused.Count };
@@ -173,17 +195,8 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     /// <summary>Reads this stream's messages from the hub's log.</summary>
     private async Task CatchUpAsync(long first, long last, CancellationToken cancellationToken)
     {
-        var (hub, place) = (services.Shuffle.Hub, session.Place);
-        var range = await services.Log.RangeAsync(hub, place.Partition, cancellationToken);
-        (first, last) = (Math.Max(first, range.First), Math.Min(last, range.Last));
-        if (first > last)
-            return;
-        await foreach (var events in services.Log.ScanAsync(hub, place.Partition, first, last, withProperties: false, cancellationToken))
-        {
-            var own = events.Select(ShuffleMessage.Decode).OfType<ShuffleMessage>().Where(m => m.Stream == place.Stream && m.Generation == place.Generation).ToList();
-            if (own.Count > 0)
-                await TakeAsync(own, cancellationToken);
-        }
+        await foreach (var messages in ShuffleMessage.ReadAsync(session.Place, first, last, services, cancellationToken))
+            await TakeAsync(messages, cancellationToken);
     }
 
     /// <summary>The last message that was taken before one that is missing; null where none is.</summary>
@@ -207,7 +220,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     private long? Watermark()
     {
         var active = _sources.Values.Where(s => !s.Idle).ToList();
-        return _sources.Count < sources || active.Exists(s => s.Watermark is null) ? null : active.Count > 0 ? active.Min(s => s.Watermark) : Latest();
+        return !HasHeardAll || active.Exists(s => s.Watermark is null) ? null : active.Count > 0 ? active.Min(s => s.Watermark) : Latest();
     }
 
     // Totals are emitted ahead of the slowest sender, but the events of their joins must still wait for it.
@@ -240,6 +253,11 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         _sources.Values.All(s => s.Idle) || (_wokeAt is null && services.Time.GetUtcNow() - session.State.LastArrival >= session.Stream.Spec.Watermark.Idle);
 
     private bool HasWaitedEnough => services.Time.GetUtcNow() - _wokeAt >= session.Stream.Spec.Watermark.Idle;
+
+    // After a handover, the first output waits until every sender has caught up: sinks must not lose rows that are about to return.
+    private long? TotalsTime() => session.Stream.Definition.CatchUpTo is null ? Latest()
+        : session.State.Results.Count > 0 || (HasHeardAll && _sources.Values.All(s => s.Idle || s.Watermark is not null)) ? Latest() ?? 0
+        : null;
 
     private long? Latest() => _sources.Values.Where(s => s.Watermark > Never).Max(s => s.Watermark);
 

@@ -89,8 +89,7 @@ internal sealed partial class StreamCatalog(DefinitionStore definitions, StreamC
         {
             if (await definitions.FindAsync(name, cancellationToken) is not var (definition, version))
                 return null;
-            var compiled = await compiler.CompileAsync(name, definition.Spec, definition.Model, cancellationToken,
-                definition.HasCurrentLayout);
+            var compiled = await compiler.CompileAsync(name, definition.Spec, definition.Model, cancellationToken, definition);
             var stream = new ActiveStream(definition, version, compiled with { GathersEvents = definition.GathersEvents });
             lock (_broken)
                 _broken.Remove(name);
@@ -124,6 +123,10 @@ internal sealed record ActiveStream(StreamDefinition Definition, string ETag, Co
 
     /// <summary>The partitions of its hubs, by <see cref="HubPartition"/>.</summary>
     public Task<IReadOnlyList<int>> InputsAsync(IPartitionLog log, CancellationToken cancellationToken) => HubPartition.AllAsync(log, Spec.Sources.Select(s => s.Hub), cancellationToken);
+
+    /// <summary>The partitions of its shuffle; none if it has none.</summary>
+    public IEnumerable<StreamPlace> Shuffles => Enumerable.Range(0, Compiled.IsShuffled ? Definition.ShufflePartitions : 0)
+        .Select(partition => Place(StreamStage.Shuffle, partition));
 
     /// <summary>One of its partitions.</summary>
     public StreamPlace Place(StreamStage stage, int partition) => new(Name, Definition.Generation, stage, partition);

@@ -16,16 +16,21 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     /// <param name="document">The spec.</param>
     /// <param name="pin">The version of its model that it was put with; null where it is put right now.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <param name="hasCurrentLayout">See <see cref="StreamDefinition.HasCurrentLayout"/>.</param>
+    /// <param name="generation">The generation whose layout it must have; null for a new one.</param>
     /// <exception cref="SpecException">It is not valid; all faults at once.</exception>
     public async Task<CompiledStream> CompileAsync(
-        string name, JsonElement document, ModelPin? pin, CancellationToken cancellationToken, bool hasCurrentLayout = true)
+        string name, JsonElement document, ModelPin? pin, CancellationToken cancellationToken, StreamDefinition? generation = null)
     {
         var faults = new List<SpecFault>();
         var (spec, sinkReaders) = ReadFields(SpecReader.Open(document, faults), name);
         setup.Check(spec, faults);
 
-        spec = ChangingSources.Declare(spec with { Rules = spec.Rules with { HasFormerLayout = !hasCurrentLayout } }, faults);
+        var rules = spec.Rules with
+        {
+            HasFormerLayout = generation is { HasCurrentLayout: false },
+            HasReleasedLayout = generation is { Layout: < StreamDefinition.CurrentLayout },
+        };
+        spec = ChangingSources.Declare(spec with { Rules = rules }, faults);
         var query = await QueryAsync(spec, faults, cancellationToken);
         if (query is not null && ChangingSources.Imply(spec, query) is { } following)
             (spec, query) = (following, await QueryAsync(following, faults, cancellationToken));
@@ -46,7 +51,8 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         var late = spec.Late.Dataset is { } dataset ? LateSink(name, spec, dataset, sinkReaders.Count, faults) : null;
         if (faults.Count == 0)
         {
-            var compiled = new CompiledStream(spec, query!, scorer, sinks, late) { Registries = setup.Registries };
+            query = Partitioned(query!, spec, sinks, result!, isSeeded: generation?.CatchUpTo is not null);
+            var compiled = new CompiledStream(spec, query, scorer, sinks, late) { Registries = setup.Registries };
             try
             {
                 return compiled with { IsConfidential = await policy.EnsureAsync(compiled.Use(name), cancellationToken) };
@@ -61,6 +67,15 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         foreach (var sink in late is null ? sinks : [.. sinks, late])
             await sink.DisposeAsync();
         throw new SpecException(faults);
+    }
+
+    private static StreamQuery Partitioned(
+        StreamQuery query, StreamSpec spec, List<IStreamSink> sinks, IReadOnlyList<ColumnSchema> result, bool isSeeded)
+    {
+        query = query.ForSinks([.. sinks.Where(sink => sink.TakesChanges).Select(sink =>
+            sink.Key is { } key ? TotalsChanges.PositionsOf(key, result) : Enumerable.Range(0, result.Count))], isSeeded);
+        // Repeated events are hashed by their bytes, which the rows of a handover cannot follow.
+        return isSeeded && query.IsTotal && spec is { Deduplicate: not null, PartitionKey: [] } ? query.InOnePartition() : query;
     }
 
     private async Task<StreamQuery?> QueryAsync(StreamSpec spec, List<SpecFault> faults, CancellationToken cancellationToken)

@@ -8,36 +8,35 @@ namespace Pipeline.Streams;
 /// <summary>Hands events to the streams that read them, and keeps the workers of their partitions warm.</summary>
 public sealed partial class StreamRuntime : IAsyncDisposable
 {
-    private const int ParallelTicks = 8;
-
-    private readonly ConcurrentDictionary<StreamPlace, (string ETag, long At)> _looks = new();
+    private const int MaxParallelPartitions = 8;
 
     private readonly StreamCatalog _catalog;
     private readonly WorkerServices _services;
+    private readonly StreamGenerations _generations;
     private readonly ILogger _logger;
-    private readonly SemaphoreSlim _ticking = new(1, 1);
-    private bool _isDisposed;
 
-    // Without leases, this process must be the only one.
-    internal StreamRuntime(StreamCatalog catalog, WorkerServices services, PartitionLeases? leases)
+    // Two suspensions of one stream would each wait for the partitions of the other.
+    private readonly ConcurrentDictionary<string, SemaphoreSlim> _suspensions = new(StringComparer.Ordinal);
+
+    internal StreamRuntime(StreamCatalog catalog, WorkerServices services, IPartitionOwnership ownership, StreamGenerations generations)
     {
-        (_catalog, _services, _logger) = (catalog, services, services.Logger);
-        Workers = new PartitionWorkers(catalog, services, leases);
-        Scheduler = leases is null ? null : new PartitionScheduler(catalog, Workers, leases, services);
+        (_catalog, _services, _generations, _logger) = (catalog, services, generations, services.Logger);
+        Workers = new PartitionWorkers(catalog, services, ownership);
+        Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, TruncateAsync);
     }
 
     /// <summary>The workers of this instance.</summary>
     internal PartitionWorkers Workers { get; }
 
-    /// <summary>Ticks the partitions that this instance owns; null in a single process, where the timer function ticks all.</summary>
-    internal PartitionScheduler? Scheduler { get; }
+    /// <summary>Ticks the partitions that this instance owns.</summary>
+    internal PartitionScheduler Scheduler { get; }
 
     /// <summary>Gives the events of a hub's partition to every stream on that hub. One that cannot take them, because its sink is down or its
     /// state is full, does not hold up the others: it reads them from the log later. Where all cannot, this fails, and the hub delivers
     /// the events again.</summary>
     public async Task ProcessAsync(string hub, int partition, IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken)
     {
-        Scheduler?.Receives(hub, partition);
+        Scheduler.Receives(hub, partition);
         var streams = (await _catalog.StreamsAsync(cancellationToken)).Where(s => s.Definition.Status == StreamStatus.Running)
             .SelectMany(s => s.Spec.Sources.Index().Where(source => source.Item.Hub.Equals(hub, StringComparison.OrdinalIgnoreCase)).Select(source => (Stream: s, Source: source.Index))).ToList();
         var faults = await Task.WhenAll(streams.Select(one => TryProcessAsync(one.Stream, HubPartition.Number(one.Source, partition), events, isAlone: streams.Count == 1, cancellationToken)));
@@ -50,7 +49,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     /// others: it reads them from the log later. Where no stream can go on, this fails, and the hub delivers the messages again.</summary>
     public async Task ShuffleAsync(int partition, IReadOnlyList<StreamEvent> events, CancellationToken cancellationToken)
     {
-        Scheduler?.Receives(_services.Shuffle.Hub, partition);
+        Scheduler.Receives(_services.Shuffle.Hub, partition);
         var groups = events.Select(ShuffleMessage.Decode).OfType<ShuffleMessage>().GroupBy(m => m.Stream, StringComparer.Ordinal).ToList();
         var others = (await _catalog.StreamsAsync(cancellationToken)).Where(s => s.Compiled.IsShuffled).Select(s => s.Name).Except(groups.Select(g => g.Key)).ToList();
         var isAlone = groups.Count == 1 && others.Count == 0;
@@ -60,69 +59,11 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         await Workers.TrimAsync();
     }
 
-    /// <summary>Lets time go on for all streams: closes windows of partitions without events, sends what could not be sent, and reads what a
-    /// stream has missed while it was paused or no host had it. With several instances, owners do that themselves, and this only adopts
-    /// partitions that have no owner.</summary>
-    public async Task TickAsync(CancellationToken cancellationToken)
-    {
-        if (Scheduler is not null)
-        {
-            await Scheduler.AdoptOrphansAsync(stream => PlacesAsync(stream, cancellationToken), cancellationToken);
-            return;
-        }
-        await _ticking.WaitAsync(cancellationToken);
-        try
-        {
-            if (!_isDisposed)
-                await TickAllAsync(cancellationToken);
-        }
-        finally
-        {
-            _ticking.Release();
-        }
-    }
-
-    /// <summary>In a single process, starts a stream that was just applied, resumed or rewound, without waiting for the timer.</summary>
-    internal void TickSoon()
-    {
-        if (Scheduler is not null || _ticking.CurrentCount == 0)
-            return;
-        using (ExecutionContext.SuppressFlow())
-            _ = Task.Run(TickOnceAsync);
-
-        async Task TickOnceAsync()
-        {
-            try
-            {
-                await TickAsync(CancellationToken.None);
-            }
-            catch (Exception e)
-            {
-                _logger.LogDebug(e, "Streams will start with the timer's next tick");
-            }
-        }
-    }
-
-    private async Task TickAllAsync(CancellationToken cancellationToken)
-    {
-        var running = (await _catalog.StreamsAsync(cancellationToken)).Where(s => s.Definition.Status == StreamStatus.Running).ToList();
-        await RetireAsync(running);
-        var due = new List<(ActiveStream Stream, StreamPlace Place, bool IsWarm, bool IsFirst)>();
-        foreach (var stream in running)
-            due.AddRange(await DueAsync(stream, cancellationToken));
-        await Parallel.ForEachAsync(due, new ParallelOptions { MaxDegreeOfParallelism = ParallelTicks, CancellationToken = cancellationToken }, async (item, token) =>
-        {
-            try
-            {
-                await TickAsync(item.Stream, item.Place, item.IsWarm, item.IsFirst, token);
-            }
-            catch (Exception e) when (!token.IsCancellationRequested)
-            {
-                // Its events, or the next tick, bring it up again; the others must not wait for that.
-                LogTick(e, item.Place.Stream, item.Place.Origin(0).Place);
-            }
-        });
-    }
+    /// <summary>
+    /// Adopts the partitions that have no owner. Owners work in the background: they close the windows of partitions without events, retry
+    /// output, and read what a stream has missed.
+    /// </summary>
+    public Task TickAsync(CancellationToken cancellationToken) => Scheduler.AdoptOrphansAsync().WaitAsync(cancellationToken);
 
     /// <summary>Gives out all open windows of a stream, as at the end of its input. Events that still come correct them.</summary>
     /// <returns>Whether there is such a stream.</returns>
@@ -138,6 +79,19 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         try
         {
             await FinishAsync(stream, cancellationToken);
+        }
+        catch (TableTruncatedException reached)
+        {
+            await TruncateAsync(stream, reached, cancellationToken);
+            return await FlushAsync(name, cancellationToken);
+        }
+        catch (Exception e) when (e is StreamFencedException or PartitionInterruptedException)
+        {
+            // A TRUNCATE may have begun the next generation meanwhile.
+            _catalog.Invalidate();
+            if ((await FindAsync(name, 0, cancellationToken))?.ETag == stream.ETag)
+                throw;
+            return await FlushAsync(name, cancellationToken);
         }
         catch (Exception e) when (e is SqlExecutionException or SqlMemoryException or SqlException)
         {
@@ -164,36 +118,54 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     /// <summary>Takes a stream's partitions from their owners until the result is disposed; null where there is nothing to take.</summary>
     internal async Task<IAsyncDisposable?> SuspendAsync(ActiveStream? stream, CancellationToken cancellationToken)
     {
-        if (Scheduler is null || stream is null)
+        if (stream is null)
             return null;
         Scheduler.Start();
-        var suspension = new StreamSuspension(Workers);
-        await suspension.BeginAsync(stream, _services, cancellationToken);
-        return suspension;
+        var turn = _suspensions.GetOrAdd(stream.Name, _ => new SemaphoreSlim(1));
+        await turn.WaitAsync(cancellationToken);
+        var suspension = new StreamSuspension(Workers, turn);
+        try
+        {
+            await suspension.BeginAsync(stream, _services, cancellationToken);
+            return suspension;
+        }
+        catch
+        {
+            await suspension.DisposeAsync();
+            throw;
+        }
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        if (Scheduler is not null)
-            await Scheduler.DisposeAsync();
-        await _ticking.WaitAsync();
-        _isDisposed = true;
-        _ticking.Release();
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelTicks };
+        await Scheduler.DisposeAsync();
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelPartitions };
         await Parallel.ForEachAsync(Workers.All, options, async (worker, _) => await Workers.RemoveAsync(worker));
+    }
+
+    private async Task TruncateAsync(ActiveStream stream, TableTruncatedException reached, CancellationToken cancellationToken)
+    {
+        await using (await SuspendAsync(stream, cancellationToken))
+        {
+            if ((await _services.Definitions.FindAsync(stream.Name, cancellationToken))?.ETag == stream.ETag)
+                await _generations.TruncateAsync(stream, reached, cancellationToken);
+        }
+        _catalog.Invalidate();
+        Scheduler.AdoptSoon();
     }
 
     private async Task FinishAsync(ActiveStream stream, CancellationToken cancellationToken)
     {
-        Scheduler?.Start();
-        await FinishAsync(stream, StreamStage.Input, await stream.InputsAsync(_services.Log, cancellationToken), cancellationToken);
-        await FinishAsync(stream, StreamStage.Shuffle, Enumerable.Range(0, stream.Compiled.IsShuffled ? stream.Definition.ShufflePartitions : 0), cancellationToken);
+        Scheduler.Start();
+        var inputs = await stream.InputsAsync(_services.Log, cancellationToken);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelPartitions, CancellationToken = cancellationToken };
+        foreach (var stage in (IEnumerable<StreamPlace>[])[inputs.Select(p => stream.Place(StreamStage.Input, p)), stream.Shuffles])
+        {
+            await Parallel.ForEachAsync(
+                stage, options, async (place, token) => await Workers.CallAsync(stream, place, w => FinishAsync(w, token), token));
+        }
     }
-
-    private Task FinishAsync(ActiveStream stream, StreamStage stage, IEnumerable<int> partitions, CancellationToken cancellationToken) => Parallel.ForEachAsync(
-        partitions, new ParallelOptions { MaxDegreeOfParallelism = ParallelTicks, CancellationToken = cancellationToken },
-        async (partition, token) => await Workers.CallAsync(stream, stream.Place(stage, partition), w => FinishAsync(w, token), token));
 
     // A partition that was taken over only for this goes back to the instance that receives its events.
     private async Task FinishAsync(PartitionWorker worker, CancellationToken cancellationToken)
@@ -216,7 +188,11 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         {
             return await DeliverAsync(
                 stream, stream.Place(StreamStage.Input, partition), isAlone,
-                (InputProcessor processor, bool _) => processor.ProcessAsync(events, cancellationToken), cancellationToken);
+                (InputProcessor processor, bool _) => processor.DeliverAsync(events, cancellationToken), cancellationToken);
+        }
+        catch (TableTruncatedException)
+        {
+            return null; // The scheduler applies it, and the next generation reads the rest from the log.
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -253,59 +229,12 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         Exception? skipped = null;
         await Workers.CallAsync(stream, place, async worker =>
         {
-            if (!isAlone && worker.IsResting)
+            if (!isAlone && worker.IsBackingOff)
                 skipped = worker.Behind;
             else if (isAlone || !worker.IsCatchingUp)
-                await worker.RunAsync((TProcessor processor) => process(processor, worker.Behind is not null), cancellationToken);
+                await worker.DeliverAsync(processor => process((TProcessor)processor, worker.Behind is not null), cancellationToken);
         }, cancellationToken);
         return skipped;
-    }
-
-    // Empty while a hub of the stream is unreachable.
-    private async Task<List<StreamPlace>> PlacesAsync(ActiveStream stream, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var inputs = await stream.InputsAsync(_services.Log, cancellationToken);
-            var shuffles = Enumerable.Range(0, stream.Compiled.IsShuffled ? stream.Definition.ShufflePartitions : 0);
-            return
-            [
-                .. inputs.Select(p => stream.Place(StreamStage.Input, p)),
-                .. shuffles.Select(p => stream.Place(StreamStage.Shuffle, p)),
-            ];
-        }
-        catch (EventHubException e)
-        {
-            LogHub(e, stream.Spec.Hub, stream.Name);
-            return [];
-        }
-    }
-
-    private async Task<List<(ActiveStream Stream, StreamPlace Place, bool IsWarm, bool IsFirst)>> DueAsync(ActiveStream stream, CancellationToken cancellationToken)
-    {
-        var places = await PlacesAsync(stream, cancellationToken);
-        var due = new List<(ActiveStream, StreamPlace, bool, bool)>();
-        foreach (var place in places)
-        {
-            var look = _looks.GetValueOrDefault(place);
-            var isFirst = look.ETag != stream.ETag;
-            var isWarm = Workers.Contains(place);
-            if (isFirst || isWarm || _services.Time.GetElapsedTime(look.At) >= PartitionWorker.ColdTickInterval)
-                due.Add((stream, place, isWarm, isFirst));
-        }
-        return due;
-    }
-
-    private async Task TickAsync(ActiveStream stream, StreamPlace place, bool isWarm, bool isFirst, CancellationToken cancellationToken)
-    {
-        var worker = await Workers.GetAsync(stream, place, cancellationToken);
-        if (worker.IsCatchingUp)
-            return;
-        var commits = await worker.TickAsync(isFirst, cancellationToken) || worker.IsCatchingUp;
-        _looks[place] = (stream.ETag, _services.Time.GetTimestamp());
-        // A partition with nothing to do need not stay in memory.
-        if (!isWarm && !commits && worker.Follower is null)
-            await Workers.RemoveAsync(worker);
     }
 
     private async Task<ActiveStream?> FindAsync(string name, int generation, CancellationToken cancellationToken)
@@ -320,25 +249,10 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         return found ?? (_catalog.FaultOf(name) is { } fault ? throw new InvalidOperationException($"Stream '{name}' cannot run: {fault}") : null);
     }
 
-    private async Task RetireAsync(IReadOnlyList<ActiveStream> running)
-    {
-        var generations = running.Select(s => (s.Name, s.Definition.Generation)).ToHashSet();
-        foreach (var worker in Workers.All.Where(w => !generations.Contains((w.Place.Stream, w.Place.Generation))))
-            await Workers.RemoveAsync(worker);
-        foreach (var place in _looks.Keys.Where(p => !generations.Contains((p.Stream, p.Generation))))
-            _looks.TryRemove(place, out _);
-    }
-
     [LoggerMessage(2, LogLevel.Warning, "Partition {Partition} of stream '{Stream}' failed to process its events; retrying")]
     private partial void LogBehind(Exception error, int partition, string stream);
-
-    [LoggerMessage(3, LogLevel.Warning, "Could not query hub '{Hub}' of stream '{Stream}'; retrying")]
-    private partial void LogHub(Exception error, string hub, string stream);
 
     [LoggerMessage(4, LogLevel.Warning,
         "Stream '{Stream}' was changed while events were in flight in the shuffle; output that its sinks did not accept is lost")]
     private partial void LogDrain(Exception error, string stream);
-
-    [LoggerMessage(1, LogLevel.Warning, "{Place} of stream '{Stream}' could not continue; retrying")]
-    private partial void LogTick(Exception error, string stream, string place);
 }

@@ -7,9 +7,10 @@ namespace Pipeline.Streams;
 /// Holds a stream's partitions on this instance while the stream is changed or deleted. Their owners have recorded what they sent, and
 /// commit nothing that the change would miss.
 /// </summary>
-internal sealed class StreamSuspension(PartitionWorkers workers) : IAsyncDisposable
+internal sealed class StreamSuspension(PartitionWorkers workers, SemaphoreSlim turn) : IAsyncDisposable
 {
     private readonly ConcurrentQueue<PartitionWorker> _suspended = new();
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Takes over the partitions. One that is not handed over in time is left to its owner, whom the change then fences.</summary>
     public async Task BeginAsync(ActiveStream stream, WorkerServices services, CancellationToken cancellationToken)
@@ -32,15 +33,16 @@ internal sealed class StreamSuspension(PartitionWorkers workers) : IAsyncDisposa
 
         async Task SuspendAsync(PartitionWorker worker)
         {
-            await worker.SuspendAsync(either.Token);
+            await worker.SuspendAsync(_ended.Task, either.Token);
             _suspended.Enqueue(worker);
         }
     }
 
     /// <summary>Releases the partitions.</summary>
-    public async ValueTask DisposeAsync() => await Task.WhenAll(_suspended.Select(worker =>
+    public async ValueTask DisposeAsync()
     {
-        worker.EndSuspension();
-        return workers.RemoveAsync(worker);
-    }));
+        _ended.TrySetResult();
+        await Task.WhenAll(_suspended.Select(workers.RemoveAsync));
+        turn.Release();
+    }
 }

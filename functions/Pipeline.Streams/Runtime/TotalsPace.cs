@@ -1,7 +1,7 @@
 namespace Pipeline.Streams;
 
 /// <summary>
-/// Running totals are computed as a whole, so not with each event: at most once a second, and in at most a fifth of the time.
+/// Paces the output of running totals: at most once a second, and in at most a fifth of the time.
 /// </summary>
 internal sealed class TotalsPace(TimeProvider time)
 {
@@ -22,9 +22,10 @@ internal sealed class TotalsPace(TimeProvider time)
         : settled;
 
     /// <summary>Whether they may be given out now; then they count as given.</summary>
-    public bool TryGive()
+    /// <param name="hasFewChanges">Whether far less has changed than last time, whose duration then predicts nothing.</param>
+    public bool TryGive(bool hasFewChanges)
     {
-        IsOwing = _givenAt is { } at && time.GetElapsedTime(at) < _interval;
+        IsOwing = _givenAt is { } at && time.GetElapsedTime(at) < (hasFewChanges ? Interval : _interval);
         if (!IsOwing)
             _givenAt = time.GetTimestamp();
         return !IsOwing;
@@ -36,6 +37,9 @@ internal sealed class TotalsPace(TimeProvider time)
         if (_givenAt is { } at)
             _interval = TimeSpan.FromTicks(Math.Max(Interval.Ticks, 5 * time.GetElapsedTime(at).Ticks));
     }
+
+    /// <summary>Notes that they may have changed without an event.</summary>
+    public void Owe() => IsOwing = true;
 
     /// <summary>Lets them be given out next time, however short ago the last one was.</summary>
     public void Hurry() => _givenAt = null;

@@ -31,6 +31,11 @@ public interface IStreamSink : IAsyncDisposable
     /// <summary>Whether it takes only the deleted and changed rows of running totals; see <see cref="StreamOutput.Deleted"/>.</summary>
     bool TakesChanges => false;
 
+    /// <summary>
+    /// The columns by which it replaces and deletes rows; null if it has no key, and empty if only its target knows the key.
+    /// </summary>
+    IReadOnlyList<string>? Key => null;
+
     /// <summary>Takes the outputs of several commits of one partition, oldest first.</summary>
     /// <param name="outputs">At least one.</param>
     /// <param name="replay">What the generation makes again: what earlier ones published of that goes with the first output of this one. Null where it makes nothing again.</param>
@@ -60,4 +65,18 @@ public interface IStreamSink : IAsyncDisposable
 
 /// <summary>A generation makes results again that earlier ones have published.</summary>
 /// <param name="Since">Windows that start at this event time or later, in microseconds since 1970; null for all.</param>
-public sealed record StreamReplay(long? Since);
+public sealed record StreamReplay(long? Since)
+{
+    /// <summary>Whether no commit has rows from both sides of <see cref="Since"/>.</summary>
+    internal bool IsExact { get; init; }
+
+    /// <inheritdoc cref="StreamDefinition.FirstGeneration"/>
+    internal int FirstGeneration { get; init; }
+
+    /// <summary>What a generation computes again; null if it is no replay.</summary>
+    internal static StreamReplay? Of(StreamDefinition stream, long? since) => !stream.IsReplay ? null : new(since)
+    {
+        IsExact = stream.LogStarts?.Values.Any(start => start.Enqueued == since) == true,
+        FirstGeneration = stream.FirstGeneration,
+    };
+}

@@ -44,13 +44,7 @@ internal sealed class RowJson
             return;
         }
 
-        using var values = JsonDocument.Parse(row);
-        foreach (var i in output.Key ?? Enumerable.Range(0, _names.Length))
-        {
-            writer.WritePropertyName(_names[i]);
-            writer.WriteRawValue(values.RootElement[i].GetRawText(), skipInputValidation: true);
-        }
-
+        WriteFields(writer, row, output.Key ?? Enumerable.Range(0, _names.Length));
         writer.WriteBoolean(ChangingSources.DeletedField, true);
     }
 
@@ -61,6 +55,14 @@ internal sealed class RowJson
         WriteFields(writer, row);
         writer.WriteEndObject();
     }
+
+    /// <summary>Some columns of a row, as an object.</summary>
+    public string Project(string row, IReadOnlyList<int> columns) => System.Text.Encoding.UTF8.GetString(Document(writer =>
+    {
+        writer.WriteStartObject();
+        WriteFields(writer, row, columns);
+        writer.WriteEndObject();
+    }));
 
     /// <summary>A value of a row as text; null for null.</summary>
     /// <param name="row">The row: a JSON array of its values.</param>
@@ -88,5 +90,15 @@ internal sealed class RowJson
         var buffer = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(buffer, Options)) write(writer);
         return buffer.WrittenSpan.ToArray();
+    }
+
+    private void WriteFields(Utf8JsonWriter writer, string row, IEnumerable<int> columns)
+    {
+        using var values = JsonDocument.Parse(row);
+        foreach (var i in columns)
+        {
+            writer.WritePropertyName(_names[i]);
+            writer.WriteRawValue(values.RootElement[i].GetRawText(), skipInputValidation: true);
+        }
     }
 }

@@ -24,4 +24,7 @@ public sealed record StreamOutput(
 
     /// <summary>Of the changes of running totals: the columns that identify a row; null if only the whole row does.</summary>
     public IReadOnlyList<int>? Key { get; init; }
+
+    /// <summary>Where a sink reports what it cannot do with the rows; null if it must fail instead.</summary>
+    internal SinkReport? Report { get; init; }
 }

@@ -3,12 +3,12 @@ using Pipeline.Sql;
 namespace Pipeline.Streams;
 
 /// <summary>The spec fields <c>primaryKey</c> and <c>emptyWindows</c>.</summary>
-internal sealed class RuleFields(SpecTable table)
+internal sealed class RuleFields(SpecTable table, bool isJoined = false)
 {
     private readonly SpecField<IReadOnlyList<string>> _primaryKey = table.Texts(
         "primaryKey", "The columns that identify a row. An event replaces the row with its key, and a tombstone deletes it.", maxCount: 16);
 
-    private readonly SpecField<bool> _emptyWindows = table.Flag(
+    private readonly SpecField<bool>? _emptyWindows = isJoined ? null : table.Flag(
         "emptyWindows", false, "Whether windows without events are emitted too. The query must group by the window alone.");
 
     /// <summary>Reads the fields.</summary>
@@ -17,6 +17,6 @@ internal sealed class RuleFields(SpecTable table)
         var key = reader.Read(_primaryKey);
         foreach (var name in key.Where(name => !columns.Contains(name, StringComparer.OrdinalIgnoreCase)))
             reader.Fault("primaryKey", $"There is no column '{name}'.{NearestName.Hint(name, columns)}");
-        return new StreamRules { PrimaryKey = key, EmptyWindows = reader.Read(_emptyWindows) };
+        return new StreamRules { PrimaryKey = key, EmptyWindows = _emptyWindows is not null && reader.Read(_emptyWindows) };
     }
 }

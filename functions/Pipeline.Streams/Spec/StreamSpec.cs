@@ -62,6 +62,7 @@ public sealed record StreamSpec(
             Hub = j.Events.Hub, Format = j.Events.Format, Columns = j.Events.Columns, EventTime = j.Events.EventTime, TimeExpression = j.Events.TimeExpression,
             Properties = j.Events.Properties, Pseudonyms = j.Events.Pseudonyms,
             PropertyTypes = j.Events.PropertyTypes, Registry = j.Events.Registry,
+            Rules = j.Events.Rules with { Ttl = Rules.Ttl, HasReleasedLayout = Rules.HasReleasedLayout },
             PartitionKey = [], Joins = [], Deduplicate = null, Late = Late with { Dataset = null },
         }),
     ];
@@ -85,6 +86,9 @@ public sealed record EventsSpec(
 
     /// <summary>The types of the columns of <see cref="Properties"/>, by name; VARCHAR where there is none.</summary>
     internal IReadOnlyDictionary<string, PropertyType> PropertyTypes { get; init; } = new Dictionary<string, PropertyType>();
+
+    /// <summary>How the events change a table.</summary>
+    internal Sql.StreamRules Rules { get; init; } = Sql.StreamRules.None;
 }
 
 /// <summary>Events that a query joins with those of its stream.</summary>

@@ -11,6 +11,7 @@ internal static class StreamSpecReader
     /// <summary>How many sinks a stream may have.</summary>
     public const int MaxSinks = 16;
 
+    private const int MaxJoins = 15;
     private const int MaxColumns = 300;
 
     // The names under which the engine offers what is not in the events.
@@ -46,8 +47,8 @@ internal static class StreamSpecReader
         CheckColumns(reader, "partitionKey", partitionKey, names);
         var joins = ReadJoins(reader, hubs);
         var tables = ReadTables(reader);
-        if (joins.Count > 0 && tables.Any(t => t.Key.Equals(joins[0].Name, StringComparison.OrdinalIgnoreCase)))
-            reader.Fault("join", $"'{joins[0].Name}' is also a name in 'tables'. Rename one of them.");
+        foreach (var joined in joins.Where(j => tables.Any(t => t.Key.Equals(j.Name, StringComparison.OrdinalIgnoreCase))))
+            reader.Fault("join", $"'{joined.Name}' is also a name in 'tables'. Rename one of them.");
         return new StreamSpec(
             events.Hub, events.Format, events.Columns, events.EventTime, partitionKey,
             tables,
@@ -84,7 +85,7 @@ internal static class StreamSpecReader
         {
             Pseudonyms = EventPseudonyms.Check(reader, reader.Read(fields.Pseudonyms), columns),
             PropertyTypes = properties.DistinctBy(p => p.Name).ToDictionary(p => p.Name, p => p.Type),
-            Registry = registry,
+            Registry = registry is null ? null : registry with { Columns = ColumnTree.Of(columns, format.IsDebezium) },
         };
     }
 
@@ -92,16 +93,20 @@ internal static class StreamSpecReader
     {
         if (reader.Read(Own.Join) is not { } section)
             return [];
-        if (section.Names.Count != 1)
-            reader.Fault("join", $"A stream can join only one other hub; got {section.Names.Count}. Send the result to a hub, and join that with the next hub in another stream.");
+        if (section.Names.Count is 0 or > MaxJoins)
+            reader.Fault("join", $"Must have 1 to {MaxJoins} sources; got {section.Names.Count}.");
         var joins = new List<JoinedEvents>();
-        foreach (var name in section.Names.Take(1))
+        foreach (var name in section.Names.Take(MaxJoins))
         {
             if (name.Length > 100 || name.Any(char.IsControl) || name.Equals(StreamSource.Table, StringComparison.OrdinalIgnoreCase))
                 section.Fault(name, $"A table name must be 1 to 100 characters without control characters, and must not be '{StreamSource.Table}'.");
             if (section.Read(Fields.JoinedHub, name) is not { } entry)
                 continue;
-            joins.Add(new JoinedEvents(name, ReadEvents(entry, Fields.JoinedEvents, hubs)));
+            if (joins.Exists(other => other.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
+                section.Fault(name, $"'{name}' is listed twice; SQL names are case-insensitive.");
+            var events = ReadEvents(entry, Fields.JoinedEvents, hubs);
+            List<string> names = [.. events.Columns.Select(c => c.Name), .. events.Properties.Select(p => p.Key)];
+            joins.Add(new JoinedEvents(name, events with { Rules = Fields.JoinedRules.Read(entry, names) }));
             entry.End();
         }
         section.End();
@@ -181,7 +186,8 @@ internal static class StreamSpecReader
             if (type is not null && normal is null)
             {
                 var hint = NearestName.Hint(type.ToUpperInvariant(), Types);
-                (fields ?? section).Fault(fields is null ? name : "type", $"'{type}' is not a column type. Use {string.Join(", ", Types)} (DECIMAL(p,s) with p up to 18).{hint}");
+                (fields ?? section).Fault(fields is null ? name : "type",
+                    $"'{type}' is not a column type. Use {string.Join(", ", Types)} (DECIMAL(p,s) with p up to 38).{hint}");
             }
             var steps = path is null ? [name] : format.IsCsv ? [path] : ReadPath(path);
             if (steps is null)
@@ -317,7 +323,7 @@ internal static class StreamSpecReader
     {
         private const string FormatAbout = "The event format.";
 
-        private static readonly string TypeAbout = $"The column's type: {string.Join(", ", Types)} (DECIMAL(p,s) with p up to 18).";
+        private static readonly string TypeAbout = $"The column's type: {string.Join(", ", Types)} (DECIMAL(p,s) with p up to 38).";
 
         private static readonly SpecTable CsvTable = new();
         public static readonly SpecField<string?> Delimiter = CsvTable.Text("delimiter", "The delimiter: one ASCII character, a comma by default.", maxLength: 1);
@@ -360,6 +366,7 @@ internal static class StreamSpecReader
         private static readonly SpecTable JoinTable = new();
         private static readonly SpecTable JoinedTable = new();
         public static readonly EventFields JoinedEvents = new(JoinedTable);
+        public static readonly RuleFields JoinedRules = new(JoinedTable, isJoined: true);
         public static readonly SpecField<SpecReader?> JoinedHub = JoinTable.OfAnyName().Section("hub", JoinedTable);
 
         private static readonly SpecTable WatermarkTable = new();
@@ -390,7 +397,7 @@ internal static class StreamSpecReader
             "The columns that senders use as the partition key; groups that include them need no shuffle.", maxCount: 16);
 
         public SpecField<SpecReader?> Join { get; } = table.Section("join", JoinTable,
-            "Another hub's events to join: maps their name in the query to the same fields that describe the stream's own events.");
+            "Further sources: maps their names in the query to the same fields that describe the stream's own events.");
 
         public SpecField<IReadOnlyList<KeyValuePair<string, string>>> Tables { get; } = table.TextMap("tables",
             "Reference datasets to join: maps table names in the query to datasets. They are reloaded when they change.", maxCount: 20);

@@ -8,13 +8,16 @@ namespace Pipeline.Streams;
 /// Records which instance owns each partition. A lease names its owner and is valid while that instance writes its heartbeat, so renewal
 /// takes one write however many partitions it owns. Leases prevent repeated work; correctness rests on the conditional write of a state.
 /// </summary>
-internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : IDisposable
+internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : IPartitionOwnership, IDisposable
 {
     /// <summary>How long after its last heartbeat an instance loses its partitions.</summary>
     public static readonly TimeSpan Expiry = TimeSpan.FromSeconds(20);
 
     /// <summary>How long a handover may take. It outlasts the leases of an owner that has just died.</summary>
     public static readonly TimeSpan HandoverTimeout = TimeSpan.FromSeconds(25);
+
+    /// <summary>The default of <see cref="AdoptionDelay"/>.</summary>
+    public static readonly TimeSpan DefaultAdoptionDelay = TimeSpan.FromSeconds(3);
 
     // Not in a folder: the folders of this container are streams, and follow their data policies.
     private const string Prefix = "_lease.";
@@ -33,7 +36,10 @@ internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : I
     // Ages are measured on the store's clock: those of the instances may differ.
     private DateTimeOffset StoreTime => time.GetUtcNow() + _clockOffset;
 
-    /// <summary>Renews all leases of this instance, if that is due.</summary>
+    /// <inheritdoc/>
+    public TimeSpan AdoptionDelay { get; init; } = DefaultAdoptionDelay;
+
+    /// <inheritdoc/>
     public async Task RenewAsync(CancellationToken cancellationToken)
     {
         await _heartbeat.WaitAsync(cancellationToken);
@@ -52,10 +58,7 @@ internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : I
         }
     }
 
-    /// <summary>Acquires a partition unless another live instance owns it.</summary>
-    /// <param name="place">The partition.</param>
-    /// <param name="requestsHandover">Whether to ask such an owner to hand it over.</param>
-    /// <param name="cancellationToken">Cancels the work.</param>
+    /// <inheritdoc/>
     public async Task<bool> TryAcquireAsync(StreamPlace place, bool requestsHandover, CancellationToken cancellationToken)
     {
         await RenewAsync(cancellationToken);
@@ -73,8 +76,7 @@ internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : I
         }
     }
 
-    /// <summary>Acquires a partition, waiting for its owner to hand it over.</summary>
-    /// <exception cref="StreamFencedException">The owner did not do so within <see cref="HandoverTimeout"/>.</exception>
+    /// <inheritdoc/>
     public async Task AcquireAsync(StreamPlace place, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
@@ -89,11 +91,11 @@ internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : I
         }
     }
 
-    /// <summary>Whether the stored lease of a partition names this instance.</summary>
+    /// <inheritdoc/>
     public async Task<bool> IsOwnerAsync(StreamPlace place, CancellationToken cancellationToken) =>
         (await ReadAsync(PathOf(place), cancellationToken)).Lease.Owner == _id;
 
-    /// <summary>Releases a partition to the instance that has requested it, if any, or withdraws this instance's request.</summary>
+    /// <inheritdoc/>
     public async Task ReleaseAsync(StreamPlace place, CancellationToken cancellationToken)
     {
         var path = PathOf(place);
@@ -104,16 +106,8 @@ internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : I
         }
     }
 
-    /// <summary>Releases the leases that name this instance although it has no worker for them, as after a failed release.</summary>
-    /// <param name="listing">The leases, listed before <paramref name="used"/> was determined.</param>
-    /// <param name="used">The partitions that have a worker.</param>
-    /// <param name="cancellationToken">Cancels the work.</param>
-    public async Task ReleaseUnusedAsync(Listing listing, IEnumerable<StreamPlace> used, CancellationToken cancellationToken)
-    {
-        var paths = used.Select(PathOf).ToHashSet(StringComparer.Ordinal);
-        foreach (var (path, (lease, etag)) in listing.Leases.Where(l => l.Value.Lease.Owner == _id && !paths.Contains(l.Key)))
-            await TryWriteAsync(path, new Lease(lease.Next), etag, cancellationToken);
-    }
+    /// <inheritdoc/>
+    async Task<IPartitionOwners> IPartitionOwnership.ListAsync(CancellationToken cancellationToken) => await ListAsync(cancellationToken);
 
     /// <summary>Lists all leases. This takes one request, and a read of each lease that has changed.</summary>
     public async Task<Listing> ListAsync(CancellationToken cancellationToken)
@@ -135,10 +129,10 @@ internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : I
         }
         foreach (var path in _cache.Keys.Where(path => !leases.ContainsKey(path)))
             _cache.TryRemove(path, out _);
-        return new Listing(_id, leases, alive);
+        return new Listing(this, leases, alive);
     }
 
-    /// <summary>Deletes the heartbeats of instances that are gone, and the leases of generations that have ended.</summary>
+    /// <inheritdoc/>
     public async Task SweepAsync(IEnumerable<ActiveStream> streams, CancellationToken cancellationToken)
     {
         var current = streams.Select(stream => PrefixOf(stream.Name, stream.Definition.Generation)).ToList();
@@ -193,20 +187,26 @@ internal sealed class PartitionLeases(IObjectStore store, TimeProvider time) : I
     /// <param name="Next">The instance that has requested a handover; null for none.</param>
     internal sealed record Lease(string? Owner = null, string? Next = null);
 
-    /// <summary>The leases at one moment. It only suggests what to do: acquiring and releasing check the stored lease.</summary>
-    /// <param name="Self">This instance.</param>
+    /// <summary>The leases at one moment.</summary>
+    /// <param name="Self">Those of this instance.</param>
     /// <param name="Leases">The leases and their versions, by path.</param>
     /// <param name="Alive">The instances with a recent heartbeat.</param>
-    internal sealed record Listing(string Self, IReadOnlyDictionary<string, (Lease Lease, string? ETag)> Leases, IReadOnlySet<string> Alive)
+    internal sealed record Listing(
+        PartitionLeases Self, IReadOnlyDictionary<string, (Lease Lease, string? ETag)> Leases, IReadOnlySet<string> Alive)
+        : IPartitionOwners
     {
-        /// <summary>Whether no live instance owns a partition.</summary>
         public bool IsFree(StreamPlace place) => Of(place).Owner is not { } owner || !Alive.Contains(owner);
 
-        /// <summary>Whether the owner of a partition died without releasing it.</summary>
         public bool IsExpired(StreamPlace place) => Of(place).Owner is { } owner && !Alive.Contains(owner);
 
-        /// <summary>Whether this instance owns a partition, and no other has requested it.</summary>
-        public bool MayRetain(StreamPlace place) => Of(place) == new Lease(Self);
+        public bool MayRetain(StreamPlace place) => Of(place) == new Lease(Self._id);
+
+        public async Task ReleaseUnusedAsync(IEnumerable<StreamPlace> used, CancellationToken cancellationToken)
+        {
+            var paths = used.Select(PathOf).ToHashSet(StringComparer.Ordinal);
+            foreach (var (path, (lease, etag)) in Leases.Where(l => l.Value.Lease.Owner == Self._id && !paths.Contains(l.Key)))
+                await Self.TryWriteAsync(path, new Lease(lease.Next), etag, cancellationToken);
+        }
 
         private Lease Of(StreamPlace place) => Leases.TryGetValue(PathOf(place), out var found) ? found.Lease : new Lease();
     }

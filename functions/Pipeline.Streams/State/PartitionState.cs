@@ -14,6 +14,9 @@ internal sealed record PartitionState
     /// <summary>When the hub took that event, in microseconds since 1970.</summary>
     public long? LastEnqueued { get; init; }
 
+    /// <summary>Of a Kafka topic: a record that was read; otherwise null.</summary>
+    public RecordFingerprint? LastRecord { get; init; }
+
     /// <summary>The latest time of an event, in microseconds since 1970.</summary>
     public long? MaxEventTime { get; init; }
 
@@ -68,6 +71,13 @@ internal sealed record PartitionState
     /// <summary>The latest results, oldest first.</summary>
     public IReadOnlyList<KeptResult> Results { get; init; } = [];
 
+    /// <summary>Whether an earlier generation has handed rows over to it, so that it must emit its result even without events.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSeeded { get; init; }
+
+    /// <summary>The rows of an earlier generation that its first output replaces; null for none, and after that.</summary>
+    public StateBlob? Inherited { get; init; }
+
     /// <summary>Open keys and windows.</summary>
     public long Keys { get; init; }
 
@@ -88,7 +98,8 @@ internal sealed record PartitionState
 
     /// <summary>Every file that this state refers to and owns.</summary>
     public IEnumerable<string> Files() => RowFiles().Concat(Outbox.Where(e => !e.IsHandedOver).Select(e => e.Blob))
-        .Concat(Outbox.Select(e => e.Base?.Blob)).Concat(Results.Select(r => r.Blob)).Select(blob => blob?.Path).OfType<string>();
+        .Concat(Outbox.Select(e => e.Base?.Blob)).Concat(Results.Select(r => r.Blob)).Append(Inherited)
+        .Select(blob => blob?.Path).OfType<string>();
 }
 
 /// <summary>Bytes that a state refers to: a file of the place, or within the state itself where they are few.</summary>
@@ -117,6 +128,10 @@ internal sealed record OutboxEntry(OutboxKind Kind, long Commit, StateBlob? Blob
 
     /// <summary>Of running totals: those emitted before, for sinks that take changes; null where there are none.</summary>
     public TotalsBase? Base { get; init; }
+
+    /// <summary>Whether it and its <see cref="Base"/> have only the rows of the sinks' keys that have changed.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPart { get; init; }
 
     /// <summary>The latest event time that the partition had seen at the commit, in microseconds since 1970.</summary>
     public long EventTime { get; init; }
@@ -175,6 +190,15 @@ internal sealed record KeptResult(long Commit, StateBlob Blob, long Rows, IReadO
     private const int MaxResults = 64;
     private const int MaxWindows = 1_000;
     private const long MaxBytes = 16 * 1024 * 1024;
+
+    /// <inheritdoc cref="OutboxEntry.IsPart"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPart { get; init; }
+
+    /// <summary>
+    /// Of running totals: the <see cref="StreamDefinition.SpecVersion"/> that made them; null in earlier versions' states.
+    /// </summary>
+    public int? SpecVersion { get; init; }
 
     /// <summary>The results that a state keeps: the latest, within limits.</summary>
     public static List<KeptResult> Latest(List<KeptResult> results)

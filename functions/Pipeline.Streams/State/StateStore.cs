@@ -172,13 +172,14 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
         return recent;
     }
 
-    /// <summary>Removes all states of a stream, or of its generations before one. States go first: who still writes is fenced.</summary>
-    public async Task RemoveStreamAsync(string stream, int beforeGeneration, CancellationToken cancellationToken)
+    /// <summary>Removes all states of a stream, or of some generations. States go first: who still writes is fenced.</summary>
+    public async Task RemoveStreamAsync(string stream, Func<int, bool> generations, CancellationToken cancellationToken)
     {
         var paths = new List<string>();
         await foreach (var file in store.ListAsync(Container, $"{stream}/", cancellationToken))
         {
-            if (int.TryParse(file.Path.Split('/')[1], NumberStyles.None, CultureInfo.InvariantCulture, out var generation) && generation < beforeGeneration)
+            if (int.TryParse(file.Path.Split('/')[1], NumberStyles.None, CultureInfo.InvariantCulture, out var generation)
+                && generations(generation))
                 paths.Add(file.Path);
         }
         await RemoveAsync(paths.OrderByDescending(p => p.EndsWith(StateFile, StringComparison.Ordinal)), cancellationToken);

@@ -21,7 +21,8 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
         {
             using var folder = TaskFolder.Create();
             var (state, _) = await states.LoadAsync(place, cancellationToken);
-            foreach (var blob in state.Results.Select(r => r.Blob).Distinct()) count += await FindAsync(blob, subject, rows);
+            foreach (var blob in state.Results.Select(r => r.Blob).Append(state.Inherited).OfType<StateBlob>().Distinct())
+                count += await FindAsync(blob, subject, rows);
             // What is kept of windows is no text for people.
             foreach (var blob in rows is null ? new[] { state.Snapshot }.Concat(state.Deltas).OfType<StateBlob>() : []) count += await FindAsync(blob, kept, null);
 
@@ -55,10 +56,11 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
         var keys = new List<SubjectKey>();
         foreach (var key in subject.Keys)
         {
-            keys.AddRange(query.GroupKeys.Index().Where(g => g.Item.Equals(key.Column, StringComparison.OrdinalIgnoreCase)).Select(g => key with { Column = query.Plan.Windowed!.Keys[g.Index] }));
-            keys.AddRange((query.Plan.Windowed?.Table?.Values ?? [])
-                .Where(v => v.Column.Name.Equals(key.Column, StringComparison.OrdinalIgnoreCase))
-                .Select(v => key with { Column = v.State }));
+            var stored = query.GroupKeys.Zip(query.Plan.Windowed?.Keys ?? [])
+                .Concat((query.Plan.Windowed?.Table?.Tables ?? []).SelectMany(table => table.Values).Select(v => (v.Column.Name, v.State)))
+                .Concat(query.Plan.Incremental is null ? [] : query.Result.Select((column, i) => (column.Name, ResultTable.FileName(i))));
+            keys.AddRange(stored.Where(c => c.Item1.Equals(key.Column, StringComparison.OrdinalIgnoreCase))
+                .Select(c => key with { Column = c.Item2 }));
             keys.AddRange(Enumerable.Range(0, query.Plan.History?.Tables.Count ?? 0).Select(table => key with { Column = EventHistory.FileName(table, key.Column) }));
         }
 
@@ -76,7 +78,7 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
             {
                 foreach (var blob in new[] { state.Snapshot }.Concat(state.Deltas).OfType<StateBlob>()) await CutAsync(blob, stored);
                 foreach (var blob in state.Results.Select(r => r.Blob).Concat(state.Outbox.Where(e => e.Kind == OutboxKind.Results).Select(e => e.Blob).OfType<StateBlob>())) await CutAsync(blob, subject);
-                var bases = state.Outbox.Select(e => e.Base?.Blob).OfType<StateBlob>().ToList();
+                var bases = state.Outbox.Select(e => e.Base?.Blob).Append(state.Inherited).OfType<StateBlob>().ToList();
                 foreach (var blob in bases)
                     await CutAsync(blob, subject);
                 if (cuts.Count == 0) return true;
@@ -88,6 +90,7 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
                 var next = state with
                 {
                     Snapshot = state.Snapshot is null ? null : New(state.Snapshot),
+                    Inherited = state.Inherited is null ? null : New(state.Inherited),
                     Deltas = [.. state.Deltas.Select(New)],
                     Results = [.. state.Results.Select(r => cuts.TryGetValue(r.Blob, out var cut) ? r with { Blob = cut.Blob, Rows = r.Rows - cut.Gone.Count, Windows = cut.Of(r.Windows) } : r)],
                     // What waits for sinks is the same file.

@@ -47,14 +47,15 @@ internal sealed record AuctionQuery(string Name, string Sql, string FlinkSql, st
     public int EventsOf(AuctionEvents events) => events.Bids + (ReadsAuctions ? events.Auctions : 0);
 
     /// <summary>The spec of a stream that writes the result to a dataset.</summary>
-    public string Spec(string dataset, string from)
+    public string Spec(string dataset, string from, bool readsKafka = false)
     {
         const string Time = """ "ts": { "type": "TIMESTAMP", "path": "$.ms" } }, "eventTime": "ts" """;
         const string Join = $$"""
             "join": { "auctions": { "hub": "auctions", "columns": { "id": "BIGINT", "seller": "BIGINT", "reserve": "BIGINT", {{Time}} } },
             """;
         return $$"""
-            { "hub": "bids", "columns": { "auction": "BIGINT", "bidder": "BIGINT", "price": "BIGINT", "extra": "VARCHAR", {{Time}},
+            { {{(readsKafka ? "\"kafka\": \"hubs\", \"topic\"" : "\"hub\"")}}: "bids",
+              "columns": { "auction": "BIGINT", "bidder": "BIGINT", "price": "BIGINT", "extra": "VARCHAR", {{Time}},
               "partitionKey": ["auction"], {{(ReadsAuctions ? Join : "")}} "query": {{JsonSerializer.Serialize(Sql)}},
               "watermark": { "delay": "1s" }, "from": "{{from}}", "sinks": [{ "dataset": "{{dataset}}" }] }
             """;

@@ -10,7 +10,7 @@ internal sealed class FlinkBenchmark : IBenchmark
 {
     public string Name => "flink";
 
-    public string Summary => "five stream queries from hub to dataset: backlog, over AMQP and live, beside Apache Flink";
+    public string Summary => "five stream queries from hub to dataset: backlog, over AMQP, over Kafka and live, beside Apache Flink";
 
     public async Task<Figures> RunAsync(Run run, CancellationToken cancellationToken)
     {
@@ -37,7 +37,10 @@ internal sealed class FlinkBenchmark : IBenchmark
         await using (var remote = await ServedApp.StartAsync(Path.Combine(folder.Path, "remote"), app, cancellationToken))
         {
             foreach (var (round, query) in Enumerable.Range(0, rounds).SelectMany(round => basic.Select(query => (round, query))))
+            {
                 await MeasureAsync(remote, "amqp", query, round);
+                await MeasureAsync(remote, "kafka", query, round);
+            }
         }
 
         basic.AddRange(AuctionQuery.All.Where(query => query.ReadsAuctions));
@@ -62,7 +65,10 @@ internal sealed class FlinkBenchmark : IBenchmark
         async Task MeasureAsync(ServedApp served, string path, AuctionQuery query, int round)
         {
             var name = $"{path}-{query.Name}-{round}";
-            Add(path, query, await served.RunAsync(query, events, name, isLive: path == "live", cancellationToken));
+            var before = served.ProcessorSeconds;
+            Add(path, query, await served.RunAsync(query, events, name, path, cancellationToken));
+            if (path is "amqp" or "kafka")
+                Add($"{path}_cpu", query, served.ProcessorSeconds - before);
             if (flink is null)
                 return;
             var file = Path.Combine(folder.Path, $"{name}.parquet");
@@ -74,12 +80,13 @@ internal sealed class FlinkBenchmark : IBenchmark
 
     private static Figures Report(Run run, IReadOnlyDictionary<string, double> rates, string? flinkVersion)
     {
-        var table = new MarkdownTable("events/s", "backlog", $"Flink {flinkVersion}".Trim(), "ratio", "backlog over AMQP",
-            "live, with send");
+        var table = new MarkdownTable("events/s", "backlog", $"Flink {flinkVersion}".Trim(), "ratio", "over AMQP", "per CPU second",
+            "over Kafka", "per CPU second", "live, with send");
         foreach (var name in AuctionQuery.All.Select(query => query.Name))
         {
             var ratio = Rate("backlog") / Rate("flink");
-            table.Row(name, Cell(Rate("backlog")), Cell(Rate("flink")), Cell(ratio), Cell(Rate("amqp")), Cell(Rate("live")));
+            table.Row(name, Cell(Rate("backlog")), Cell(Rate("flink")), Cell(ratio), Cell(Rate("amqp")), Cell(Rate("amqp_cpu")),
+                Cell(Rate("kafka")), Cell(Rate("kafka_cpu")), Cell(Rate("live")));
 
             double? Rate(string path) => rates.TryGetValue($"{path}_{name}_per_s", out var rate) ? rate : null;
         }

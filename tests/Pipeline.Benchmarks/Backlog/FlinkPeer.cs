@@ -24,5 +24,12 @@ internal sealed class FlinkPeer(PythonPeer python) : IAsyncDisposable
         return double.Parse(await python.RequestAsync(request, "seconds ", cancellationToken), CultureInfo.InvariantCulture);
     }
 
+    /// <summary>Runs a query over the tables of <see cref="TableChanges"/>, discards its rows, and gives the job's net runtime.</summary>
+    public async Task<double> RunAsync(TableChanges changes, string sql, string output, CancellationToken cancellationToken)
+    {
+        var request = new { events = changes.Folder, output, columns = (string?)null, sql };
+        return double.Parse(await python.RequestAsync(request, "seconds ", cancellationToken), CultureInfo.InvariantCulture);
+    }
+
     public ValueTask DisposeAsync() => python.DisposeAsync();
 }

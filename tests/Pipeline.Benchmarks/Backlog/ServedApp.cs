@@ -18,6 +18,20 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
     public string ConnectionString => EventHubsKey.ConnectionString(
         int.Parse(AmqpPort().Match(process.Said).Groups[1].ValueSpan, provider: null), EventHubsKey.LoadOrCreate(root));
 
+    /// <summary>The processor time that it has used.</summary>
+    public double ProcessorSeconds
+    {
+        get
+        {
+            using var own = Process.GetProcessById(process.Id);
+            return own.TotalProcessorTime.TotalSeconds;
+        }
+    }
+
+    public PipelineClient Client => client;
+
+    private string KafkaAddress => KafkaPort().Match(process.Said).Groups[1].Value;
+
     /// <summary>Starts an app with hubs of its own, or one that reads those of another app over AMQP, as on Azure.</summary>
     public static async Task<ServedApp> StartAsync(string root, ServedApp? hubs, CancellationToken cancellationToken)
     {
@@ -32,6 +46,11 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
         else
         {
             settings["EventHubsConnection"] = hubs.ConnectionString;
+            settings["PipelineKafka__hubs__bootstrapServers"] = hubs.KafkaAddress;
+            settings["PipelineKafka__hubs__securityProtocol"] = "SASL_PLAINTEXT";
+            settings["PipelineKafka__hubs__saslMechanism"] = "PLAIN";
+            settings["PipelineKafka__hubs__saslUsername"] = "$ConnectionString";
+            settings["PipelineKafka__hubs__saslPassword"] = hubs.ConnectionString;
             settings["PipelineConsumerGroup"] = "remote";
             settings["AzureFunctionsJobHost__extensions__eventHubs__initialOffsetOptions__type"] = "fromEnd";
         }
@@ -44,28 +63,40 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
     }
 
     /// <summary>Sends a table of events to its hub with <c>pipeline send</c>.</summary>
-    public Task SendAsync(AuctionEvents events, string table, CancellationToken cancellationToken) => RunAsync(
-        ["send", table, Path.Combine(events.Folder, $"{table}.jsonl"), "--partition-key", table == "bids" ? "auction" : "id"],
-        cancellationToken);
+    public Task SendAsync(AuctionEvents events, string table, CancellationToken cancellationToken) =>
+        SendAsync(table, Path.Combine(events.Folder, $"{table}.jsonl"), table == "bids" ? "auction" : "id", cancellationToken);
+
+    /// <summary>Sends a file to a hub, partitioned by a field.</summary>
+    public Task SendAsync(string hub, string file, string key, CancellationToken cancellationToken) =>
+        RunAsync(["send", hub, file, "--partition-key", key], cancellationToken);
 
     /// <summary>Runs a stream until its dataset has the rows of all events.</summary>
     /// <param name="query">The stream's query.</param>
     /// <param name="events">The events.</param>
     /// <param name="name">The name of the stream and of its dataset.</param>
-    /// <param name="isLive">Whether the events are sent now, rather than being in the hub already.</param>
+    /// <param name="path"><c>live</c> to send the events now, <c>kafka</c> to read the hub as a topic.</param>
     /// <param name="cancellationToken">Cancels the run.</param>
     /// <returns>The seconds from applying the spec.</returns>
     public async Task<double> RunAsync(
-        AuctionQuery query, AuctionEvents events, string name, bool isLive, CancellationToken cancellationToken)
+        AuctionQuery query, AuctionEvents events, string name, string path, CancellationToken cancellationToken)
     {
-        var began = Stopwatch.GetTimestamp();
-        var spec = Encoding.UTF8.GetBytes(query.Spec(name, isLive ? "now" : "earliest"));
+        var (began, isLive) = (Stopwatch.GetTimestamp(), path == "live");
+        var spec = Encoding.UTF8.GetBytes(query.Spec(name, isLive ? "now" : "earliest", readsKafka: path == "kafka"));
         await client.PutStreamAsync(name, spec, cancellationToken: cancellationToken);
         if (isLive && query.ReadsAuctions)
             await SendAsync(events, "auctions", cancellationToken);
         if (isLive)
             await SendAsync(events, "bids", cancellationToken);
-        while (await client.GetStreamStateAsync(name, cancellationToken) is var state && state.Counters.Events < query.EventsOf(events))
+        await FinishAsync(name, query.EventsOf(events), cancellationToken);
+        var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        await client.DeleteStreamAsync(name, cancellationToken);
+        return seconds;
+    }
+
+    /// <summary>Waits until a stream has read a number of events, and its sinks have their rows.</summary>
+    public async Task FinishAsync(string name, long events, CancellationToken cancellationToken)
+    {
+        while (await client.GetStreamStateAsync(name, cancellationToken) is var state && state.Counters.Events < events)
         {
             if (state.Alarms is [var alarm, ..])
                 throw new BenchmarkException($"Stream {name}: {alarm.Message}");
@@ -74,9 +105,6 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
 
         // The end of the input, which Flink sees at the end of its files.
         await client.FlushStreamAsync(name, cancellationToken);
-        var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
-        await client.DeleteStreamAsync(name, cancellationToken);
-        return seconds;
     }
 
     /// <summary>Saves a dataset's rows as a Parquet file.</summary>
@@ -98,4 +126,7 @@ internal sealed partial class ServedApp(string root, HostProcess process, Pipeli
 
     [GeneratedRegex(@"sb://localhost:(\d+)")]
     private static partial Regex AmqpPort();
+
+    [GeneratedRegex(@"Kafka clients at (localhost:\d+)")]
+    private static partial Regex KafkaPort();
 }

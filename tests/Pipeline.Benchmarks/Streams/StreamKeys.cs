@@ -47,7 +47,8 @@ internal static class StreamKeys
             // It is full and waits.
         }
 
-        await runtime.TickAsync(cancellationToken);
+        runtime.Scheduler.Poll();
+        await runtime.Scheduler.WhenIdleAsync();
         var state = (await bare.Streams.StateAsync("keys", cancellationToken))!;
         using var process = Process.GetCurrentProcess();
         return new Dictionary<string, double>

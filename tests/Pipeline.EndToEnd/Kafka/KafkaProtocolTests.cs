@@ -118,6 +118,22 @@ public class KafkaProtocolTests
         Assert.True(await other.IsCutOffAsync());
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public async Task Produce_InAnEarlierVersion_IsAnsweredInIt(short version)
+    {
+        await using var running = await RunningEndpoint.StartAsync();
+        using var client = await RawKafkaClient.ConnectWithKeyAsync(running);
+
+        var answer = await client.AskAsync(ApiKey.Produce, version, to => Write(to, acknowledgements: -1, TestBatch.Of(-1, 0, "a")));
+
+        var topic = Assert.Single(answer.Topics(from =>
+            (from.Int32(), (ErrorCode)from.Int16(), from.Int64(), from.Int64(), version < 5 ? -1 : from.Int64())));
+        Assert.Equal((0, ErrorCode.None, 0, -1, -1), Assert.Single(topic.Partitions));
+        Assert.Equal(0, answer.Int32());
+    }
+
     private static async Task<(ErrorCode Error, long Offset)> ProduceAsync(RawKafkaClient client, byte[] batch)
     {
         var answer = await client.AskAsync(ApiKey.Produce, 7, to => Write(to, acknowledgements: -1, batch));

@@ -13,7 +13,7 @@ public class JsonEventDecoderTests
     [Fact]
     public void Decode_EveryType_FillsTheColumns()
     {
-        var batch = Decode(AllTypes, """{"s":"h\u00e9llo\n","i":-9223372036854775808,"d":1.5e3,"p":12.345,"b":true,"t":"2026-01-31T12:30:15.123456Z","day":"2024-02-29","more":[1,{"x":2}]}""");
+        var batch = Decode(AllTypes, """{"s":"h\u00e9llo\n","i":-9223372036854775808,"d":1.5e3,"p":12.350,"b":true,"t":"2026-01-31T12:30:15.123456Z","day":"2024-02-29","more":[1,{"x":2}]}""");
 
         Assert.Equal(1, batch.Columns[0].Raw[0]);
         Assert.Equal(long.MinValue, batch.Columns[1].Values<long>()[0]);

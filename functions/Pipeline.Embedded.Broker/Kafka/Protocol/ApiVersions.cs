@@ -2,6 +2,7 @@ namespace Pipeline.Embedded.EventHubs.Kafka.Protocol;
 
 /// <summary>
 /// Which version of each request is served: one, the lowest that both librdkafka and kafkajs speak and that has what they need.
+/// Produce is also served in earlier versions, to which clients that only send are often pinned.
 /// </summary>
 internal static class ApiVersions
 {
@@ -29,7 +30,8 @@ internal static class ApiVersions
     };
 
     /// <summary>Whether a request is served in a version.</summary>
-    public static bool AreServed(ApiKey api, short version) => s_served.TryGetValue(api, out var served) && served == version;
+    public static bool AreServed(ApiKey api, short version) =>
+        s_served.TryGetValue(api, out var served) && version <= served && version >= (api == ApiKey.Produce ? Produce.MinVersion : served);
 
     /// <summary>Writes what is served. Clients that ask in a later version get this answer too, with the error, and ask again.</summary>
     public static void Write(MessageWriter to, ErrorCode error)

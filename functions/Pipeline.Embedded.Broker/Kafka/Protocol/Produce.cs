@@ -3,6 +3,9 @@ namespace Pipeline.Embedded.EventHubs.Kafka.Protocol;
 /// <summary>Stores a batch of records in each of some partitions.</summary>
 internal static class Produce
 {
+    /// <summary>The first version with record batches.</summary>
+    public const short MinVersion = 3;
+
     /// <param name="Acknowledgements">0: the client wants no answer. Others get theirs when the records are safe.</param>
     /// <param name="Topics">The batches.</param>
     public sealed record Request(short Acknowledgements, List<TopicPartitions<PartitionRecords>> Topics);
@@ -24,15 +27,15 @@ internal static class Produce
         return new Request(acknowledgements, from.Topics(static from => new PartitionRecords(from.Int32(), from.Bytes())));
     }
 
-    public static void Write(MessageWriter to, IReadOnlyCollection<TopicPartitions<Result>> results)
+    public static void Write(MessageWriter to, short version, IReadOnlyCollection<TopicPartitions<Result>> results)
     {
-        to.Topics(results, static (to, result) =>
+        to.Topics(results, (to, result) =>
         {
             to.Int32(result.Partition);
             to.Error(result.Error);
             to.Int64(result.BaseOffset);
             to.Int64(-1); // The time of appending.
-            to.Int64(-1); // The partition's first offset.
+            if (version >= 5) to.Int64(-1); // The partition's first offset.
         });
         to.Int32(0); // No throttling.
     }

@@ -34,7 +34,7 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
             var known = table?.Transactions.GetValueOrDefault(IdOf(last))?.Version;
             if (known >= last.Commit) return;
             var fresh = outputs.Where(o => o.Origin.Commit > (known ?? 0)).ToList();
-            var stale = known is null && replay is not null ? await FindAsync(table, last, replay.Since, cancellationToken) : [];
+            var stale = known is null && replay is not null ? await FindAsync(table, last, replay, cancellationToken) : [];
             stale = [.. stale, .. await FindCorrectedAsync(table, fresh, cancellationToken)];
             if (fresh.TrueForAll(o => o.Rows == 0) && stale.Count == 0 && (replay is null || known is not null)) return;
             await fence.EnsureOwnedAsync(cancellationToken);
@@ -50,10 +50,13 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
         { MayHeal = true };
     }
 
-    public async Task ResetAsync(StreamOrigin origin, long? from, IStreamFence fence, CancellationToken cancellationToken)
+    public Task ResetAsync(StreamOrigin origin, long? from, IStreamFence fence, CancellationToken cancellationToken) =>
+        ResetAsync(origin, new StreamReplay(from), fence, cancellationToken);
+
+    public async Task ResetAsync(StreamOrigin origin, StreamReplay replay, IStreamFence fence, CancellationToken cancellationToken)
     {
         if (await services.Tables.FindAsync(spec.Dataset, cancellationToken) is not null)
-            await PublishAsync([new StreamOutput(origin, context.Result!, null, 0, "")], new StreamReplay(from), fence, cancellationToken);
+            await PublishAsync([new StreamOutput(origin, context.Result!, null, 0, "")], replay, fence, cancellationToken);
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
@@ -103,19 +106,23 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
         [.. ParquetCarrier.WithStoredNames(columns), .. spec.By is { } by ? [new ColumnSchema(by.Column, by.Word == "day" ? "DATE" : "VARCHAR")] : Array.Empty<ColumnSchema>()];
 
     // What earlier generations wrote of this partition, and the replay makes again.
-    private async Task<IReadOnlyList<StalePart>> FindAsync(DeltaSnapshot? table, StreamOrigin origin, long? since, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<StalePart>> FindAsync(
+        DeltaSnapshot? table, StreamOrigin origin, StreamReplay replay, CancellationToken cancellationToken)
     {
-        var found = new List<StalePart>();
+        var (since, found) = (replay.Since, new List<StalePart>());
         foreach (var file in table?.Files.Values.Where(f => SinkParts.MayHold(f, origin.Stream, since ?? long.MinValue, long.MaxValue)) ?? [])
         {
             foreach (var (index, part) in (await SinkParts.ReadAsync(services.Store, spec.Dataset, file, cancellationToken)).Index())
             {
-                if (part.Place == origin.Place && part.Generation < origin.Generation && (since is null || part.Start >= since)) found.Add(new StalePart(file, index, part));
+                if (part.Place == origin.Place && part.Generation < origin.Generation && (since is null || part.Start >= since)
+                    && (part.Generation >= replay.FirstGeneration || IsTotal(part.Start, part.End)))
+                    found.Add(new StalePart(file, index, part));
             }
         }
 
         // A commit of rows without windows may hold some from before that time, which do not come again: it stays, as nothing may be lost.
-        var reached = since is null ? null : found.Where(f => f.Part.Commit is not null).MinBy(f => f.Part.Commit)?.Part.Commit;
+        var reached = since is null || replay.IsExact
+            ? null : found.Where(f => f.Part.Commit is not null).MinBy(f => f.Part.Commit)?.Part.Commit;
         return [.. found.Where(f => f.Part.Commit is null || f.Part.Commit != reached)];
     }
 

@@ -22,6 +22,8 @@ internal sealed class UpsertSink(string dataset, IReadOnlyList<string> key, Stre
 
     public bool TakesChanges => true;
 
+    public IReadOnlyList<string> Key => key;
+
     public Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken) =>
         PublishAsync([output], null, fence, cancellationToken);
 

@@ -11,6 +11,9 @@ internal sealed class HubSink(string hub, string? key, (string? Id, string? Revi
 {
     private const int EventsOfAPart = 2_000;
 
+    // A larger event is sent by itself, so that it is known which one a broker rejects.
+    private const int MaxBatchedBytes = 64 << 10;
+
     private readonly SinkProgress _progress = new();
     private readonly StreamOutputReader _reader = new();
 
@@ -21,13 +24,20 @@ internal sealed class HubSink(string hub, string? key, (string? Id, string? Revi
     /// <summary>The Kafka topic that the sender writes to; null for an event hub.</summary>
     public KafkaTopic? Topic { get; init; }
 
+    /// <summary>The columns of each record's key, if a deleted row is a tombstone.</summary>
+    public IReadOnlyList<string>? Key { get; init; }
+
+    /// <summary>What encodes the events; null for JSON.</summary>
+    public IEventEncoder? Encoder { get; init; }
+
     public bool TakesChanges => true;
 
     public async Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken)
     {
         await fence.EnsureOwnedAsync(cancellationToken);
         var json = new RowJson(output.Columns);
-        var keyAt = key is null ? -1 : Enumerable.Range(0, output.Columns.Count).First(i => output.Columns[i].Name.Equals(key, StringComparison.OrdinalIgnoreCase));
+        var keyAt = TotalsChanges.PositionsOf(Key ?? (key is null ? [] : [key]), output.Columns);
+        if (Encoder is not null && output.Rows > 0) await Encoder.PrepareAsync(cancellationToken);
         var part = 0;
         var done = _progress.Of(output.Origin);
         var (number, window) = (0L, 0);
@@ -39,7 +49,12 @@ internal sealed class HubSink(string hub, string? key, (string? Id, string? Revi
                 while (windows[window].FirstRow + windows[window].Rows <= number) window++;
             }
 
-            events.Add(Event(output, json, row, number++, window, keyAt));
+            var one = Event(output, json, row, number++, window, keyAt);
+            var (body, fault) = Encode(one, isDeleted: number <= output.Deleted);
+            var isAlone = fault is not null || body.Length > MaxBatchedBytes;
+            if (isAlone) await FlushAsync();
+            if (!isAlone) events.Add(one with { Body = body });
+            else if (part++ >= done) await SendAloneAsync(one, body, fault);
             if (events.Count == EventsOfAPart) await FlushAsync();
         }
 
@@ -55,6 +70,26 @@ internal sealed class HubSink(string hub, string? key, (string? Id, string? Revi
 
             events.Clear();
         }
+
+        async Task SendAloneAsync(OutgoingEvent one, ReadOnlyMemory<byte> body, string? fault)
+        {
+            try
+            {
+                if (fault is null) await sender.SendAsync(hub, [one with { Body = body }], cancellationToken);
+            }
+            catch (EventHubException e) when (e.IsTooLarge)
+            {
+                fault = string.Create(CultureInfo.InvariantCulture, $"its {body.Length:N0} bytes exceed the max message size");
+            }
+
+            if (fault is not null && number > output.Deleted)
+            {
+                var reason = $"the row cannot be sent to '{hub}': {fault}";
+                (output.Report ?? throw new EventHubException(reason)).Reject(number - 1, one.Body, reason);
+            }
+
+            _progress.Set(output.Origin, part);
+        }
     }
 
     public ValueTask DisposeAsync()
@@ -63,7 +98,21 @@ internal sealed class HubSink(string hub, string? key, (string? Id, string? Revi
         return ValueTask.CompletedTask;
     }
 
-    private OutgoingEvent Event(StreamOutput output, RowJson json, string row, long number, int window, int keyAt)
+    private (ReadOnlyMemory<byte> Body, string? Fault) Encode(OutgoingEvent one, bool isDeleted)
+    {
+        if (Key is not null && (isDeleted || one.PartitionKey is null))
+            return (default, one.PartitionKey is null ? "its primary key is null" : null);
+        try
+        {
+            return (Encoder?.Encode(one.Body.ToArray()) ?? one.Body, null);
+        }
+        catch (FormatException e)
+        {
+            return (default, e.Message);
+        }
+    }
+
+    private OutgoingEvent Event(StreamOutput output, RowJson json, string row, long number, int window, List<int> keyAt)
     {
         var origin = output.Origin;
         var id = string.Create(CultureInfo.InvariantCulture, $"{origin.Stream}/{origin.Generation}/{origin.Place}/{origin.Commit}/{number}");
@@ -89,7 +138,7 @@ internal sealed class HubSink(string hub, string? key, (string? Id, string? Revi
             writer.WriteEndObject();
         });
         // A key may have 128 characters; what follows could only tell apart what is alike so far, and goes to the same partition then.
-        var text = keyAt < 0 ? null : RowJson.Value(row, keyAt);
+        var text = keyAt switch { [] => null, [var only] => RowJson.Value(row, only), _ => json.Project(row, keyAt) };
         var isTooLong = Topic is null && text?.Length > EventHubSender.LongestPartitionKey;
         return new OutgoingEvent(body, isTooLong ? text![..EventHubSender.LongestPartitionKey] : text, null, properties);
     }

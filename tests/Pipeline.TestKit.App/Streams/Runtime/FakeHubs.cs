@@ -11,6 +11,7 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
 
     private readonly Dictionary<(string Hub, int Partition), List<StreamEvent>> _logs = [];
     private readonly Dictionary<(string Hub, int Partition), long> _removed = [];
+    private readonly Dictionary<string, DateTimeOffset?> _created = [];
 
     /// <summary>Runs before anything is sent to the shuffle; tests make it fail here.</summary>
     public Action BeforeSend { get; set; } = () => { };
@@ -48,8 +49,12 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
         {
             foreach (var key in _logs.Keys.Where(key => key.Hub == hub))
                 _logs.Remove(key);
+            _created[hub] = time.GetUtcNow();
         }
     }
+
+    public Task<DateTimeOffset?> CreatedAtAsync(string hub, CancellationToken cancellationToken) =>
+        Task.FromResult(_created.GetValueOrDefault(hub));
 
     public Task<int> CountPartitionsAsync(string hub, CancellationToken cancellationToken) =>
         hub == Unreachable ? throw new EventHubException($"The hub '{hub}' cannot be reached.") : Task.FromResult(partitions);

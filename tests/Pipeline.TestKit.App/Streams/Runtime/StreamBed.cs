@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Pipeline.Storage;
 using Pipeline.Tests.Storage;
@@ -23,12 +24,16 @@ internal sealed class StreamBed : IDisposable
 
     private readonly TemporaryFolder _folder = new();
     private readonly List<string> _rows = [];
+    private readonly ExpiringLeases? _leases;
 
-    public StreamBed(int partitions = 1)
+    /// <param name="partitions">How many partitions each hub has.</param>
+    /// <param name="hasLeases">Whether hosts own partitions by leases, as on Azure.</param>
+    public StreamBed(int partitions = 1, bool hasLeases = false)
     {
         Time = new FakeTimeProvider(s_start);
         Store = new FaultyStore(new DirectoryObjectStore(_folder.Path, Time));
         Hubs = new FakeHubs(Time, partitions);
+        _leases = hasLeases ? new ExpiringLeases(Time) : null;
     }
 
     /// <summary>Where the store keeps its objects.</summary>
@@ -47,7 +52,13 @@ internal sealed class StreamBed : IDisposable
     /// <summary>A host.</summary>
     /// <param name="gathers">Whether datasets are committed every ten seconds, and not with each output.</param>
     /// <param name="heldResults">How many bytes of results its states hold themselves; null for as many as usual.</param>
-    public StreamHost Host(bool gathers = false, int? heldResults = null) => new(Store, Hubs, Sink, Models, Time, gathers, heldResults);
+    /// <param name="configure">Adds or replaces services.</param>
+    public StreamHost Host(bool gathers = false, int? heldResults = null, Action<IServiceCollection>? configure = null) =>
+        new(Store, Hubs, Sink, Models, Time, gathers, heldResults, services =>
+        {
+            _leases?.AddInstance(services);
+            configure?.Invoke(services);
+        });
 
     public static string Spec(string query, string more = "") =>
         $$"""{ "hub": "trades", {{Columns}}, "from": "earliest", "query": {{JsonSerializer.Serialize(query)}}, "sinks": [ { "record": "all" } ] {{(more.Length > 0 ? "," + more : "")}} }""";
@@ -108,5 +119,9 @@ internal sealed class StreamBed : IDisposable
 
     public async Task<string> ReadAsync(string container, string path) => Encoding.UTF8.GetString(await Store.ReadAllAsync(container, path, default));
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose()
+    {
+        _leases?.Dispose();
+        _folder.Dispose();
+    }
 }

@@ -28,6 +28,7 @@ internal sealed class StreamHost : IAsyncDisposable
             .AddLogging()
             .AddPipelineStorage(configuration)
             .AddStreams(configuration)
+            .AddSingleton(new StreamOptions { TickInterval = Timeout.InfiniteTimeSpan })
             .AddSingleton<IPartitionLog>(hubs)
             .AddSingleton<IShuffleChannel>(hubs)
             .AddSingleton<IEventHubSender>(hubs)
@@ -94,7 +95,14 @@ internal sealed class StreamHost : IAsyncDisposable
         for (var partition = 0; partition < first.Length; partition++) first[partition] = await ShuffleAsync(partition, first[partition]);
     }
 
-    public Task TickAsync() => Runtime.TickAsync(default);
+    /// <summary>Ticks every partition once, and waits for that: first those that it has, then those without an owner.</summary>
+    public async Task TickAsync()
+    {
+        Runtime.Scheduler.Poll();
+        await Runtime.Scheduler.WhenIdleAsync();
+        await Runtime.TickAsync(default);
+        await Runtime.Scheduler.WhenIdleAsync();
+    }
 
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 

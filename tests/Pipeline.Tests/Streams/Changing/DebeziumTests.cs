@@ -143,18 +143,17 @@ public sealed class DebeziumTests
         await table.PutAsync(TableBed.Debezium + """, "primaryKey": ["id"] """, "select id, qty, t from events");
         string[] events =
         [
-            Change(null, Five, "r"), Change(Five, """{"id":3,"qty":1,"t":31536000000}""", "u"), "", "null", Change(null, null, "t"),
+            Change(null, Five, "r"), Change(Five, """{"id":3,"qty":1,"t":31536000000}""", "u"), "", "null",
             Change(null, """{"id":4,"qty":"BNI="}""", "c"), Change(null, """{"qty":1}""", "c"), "[1]", "{",
-            Change(null, """{"id":3,"shop":"__debezium_unavailable_value"}""", "u"),
         ];
         foreach (var one in events) table.Send(one);
 
         Assert.Equal(["""[3,1,"1971-01-01 00:00:00"]"""], await table.FlushAsync());
         var letters = await table.DeadLettersAsync();
-        Assert.All(["TRUNCATE", "decimal.handling.mode", "primary key", "TOAST"], r =>
+        Assert.All(["decimal.handling.mode", "primary key"], r =>
             Assert.Contains(r, letters, StringComparison.Ordinal));
         var counters = (await table.Host.StateAsync("s")).Counters;
-        Assert.Equal((events.Length + 1, 6), (counters.Events, counters.DeadLettered));
+        Assert.Equal((events.Length + 1, 4), (counters.Events, counters.DeadLettered));
     }
 
     [Theory]
@@ -164,7 +163,7 @@ public sealed class DebeziumTests
     [InlineData(TableBed.Debezium + """, "state": { "ttl": "1h" } """, "select count(*) from events", "has expired")]
     [InlineData(TableBed.Debezium + """, "properties": { "h": "header" } """, "select h from events", "Set a 'primaryKey'")]
     [InlineData(TableBed.Debezium + """, "join": { "o": { "hub": "events", "columns": { "a": "BIGINT" } } } """, "select 1",
-        "cannot be joined")]
+        "does not read the stream")]
     [InlineData(TableBed.Columns + Timed + """, "state": { "ttl": "1h" } """, Hours, "not to windows")]
     [InlineData(TableBed.Columns + """, "primaryKey": ["di"] """, "select 1 from events", "no column 'di'")]
     [InlineData(TableBed.Keyed, "select now() from events", "non-deterministic")]

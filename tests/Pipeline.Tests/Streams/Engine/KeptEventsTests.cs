@@ -58,7 +58,6 @@ public sealed class KeptEventsTests : IDisposable
     [InlineData($"select size from trades qualify row_number() {Over} > 1", "QUALIFY row_number() OVER (…) = 1")]
     [InlineData("select rank() over (order by time rows 3 preceding) from trades", "needs a bounded look-back")]
     [InlineData("select first_value(size order by price) over (order by time) from trades", "needs a bounded look-back")]
-    [InlineData("select size from trades qualify row_number() over (partition by symbol order by time desc) = 1", "arg_max(x, time) with GROUP BY")]
     [InlineData("select a.size from trades a asof join trades b on a.time > b.time and a.size <> b.size", "move those on both sides to WHERE")]
     [InlineData($"select count(*) from (select time, lag(size) {Over} from trades) group by tumble(time, '1s')", "send the rows to a hub")]
     public async Task Query_ThatNeedsAllEvents_SaysWhatToWrite(string sql, string advice) =>

@@ -84,16 +84,7 @@ public sealed class NestedWindowTests : IDisposable
     }
 
     [Theory]
-    [InlineData($"select symbol, max(n) from ({Bars}) group by symbol", "grouped by window_start or by longer windows")]
-    [InlineData($"select max(n) from ({Bars})", "grouped by window_start")]
-    [InlineData($"select window_start, max(n) from ({Bars}) group by rollup (window_start)", "grouped by window_start")]
-    [InlineData("select window_start, max(n) from (select window_start, count(*) as n from trades group by cumulate(time, '1s', '5s')) group by 1", "grouped by window_end")]
     [InlineData("select max(n) from (select window_end as t, count(*) as n from trades group by tumble(time, '1s')) group by tumble(t, '5s')", "Select window_start in the subquery")]
-    [InlineData($"select n - lag(n) over (partition by symbol order by window_start) from ({Bars})", "use lag in a stream that reads it")]
-    [InlineData($"select * from ({Bars}) order by n limit 3", "QUALIFY row_number() OVER (PARTITION BY window_start")]
-    [InlineData($"with bars as ({Bars}) select * from bars a join bars b using (window_start)", "'bars' is read more than once")]
-    [InlineData($"select * from ({Bars}) join trades using (symbol)", "Only one SELECT can read events")]
-    [InlineData($"select * from symbols left join ({Bars}) using (symbol)", "on the left of a JOIN")]
     [InlineData($"select window_start, max(n) * random() from ({Bars}) group by 1", "random() is non-deterministic")]
     [InlineData($"select window_start, max(m) from ({Bars}) group by 1", "line 1, column 26")]
     public async Task Query_ThatNeedsWindowsOfDifferentTimes_SaysWhatToWrite(string sql, string advice) =>

@@ -110,9 +110,8 @@ public class StreamQueryTests
     [InlineData("select count(*) from trades group by tumble(tiem, '1s')", "tumble: the stream has no column tiem. Use time (\"eventTime\") or enqueued_time. Did you mean 'time'? (line 1, column 45)")]
     [InlineData("select count(*) from trades group by tumble(time + interval 1 hour, '1s')", "tumble takes a time column of the stream, not an expression. Use tumble(time, '1 minute'). (line 1, column 50)")]
     [InlineData("select count(*) from trades group by rollup(symbol, tumble(time, '1s'))", "The window must be in every grouping set: put it before ROLLUP, CUBE or GROUPING SETS, not inside. (line 1, column 53)")]
-    [InlineData("select a.size from trades a join events b on a.symbol = b.symbol",
+    [InlineData("select a.size from trades a join events b on a.symbol < b.symbol",
         "A stream-stream join needs a lower and an upper time bound to limit its state: … AND b.time BETWEEN a.time AND a.time + INTERVAL '5 minutes'. (line 1, column 29)")]
-    [InlineData("select size from trades union all select size from trades", "UNION, INTERSECT and EXCEPT cannot run on a stream. Create one stream per SELECT. (line 1, column 8)")]
     [InlineData("with recursive r as (select 1 as n union all select n + 1 from r where n < 3) select size from trades", "A recursive CTE cannot be used in a streaming query. (line 1, column 29)")]
     [InlineData("select symbol from symbols", "The query does not read the stream. Write FROM events. (line 1, column 8)")]
     [InlineData("select symbol from symbols where symbol in (select symbol from trades)", "A subquery in an expression cannot read the stream, which is unbounded. (line 1, column 41)")]

@@ -119,7 +119,7 @@ public sealed class KafkaEndpointTests : IAsyncLifetime, IDisposable
         Port = 0,
         KafkaPort = port,
         Hubs = [new HubDeclaration("trades", 1)],
-        TimeProvider = _bed.Time,
+        TimeProvider = new RealTimers(_bed.Time),
     });
 
     private async Task SendAsync(int id)
@@ -148,5 +148,11 @@ public sealed class KafkaEndpointTests : IAsyncLifetime, IDisposable
             _bed.Time.Advance(TimeSpan.FromMilliseconds(100));
             return host.TickAsync();
         }
+    }
+
+    // The next fetch of a connection waits for the timeout of the last one, and the test's clock stands still during a tick.
+    private sealed class RealTimers(TimeProvider clock) : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => clock.GetUtcNow();
     }
 }

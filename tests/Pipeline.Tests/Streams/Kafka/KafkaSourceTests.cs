@@ -86,7 +86,7 @@ public sealed class KafkaSourceTests : IDisposable
         {
             bed.Time.Advance(TimeSpan.FromSeconds(1));
             await first.TickAsync();
-            await first.Runtime.Scheduler!.WhenIdleAsync();
+            await first.Runtime.Scheduler.WhenIdleAsync();
         }));
 
         await cluster.KillAsync(first);

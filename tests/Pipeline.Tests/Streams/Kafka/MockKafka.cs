@@ -33,7 +33,8 @@ internal sealed class MockKafka : IDisposable
     public static IServiceCollection Configure(IServiceCollection services, FakeHubs hubs, params (string Key, string Value)[] settings) =>
         services
             .AddSingleton<IConfiguration>(new ConfigurationBuilder().AddInMemoryCollection(
-                [new("PipelineHub1", "trades"), .. settings.Select(one => new KeyValuePair<string, string?>(one.Key, one.Value))]).Build())
+                settings.UnionBy([("PipelineHub1", "trades"), ("PipelineHub2", "events")], one => one.Item1)
+                    .Select(one => new KeyValuePair<string, string?>(one.Item1, one.Item2))).Build())
             .AddSingleton<IPartitionLog>(provider => new SourceLogs(
                 hubs, provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<IKafkaLog>(), null));
 
@@ -72,6 +73,27 @@ internal sealed class MockKafka : IDisposable
         consumer.Assign(Enumerable.Range(0, Partitions).Select(partition => new TopicPartitionOffset(topic, partition, Offset.Beginning)));
         return [.. Enumerable.Range(0, count).Select(_ => consumer.Consume(Timeout) ?? throw new TimeoutException())];
     }
+
+    /// <summary>All records of a topic, each partition's in order.</summary>
+    public List<Message<string, byte[]?>> ReadAll(string topic)
+    {
+        using var consumer = new ConsumerBuilder<string, byte[]?>(
+            new ConsumerConfig { BootstrapServers = Servers, GroupId = "test", EnablePartitionEof = true, FetchWaitMaxMs = 10 }).Build();
+        consumer.Assign(Enumerable.Range(0, Partitions).Select(partition => new TopicPartitionOffset(topic, partition, Offset.Beginning)));
+        var records = new List<Message<string, byte[]?>>();
+        for (var ended = 0; ended < Partitions;)
+        {
+            var next = consumer.Consume(Timeout) ?? throw new TimeoutException();
+            if (next.IsPartitionEOF) ended++;
+            else records.Add(next.Message);
+        }
+
+        return records;
+    }
+
+    /// <summary>The values that compaction would leave of a topic.</summary>
+    public IEnumerable<string> Compacted(string topic) =>
+        ReadAll(topic).GroupBy(record => record.Key).Select(same => same.Last().Value).OfType<byte[]>().Select(Encoding.UTF8.GetString);
 
     public void Dispose() => _producer.Dispose();
 }

@@ -46,9 +46,16 @@ internal sealed class MockRegistry : IAsyncDisposable
         var versions = Versions(subject);
         if (versions.Find(known => (string?)known["schema"] == (string?)schema["schema"]) is { } same)
             return same;
-        (schema["subject"], schema["version"], schema["id"]) = (subject, versions.Count + 1, _schemas.Count + 1);
+        (schema["subject"], schema["version"], schema["id"]) = (subject, versions.Count + 1, InContextOf(subject).Count + 1);
         _schemas.Add(schema);
         return schema;
+    }
+
+    // Each context counts its own ids. A subject in one is written :.CONTEXT:NAME.
+    private List<JsonObject> InContextOf(string? subject)
+    {
+        static string ContextOf(string? name) => name?.Split(':') is ["", var context, _] ? context : "";
+        return _schemas.FindAll(schema => ContextOf((string?)schema["subject"]) == ContextOf(subject));
     }
 
     private List<JsonObject> Versions(string subject) => _schemas.FindAll(schema => (string?)schema["subject"] == subject);
@@ -68,7 +75,7 @@ internal sealed class MockRegistry : IAsyncDisposable
                 (Register(subject, (JsonObject)(await JsonNode.ParseAsync(context.Request.Body))!), 0),
             [_, "subjects", var subject, "versions", "latest"] => (Versions(subject).LastOrDefault(), 40401),
             [_, "subjects", var subject, "versions", var version] => (Versions(subject).Find(one => $"{one["version"]}" == version), 40402),
-            [_, "schemas", "ids", var id] => (_schemas.Find(one => $"{one["id"]}" == id), 40403),
+            [_, "schemas", "ids", var id] => (InContextOf(context.Request.Query["subject"]).Find(one => $"{one["id"]}" == id), 40403),
             _ => (null, 404),
         };
         context.Response.StatusCode = found is null ? 404 : 200;

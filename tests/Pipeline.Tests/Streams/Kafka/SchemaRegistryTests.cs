@@ -32,6 +32,8 @@ public sealed class SchemaRegistryTests : IAsyncLifetime, IDisposable
 
     private const string Id = """{ "type": "record", "name": "Row", "fields": [{ "name": "id", "type": "long" }] }""";
 
+    private const string Cents = """{ "name": "x", "type": { "type": "bytes", "logicalType": "decimal", "precision": 38, "scale": """;
+
     private static readonly SerializationContext s_value = new(MessageComponentType.Value, "trades");
 
     private readonly StreamBed _bed = new();
@@ -160,6 +162,50 @@ public sealed class SchemaRegistryTests : IAsyncLifetime, IDisposable
         Assert.Equal(["""[12.34,-0.01,"1970-01-01 00:00:00.001","1969-12-31 23:59:59.999999"]"""], _bed.Sink.Rows());
     }
 
+    [Theory]
+    [InlineData("""{ "name": "x", "type": "string" }""", """{ "name": "y", "type": "string", "aliases": ["x"] }""", "0261", "a")]
+    [InlineData("""{ "name": "x", "type": "string" }""", """{ "name": "x", "type": "bytes" }""", "04C3BC", "ü")]
+    [InlineData("""{ "name": "x", "type": "string" }""", """{ "name": "x", "type": "bytes" }""", "02FF", null)]
+    [InlineData("""{ "name": "x", "type": "bytes" }""", """{ "name": "x", "type": "string" }""", "0261", "YQ==")]
+    [InlineData("""{ "name": "x", "type": ["null", "long", "string"] }""", null, "020A", """{"long":5}""")]
+    [InlineData("""{ "name": "x", "type": ["null", "long", "string"] }""", """{ "name": "x", "type": "string" }""", "0235",
+        """{"string":"5"}""")]
+    [InlineData("""{ "name": "x", "type": "long" }""", """{ "name": "x", "type": ["long", "string"] }""", "000A", "5")]
+    [InlineData(Cents + "2 } }", Cents + "3 } }", "0404CE", "1.23")]
+    [InlineData(Cents + "2 } }", Cents + "3 } }", "0404D2", null)]
+    [InlineData(Cents + "2 } }", null, "1A018EE90FF6C373E0EE4E3F0AD2", "1234567890123456789012345678.90")]
+    [InlineData("""{ "name": "x", "type": { "type": "long", "logicalType": "date" } }""", null, "0A", "5")]
+    [InlineData("""{ "name": "x", "type": { "type": "bytes", "logicalType": "decimal" } }""", null, "0261", "YQ==")]
+    [InlineData("""
+        { "name": "x", "type": { "type": "record", "name": "io.debezium.data.VariableScaleDecimal",
+          "fields": [{ "name": "scale", "type": "int" }, { "name": "value", "type": "bytes" }] } }
+        """, null, "060404D2", "1.234000000000000000")]
+    public async Task Avro_OfAnotherVersion_IsLosslessOrADeadLetter(string applied, string? written, string payload, string? expected)
+    {
+        int Register(string field) =>
+            _registry.Register("trades-value", "AVRO", $$"""{ "type": "record", "name": "R", "fields": [{{field}}] }""");
+        Register(applied);
+        await PutAsync("select x::varchar from trades");
+
+        Send(Framed(Register(written ?? applied), Convert.FromHexString(payload)));
+        await _host.DeliverAsync(0, 0, 1);
+
+        Assert.Equal(expected, _bed.Sink.Rows().Select(row => JsonElement.Parse(row)[0].GetString()).SingleOrDefault());
+        Assert.Equal(expected is null ? 1 : 0, (await DeadLettersAsync()).Count);
+    }
+
+    [Fact]
+    public async Task SchemaId_IsLookedUpInTheContextOfItsSubject()
+    {
+        _registry.Register(
+            "other-value", "AVRO", """{ "type": "record", "name": "Other", "fields": [{ "name": "id", "type": "string" }] }""");
+        Send(Framed(_registry.Register(":.eu:trades-value", "AVRO", Id), [10]));
+
+        await RunAsync("select id from trades", registry: """{ "connection": "main", "subject": ":.eu:trades-value" }""");
+
+        Assert.Equal(["[5]"], _bed.Sink.Rows());
+    }
+
     [Fact]
     public async Task JsonSchema_GivesTypedColumns_AndPlainJsonStillCounts()
     {
@@ -216,11 +262,11 @@ public sealed class SchemaRegistryTests : IAsyncLifetime, IDisposable
 
         Assert.Equal(
             "id BIGINT, size BIGINT, note VARCHAR, state VARCHAR, buyer_name VARCHAR, time TIMESTAMP, rate DOUBLE, lots VARCHAR, "
-            + "flags VARCHAR, price DOUBLE",
+            + "flags VARCHAR, price DECIMAL(38,18)",
             await ColumnsAsync());
         Assert.Equal(
             [
-                """[-7,-1,null,"PAID","anna","2026-03-02 10:00:00.5",0.0,"[1,2]","{\"a\":true}",12.34]""",
+                """[-7,-1,null,"PAID","anna","2026-03-02 10:00:00.5",0.0,"[1,2]","{\"a\":true}",12.340000000000000000]""",
                 """[0,0,null,"NEW",null,null,null,"[]","{}",null]""",
             ],
             _bed.Sink.Rows());

@@ -5,14 +5,18 @@ namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>Far behind the hub, a stream commits rarely and in large pieces, with the same results.</summary>
 [Trait("Tier", "Full")]
-public sealed class BacklogTests : IDisposable
+public abstract class BacklogTests(bool hasLeases) : IDisposable
 {
     private const string Pairs = "select a.id, b.id as other from trades a join trades b "
         + "on b.symbol = a.symbol and b.time between a.time + interval '1 microsecond' and a.time + interval '55 milliseconds'";
 
-    private readonly StreamBed _bed = new(partitions: 2);
+    private readonly StreamBed _bed = new(partitions: 2, hasLeases);
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose()
+    {
+        _bed.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [InlineData(true, true)]
@@ -127,4 +131,9 @@ public sealed class BacklogTests : IDisposable
     }
 
     private static string Delay => """ "watermark": { "delay": "5s" } """;
+
+    public sealed class InOneProcess() : BacklogTests(hasLeases: false);
+
+    [Trait("Tier", "Full")]
+    public sealed class WithLeases() : BacklogTests(hasLeases: true);
 }

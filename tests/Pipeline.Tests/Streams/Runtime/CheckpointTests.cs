@@ -7,17 +7,21 @@ namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>Checkpoints of a large state write what has changed, and are compacted while the partition continues.</summary>
 [Trait("Tier", "Full")]
-public sealed class CheckpointTests : IDisposable
+public abstract class CheckpointTests(bool hasLeases) : IDisposable
 {
     private const string Counts = "select symbol, count(*) as n from trades group by symbol, tumble(time, '1 day')";
     private const int Keys = 40_000;
 
     private static readonly StreamPlace s_place = new("counts", 1, StreamStage.Input, 0);
 
-    private readonly StreamBed _bed = new();
+    private readonly StreamBed _bed = new(1, hasLeases);
     private readonly List<string> _symbols = [];
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose()
+    {
+        _bed.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [InlineData("")]
@@ -151,4 +155,9 @@ public sealed class CheckpointTests : IDisposable
         Assert.Equal(reads, _bed.Hubs.Reads);
         Assert.Equal(_symbols.CountBy(s => s).Select(c => $"[\"{c.Key}\",{c.Value}]").Order(StringComparer.Ordinal), _bed.Sink.Rows());
     }
+
+    public sealed class InOneProcess() : CheckpointTests(hasLeases: false);
+
+    [Trait("Tier", "Full")]
+    public sealed class WithLeases() : CheckpointTests(hasLeases: true);
 }

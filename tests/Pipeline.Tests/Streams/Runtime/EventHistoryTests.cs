@@ -181,13 +181,11 @@ public sealed class EventHistoryTests
     }
 
     [Theory]
-    [InlineData("select a.id from trades a join trades b on a.symbol = b.symbol", "needs a lower and an upper time bound")]
-    [InlineData("select a.id from trades a join trades b on a.symbol = b.symbol and b.time > a.time", "b.time BETWEEN a.time AND a.time + INTERVAL '5 minutes'")]
+    [InlineData("select a.id from trades a join trades b on a.price < b.price", "needs a lower and an upper time bound")]
+    [InlineData("select a.id from trades a join trades b on b.time > a.time", "b.time BETWEEN a.time AND a.time + INTERVAL '5 minutes'")]
     [InlineData("select sum(price) over (partition by symbol order by time) from trades", "needs a bounded look-back")]
     [InlineData("select lead(price) over (partition by symbol order by time) from trades", "lag, which returns the previous event")]
     [InlineData("select lag(price) over (partition by symbol order by id) from trades", "ORDER BY time")]
-    [InlineData("select a.symbol, count(*) from trades a left join trades b on a.id = b.id and a.time = b.time group by a.symbol, tumble(a.time, '1m')", "Send the rows of other joins to a hub")]
-    [InlineData("select a.id from trades a natural join trades b", "JOIN … ON")]
     public async Task Put_WhatWouldNeedAllEvents_SaysWhatToWrite(string query, string advice)
     {
         using var bed = new StreamBed();

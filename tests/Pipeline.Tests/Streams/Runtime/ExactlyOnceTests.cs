@@ -6,7 +6,7 @@ namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>However events are delivered and whatever fails, the windows that sinks get are those that a batch query computes over the same events.</summary>
 [Trait("Tier", "Full")]
-public sealed class ExactlyOnceTests(ITestOutputHelper output) : IDisposable
+public abstract class ExactlyOnceTests(ITestOutputHelper output, bool hasLeases) : IDisposable
 {
     private const string Query = "select symbol, window_start, count(*) as n, sum(price) as total, min(id) as first from trades group by symbol, tumble(time, interval '1 minute')";
     private const string BatchQuery = "select symbol, time_bucket(interval '1 minute', time) as w, count(*) as n, sum(price) as total, min(id) as first from trades where symbol <> 'flush' group by all";
@@ -19,9 +19,13 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output) : IDisposable
     private const string ScoredQuery = "select id, price from trades where price > 30";
     private const string ScoredWindowQuery = "select symbol, window_start, max(price) as price from trades group by symbol, tumble(time, interval '1 minute')";
 
-    private readonly StreamBed _bed = new();
+    private readonly StreamBed _bed = new(1, hasLeases);
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose()
+    {
+        _bed.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [InlineData(Query, BatchQuery)]
@@ -295,4 +299,9 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output) : IDisposable
             at += size;
         }
     }
+
+    public sealed class InOneProcess(ITestOutputHelper output) : ExactlyOnceTests(output, hasLeases: false);
+
+    [Trait("Tier", "Full")]
+    public sealed class WithLeases(ITestOutputHelper output) : ExactlyOnceTests(output, hasLeases: true);
 }

@@ -4,13 +4,17 @@ namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>More keys than a state may hold: an alarm, and then the policy that was chosen.</summary>
 [Trait("Tier", "Full")]
-public sealed class FullStateTests : IDisposable
+public abstract class FullStateTests(bool hasLeases) : IDisposable
 {
     private const string Query = "select id, window_start, count(*) as n from trades group by id, tumble(time, interval '1 minute')";
 
-    private readonly StreamBed _bed = new();
+    private readonly StreamBed _bed = new(1, hasLeases);
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose()
+    {
+        _bed.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public async Task Pause_TakesNoMoreEvents_UntilTheLimitIsRaised()
@@ -121,4 +125,9 @@ public sealed class FullStateTests : IDisposable
         for (var i = 0; i < count; i++)
             _bed.Trade(0, i, "S", 1, seconds * i / count);
     }
+
+    public sealed class InOneProcess() : FullStateTests(hasLeases: false);
+
+    [Trait("Tier", "Full")]
+    public sealed class WithLeases() : FullStateTests(hasLeases: true);
 }

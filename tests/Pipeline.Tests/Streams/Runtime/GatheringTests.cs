@@ -4,11 +4,15 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>Datasets that a stream writes with few commits: nothing is lost or doubled, whoever stops, changes or dies in between.</summary>
-public sealed class GatheringTests : IDisposable
+public abstract class GatheringTests(bool hasLeases) : IDisposable
 {
-    private readonly StreamBed _bed = new();
+    private readonly StreamBed _bed = new(1, hasLeases);
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose()
+    {
+        _bed.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public async Task Rows_OfABusyStream_AreCommittedTogether()
@@ -123,4 +127,9 @@ public sealed class GatheringTests : IDisposable
     private async Task<List<string>> RowsAsync() => [.. (await DatasetFetcher.ReadAsync(_bed.Store.Inner, "ids", "id")).OrderBy(int.Parse)];
 
     private int Versions() => Directory.GetFiles(Path.GetDirectoryName(_bed.Store.Inner.LocalPath("datasets", "ids/_delta_log/00000000000000000000.json"))!, "*.json").Length;
+
+    public sealed class InOneProcess() : GatheringTests(hasLeases: false);
+
+    [Trait("Tier", "Full")]
+    public sealed class WithLeases() : GatheringTests(hasLeases: true);
 }

@@ -2,7 +2,7 @@ namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>Event time stands still while nothing comes: results may come early, and no event is late for that.</summary>
 [Trait("Tier", "Full")]
-public sealed class IdleTests : IDisposable
+public abstract class IdleTests(bool hasLeases) : IDisposable
 {
     private const string Bars = "select symbol, window_start, count(*) as n from trades where symbol <> 'flush' group by symbol, tumble(time, interval '1 minute')";
 
@@ -10,11 +10,15 @@ public sealed class IdleTests : IDisposable
     private const string Alone = "select a.id, b.id as other from trades a left join trades b on a.symbol = b.symbol and b.time > a.time and b.time <= a.time + interval '15 minutes'";
     private const string Before = "select id, lag(id) over (partition by symbol order by time) as before from trades";
 
-    private readonly StreamBed _bed = new(partitions: 2);
+    private readonly StreamBed _bed = new(partitions: 2, hasLeases);
     private readonly int[] _delivered = new int[2];
     private readonly int[] _shuffled = new int[2];
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose()
+    {
+        _bed.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [InlineData(StreamBed.Local)]
@@ -220,4 +224,9 @@ public sealed class IdleTests : IDisposable
             _shuffled[partition] = await host.ShuffleAsync(partition, _shuffled[partition]);
         await host.TickAsync();
     }
+
+    public sealed class InOneProcess() : IdleTests(hasLeases: false);
+
+    [Trait("Tier", "Full")]
+    public sealed class WithLeases() : IdleTests(hasLeases: true);
 }

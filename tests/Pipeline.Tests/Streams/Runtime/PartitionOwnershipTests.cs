@@ -19,7 +19,7 @@ public sealed class PartitionOwnershipTests
     private const string Idle = """ "watermark": { "idle": "5s" } """;
     private const string Local = $"{Idle}, {StreamBed.Local}";
 
-    private static readonly int s_takeover = (int)(PartitionLeases.Expiry + PartitionScheduler.AdoptionDelay).TotalSeconds + 2;
+    private static readonly int s_takeover = (int)(PartitionLeases.Expiry + PartitionLeases.DefaultAdoptionDelay).TotalSeconds + 2;
 
     [Theory]
     [InlineData(Windows, BatchWindows, Idle)]
@@ -208,7 +208,7 @@ public sealed class PartitionOwnershipTests
         await cluster.RunAsync(12, except: "slow");
         var meanwhile = cluster.Bed.Sink.Rows();
         gate.SetResult();
-        await owner.Runtime.Scheduler!.WhenIdleAsync();
+        await owner.Runtime.Scheduler.WhenIdleAsync();
 
         Assert.Equal(cluster.Bed.Batch(BatchWindows), meanwhile);
         Assert.Contains("[0]", cluster.Bed.Sink.Rows());

@@ -84,7 +84,6 @@ public sealed class RowChangesTests
         await using var host = bed.Host();
         await host.PutAsync("totals", Spec("select sum(amount) as total from events"));
         bed.Hubs.Append("trades", 0, """{"op":"u","before":null,"after":{"id":1,"amount":15}}""");
-        bed.Hubs.Append("trades", 0, """{"op":"t","before":null,"after":null}""");
         bed.Hubs.Append("trades", 0, """{"op":"r","after":{"id":1,"amount":4}}""");
         bed.Hubs.Append("trades", 0, "");
         bed.Hubs.Append("trades", 0, "no JSON");
@@ -94,7 +93,6 @@ public sealed class RowChangesTests
         Assert.Equal(["[4.00]"], bed.Sink.Rows());
         var quarantined = string.Concat(await Task.WhenAll((await bed.ListAsync("quarantine")).Select(path => bed.ReadAsync("quarantine", path))));
         Assert.Contains("REPLICA IDENTITY FULL", quarantined, StringComparison.Ordinal);
-        Assert.Contains("TRUNCATE", quarantined, StringComparison.Ordinal);
         Assert.Contains("not well-formed JSON", quarantined, StringComparison.Ordinal);
     }
 

@@ -2,18 +2,22 @@ namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>Groups whose events come through several partitions are brought together, once each.</summary>
 [Trait("Tier", "Full")]
-public sealed class ShuffleTests : IDisposable
+public abstract class ShuffleTests(bool hasLeases) : IDisposable
 {
     private const string Query = "select window_start, count(*) as n, sum(price) as total, count(distinct symbol) as symbols from trades group by tumble(time, interval '1 minute')";
     private const string BatchQuery = "select time_bucket(interval '1 minute', time) as w, count(*) as n, sum(price) as total, count(distinct symbol) as symbols from trades where symbol <> 'flush' group by all";
     private const string BySymbol = "select symbol, window_start, count(*) as n, sum(price) as total from trades group by symbol, tumble(time, interval '1 minute')";
     private const string BatchBySymbol = "select symbol, time_bucket(interval '1 minute', time) as w, count(*) as n, sum(price) as total from trades where symbol <> 'flush' group by all";
 
-    private readonly StreamBed _bed = new(partitions: 3);
+    private readonly StreamBed _bed = new(partitions: 3, hasLeases);
     private readonly int[] _delivered = new int[3];
     private readonly int[] _shuffled = new int[3];
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose()
+    {
+        _bed.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [InlineData(Query, BatchQuery)]
@@ -219,4 +223,9 @@ public sealed class ShuffleTests : IDisposable
         for (var partition = 0; partition < 3; partition++)
             _shuffled[partition] = await host.ShuffleAsync(partition, _shuffled[partition]);
     }
+
+    public sealed class InOneProcess() : ShuffleTests(hasLeases: false);
+
+    [Trait("Tier", "Full")]
+    public sealed class WithLeases() : ShuffleTests(hasLeases: true);
 }

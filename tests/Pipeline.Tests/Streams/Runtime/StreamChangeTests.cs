@@ -6,11 +6,15 @@ namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>A stream that is paused, replayed, changed or removed: what it has counted stays counted, and nothing is missed.</summary>
 [Trait("Tier", "Full")]
-public sealed class StreamChangeTests : IDisposable
+public abstract class StreamChangeTests(bool hasLeases) : IDisposable
 {
-    private readonly StreamBed _bed = new();
+    private readonly StreamBed _bed = new(1, hasLeases);
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose()
+    {
+        _bed.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public async Task Pause_LetsTheHubGoOn_ResumeReadsWhatWasMissed()
@@ -170,7 +174,7 @@ public sealed class StreamChangeTests : IDisposable
     [InlineData("\"now\"")]
     public async Task Rewind_WhileAWindowIsOpen_MakesThatOneWhole(string to)
     {
-        using var bed = new StreamBed(partitions: 2);
+        using var bed = new StreamBed(partitions: 2, hasLeases);
         await using var host = bed.Host();
         await host.PutAsync("bars", StreamBed.Spec(StreamBed.Bars, StreamBed.Local));
         for (var i = 0; i < 9; i++)
@@ -383,4 +387,9 @@ public sealed class StreamChangeTests : IDisposable
 
         Assert.Equal(["[11]"], _bed.Sink.Rows(generation: 3));
     }
+
+    public sealed class InOneProcess() : StreamChangeTests(hasLeases: false);
+
+    [Trait("Tier", "Full")]
+    public sealed class WithLeases() : StreamChangeTests(hasLeases: true);
 }

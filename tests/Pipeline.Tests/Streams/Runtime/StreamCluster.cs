@@ -57,6 +57,7 @@ internal sealed class StreamCluster : IAsyncDisposable
         var host = new StreamHost(
             store, Bed.Hubs, Bed.Sink, Bed.Models, Bed.Time, gathers: true, configure: all => _configure(all, Bed.Hubs)
             .AddSingleton(Topology.Distributed)
+            .AddSingleton(new StreamOptions())
             .AddSingleton<ILoggerProvider>(_log)
             .AddSingleton(new WebhookAddresses("127.0.0.1"))
             .AddSingleton(_ => new PartitionLeases(store, new RealTimers(Bed.Time))));
@@ -88,7 +89,7 @@ internal sealed class StreamCluster : IAsyncDisposable
         {
             Bed.Time.Advance(TimeSpan.FromSeconds(1));
             await IdleAsync(_hosts.Keys, except);
-            await Timer.TickAsync();
+            await Timer.Runtime.TickAsync(default);
             await IdleAsync(_hosts.Keys, except);
         }
     }
@@ -114,7 +115,7 @@ internal sealed class StreamCluster : IAsyncDisposable
         {
             if (!await IsHandoverRequestedAsync())
                 continue;
-            others.ForEach(host => host.Runtime.Scheduler!.Poll());
+            others.ForEach(host => host.Runtime.Scheduler.Poll());
             await IdleAsync(others, except);
         }
         await call;
@@ -128,7 +129,7 @@ internal sealed class StreamCluster : IAsyncDisposable
     }
 
     private static Task IdleAsync(IEnumerable<StreamHost> hosts, string? except) =>
-        Task.WhenAll(hosts.Select(host => host.Runtime.Scheduler!.WhenIdleAsync(except)));
+        Task.WhenAll(hosts.Select(host => host.Runtime.Scheduler.WhenIdleAsync(except)));
 
     private async Task<bool> IsHandoverRequestedAsync()
     {

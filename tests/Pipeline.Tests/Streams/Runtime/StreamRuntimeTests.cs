@@ -5,11 +5,15 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>What streams do beside giving results: poison, late events, the clock, repeated events, reference tables, windows for reading.</summary>
-public sealed class StreamRuntimeTests : IDisposable
+public abstract class StreamRuntimeTests(bool hasLeases) : IDisposable
 {
-    private readonly StreamBed _bed = new();
+    private readonly StreamBed _bed = new(1, hasLeases);
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose()
+    {
+        _bed.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public async Task Poison_GoesToQuarantineOnceWithReasonAndPlace()
@@ -281,4 +285,9 @@ public sealed class StreamRuntimeTests : IDisposable
         await using var content = File.OpenRead(folder["symbols.parquet"]);
         await _bed.Store.WriteAsync("datasets", "symbols/symbols.parquet", content, WriteCondition.None, default);
     }
+
+    public sealed class InOneProcess() : StreamRuntimeTests(hasLeases: false);
+
+    [Trait("Tier", "Full")]
+    public sealed class WithLeases() : StreamRuntimeTests(hasLeases: true);
 }

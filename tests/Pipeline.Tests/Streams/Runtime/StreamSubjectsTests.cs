@@ -5,15 +5,19 @@ namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>A person is erased from a stream while it runs: from open windows, results, alerts and quarantine. All others stay as they are.</summary>
 [Trait("Tier", "Full")]
-public sealed class StreamSubjectsTests : IDisposable
+public abstract class StreamSubjectsTests(bool hasLeases) : IDisposable
 {
     private const string Canary = "canary-4711";
 
     private static readonly DataSubject s_subject = new([new SubjectKey("Symbol", Canary)]);
 
-    private readonly StreamBed _bed = new();
+    private readonly StreamBed _bed = new(1, hasLeases);
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose()
+    {
+        _bed.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [InlineData(null)]
@@ -74,4 +78,9 @@ public sealed class StreamSubjectsTests : IDisposable
 
     // A file that holds several results.
     private async Task<bool> HasPackAsync() => (await _bed.ListAsync("stream-state")).Any(path => path.EndsWith(".pack", StringComparison.Ordinal));
+
+    public sealed class InOneProcess() : StreamSubjectsTests(hasLeases: false);
+
+    [Trait("Tier", "Full")]
+    public sealed class WithLeases() : StreamSubjectsTests(hasLeases: true);
 }

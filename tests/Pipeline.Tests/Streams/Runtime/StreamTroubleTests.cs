@@ -6,11 +6,15 @@ namespace Pipeline.Tests.Streams.Runtime;
 
 /// <summary>What keeps a stream from going on: it says so, loses nothing, holds up no other, and goes on by itself.</summary>
 [Trait("Tier", "Full")]
-public sealed class StreamTroubleTests : IDisposable
+public abstract class StreamTroubleTests(bool hasLeases) : IDisposable
 {
-    private readonly StreamBed _bed = new();
+    private readonly StreamBed _bed = new(1, hasLeases);
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose()
+    {
+        _bed.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public async Task SinkDown_HoldsEventsBackAndRaisesAnAlarm_ThenNothingIsLost()
@@ -182,17 +186,17 @@ public sealed class StreamTroubleTests : IDisposable
         await host.DeliverAsync(0, 0, 5);
         _bed.Hubs.Remake("trades");
         _bed.Trade(0, 7, "S1", 1, 7);
-        await host.DeliverAsync(0, 0, 1);
+        await Assert.ThrowsAsync<LogReplacedException>(() => host.DeliverAsync(0, 0, 1));
 
         _bed.Time.Advance(TimeSpan.FromMinutes(1));
         await host.TickAsync();
         var alarm = Assert.Single((await host.StateAsync("ids")).Alarms);
         Assert.Equal("other-hub", alarm.Kind);
-        Assert.Contains("ends at event 0, but event 4 has already been read", alarm.Message, StringComparison.Ordinal);
+        Assert.Contains("not the one that was read up to event 4", alarm.Message, StringComparison.Ordinal);
         await host.RewindAsync("ids", "\"earliest\"");
         await host.TickAsync();
 
-        Assert.Equal(["[7]"], _bed.Sink.Rows(generation: 2));
+        Assert.Equal(["[0]", "[1]", "[2]", "[3]", "[4]", "[7]"], _bed.Sink.Rows());
         Assert.Empty((await host.StateAsync("ids")).Alarms);
     }
 
@@ -239,4 +243,9 @@ public sealed class StreamTroubleTests : IDisposable
 
         Assert.Equal(409, Assert.IsAssignableFrom<Microsoft.AspNetCore.Mvc.Infrastructure.IStatusCodeActionResult>(answer).StatusCode);
     }
+
+    public sealed class InOneProcess() : StreamTroubleTests(hasLeases: false);
+
+    [Trait("Tier", "Full")]
+    public sealed class WithLeases() : StreamTroubleTests(hasLeases: true);
 }

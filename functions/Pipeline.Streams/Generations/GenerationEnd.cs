@@ -14,10 +14,11 @@ internal sealed class GenerationEnd(WorkerServices services)
             var rest = (await EndAsync(place, cancellationToken)).Outbox.Where(e => e.Kind != OutboxKind.Shuffle).ToList();
             if (rest.Count == 0) continue;
             using var folder = TaskFolder.Create();
-            var replay = stream.Definition.IsReplay ? new StreamReplay(await ReplayStart.SinceAsync(stream, place, services.Log, cancellationToken)) : null;
+            var replay = StreamReplay.Of(stream.Definition, await ReplayStart.SinceAsync(stream, place, services.Log, cancellationToken));
             try
             {
-                await new Outbox(stream, place, services, folder, rest, replay).PublishAsync(Owner.Instance, isLast: true, cancellationToken);
+                await new Outbox(stream, place, services, folder, new PartitionState { Outbox = rest }, replay)
+                    .PublishAsync(Owner.Instance, isLast: true, cancellationToken);
             }
             catch (SinkFailedException e)
             {

@@ -7,7 +7,14 @@ namespace Pipeline.Streams;
 /// <param name="Says">What happens, for people.</param>
 /// <param name="From">Where in the log a new generation begins; null where the old one goes on.</param>
 /// <param name="IsReplay">Whether it makes windows again.</param>
-internal sealed record StreamChange(string Says, StreamStart? From = null, bool IsReplay = false);
+internal sealed record StreamChange(string Says, StreamStart? From = null, bool IsReplay = false)
+{
+    /// <summary>The sources whose stored rows the new generation takes over.</summary>
+    public IReadOnlyList<int> Retained { get; init; } = [];
+
+    /// <inheritdoc cref="StreamDefinition.Origin"/>
+    public StreamStart? Origin { get; init; }
+}
 
 /// <summary>Decides that so that no window is lost, and none is published with a part of its events.</summary>
 internal sealed class StreamChanges(StateStore states, IPartitionLog log)
@@ -31,6 +38,9 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
     public async Task<StreamChange> DecideAsync(
         StreamDefinition old, ActiveStream? active, JsonElement document, CompiledStream changed, DateTimeOffset now, CancellationToken cancellationToken)
     {
+        if (active?.Query.IsTotal == true && changed.Query.IsTotal
+            && await OfTotalsAsync(active, document, changed, now, cancellationToken) is { } ofTotals)
+            return ofTotals;
         if (ReadsOtherHub(old, document))
             return await BeginAsync(old, active, document, changed.Spec.From, now, cancellationToken);
         if (!Same("from", old.Spec, document))
@@ -68,7 +78,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
         if (wish is { Earliest: true, After: null })
             return wish;
         var places = await LoadAsync(stream.Definition, cancellationToken);
-        var open = stream.Query.IsWindowed ? await OpenWindowsAsync(stream, places, cancellationToken) : [];
+        var hasWindows = stream.Query is { IsWindowed: true, IsTotal: false };
+        var open = hasWindows ? await OpenWindowsAsync(stream, places, cancellationToken) : [];
         var (after, since) = (new Dictionary<int, long>(), new Dictionary<int, long>());
         var wished = stream with { Definition = stream.Definition with { From = wish, IsReplay = true, UpdatedAt = now } };
         foreach (var number in await stream.InputsAsync(log, cancellationToken))
@@ -80,13 +91,56 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
                 : wish.After is not null && read >= 0 ? read
                 : await log.FirstSinceAsync(stream.Definition.Hubs[source], partition, wish.Time ?? now, cancellationToken) - 1;
             after[number] = last;
-            if (!stream.Query.IsWindowed || await ReplayStart.OfPartitionAsync(wished, wish with { After = after }, number, log, cancellationToken) is not { } whole)
+            if (!hasWindows
+                || await ReplayStart.OfPartitionAsync(wished, wish with { After = after }, number, log, cancellationToken) is not { } whole)
                 continue;
             since[number] = whole;
             if (open.TryGetValue(number, out var own) && own.Since < whole)
                 (after[number], since[number]) = (Math.Min(own.After, last), own.Since);
         }
-        return wish with { After = after, Since = stream.Query.IsWindowed ? since : null };
+        return wish with { After = after, Since = hasWindows ? since : null };
+    }
+
+    // Null where the state continues as it is, or the spec asks for another start.
+    private async Task<StreamChange?> OfTotalsAsync(
+        ActiveStream active, JsonElement document, CompiledStream changed, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var (old, update) = (active.Definition, new TotalsUpdate(active, document, changed));
+        update.CheckSinks();
+        var (hubs, movesHub) = (StreamDefinition.HubsOf(document), ReadsOtherHub(old, document));
+        if (!movesHub && !Same("from", old.Spec, document))
+            return null;
+        var hasSameState = !movesHub && Array.TrueForAll(s_events, field => Same(field, old.Spec, document))
+            && TtlOf(old.Spec) == TtlOf(document) && KeepsColumns(old.Spec, document)
+                && active.Compiled.Result.SequenceEqual(changed.Result)
+            && changed.Query.SharesStateWith(active.Query, changed.Spec.PartitionKey);
+        // Pending output knows its sinks by their positions.
+        if (hasSameState
+            && (Same("sinks", old.Spec, document) || (await LoadAsync(old, cancellationToken)).Values.All(s => s.Outbox is [])))
+        {
+            return new StreamChange(Same("query", old.Spec, document)
+                ? "It continues from its current position."
+                : "It keeps its state, and replaces its result.");
+        }
+
+        var (continuing, origin) = (update.Continuing.ToList(), old.Origin ?? old.From);
+        var start = changed.Spec.From is { Earliest: false, Time: null } ? changed.Spec.From with { Time = now } : changed.Spec.From;
+        bool IsKnown(int number) => HubPartition.Of(number).Source is var source && source < Math.Min(hubs.Count, old.Hubs.Count)
+            && SameHub(old.Hubs[source], hubs[source]);
+
+        var known = (origin.After ?? new Dictionary<int, long>()).Where(position => IsKnown(position.Key)).ToList();
+        origin = (movesHub ? start : origin) with { After = known.ToDictionary(), Since = null };
+        var current = (await BehindAsync(old, now, cancellationToken)).After!
+            .Where(position => IsKnown(position.Key) && continuing.Contains(HubPartition.Of(position.Key).Source));
+        var goesOn = start.Time == now ? "continues with the next events of" : "starts at 'from' in";
+        var says = continuing.Count < hubs.Count ? "It reads the log again from its start, and then replaces its result."
+            : movesHub ? $"It keeps its state, and {goesOn} the new hub."
+            : "It keeps its state, and replaces its result.";
+        return new StreamChange(says, origin with { After = current.Concat(known).DistinctBy(p => p.Key).ToDictionary() }, IsReplay: true)
+        {
+            Retained = [.. continuing.Union(update.Replayable)],
+            Origin = origin,
+        };
     }
 
     private async Task<StreamChange> BeginAsync(StreamDefinition old, ActiveStream? active, JsonElement document, StreamStart start, DateTimeOffset now, CancellationToken cancellationToken)
@@ -100,8 +154,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
             start with { Time = isFromNow ? now : start.Time, After = others.ToDictionary() });
     }
 
-    // A partition that has committed nothing yet begins where it was to begin.
-    private async Task<StreamStart> BehindAsync(StreamDefinition old, DateTimeOffset now, CancellationToken cancellationToken)
+    /// <summary>Where a stream is now. A partition that has committed nothing yet is where it was to begin.</summary>
+    public async Task<StreamStart> BehindAsync(StreamDefinition old, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var after = Begun(old);
         foreach (var place in await states.PlacesAsync(old.Name, old.Generation, cancellationToken))
@@ -112,7 +166,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
         return old.From with { Time = old.From.Earliest ? null : old.From.Time ?? now, After = after, Since = null };
     }
 
-    private async Task<StreamStart> OldestOpenAsync(ActiveStream stream, DateTimeOffset now, CancellationToken cancellationToken)
+    /// <summary>The first events of the oldest open windows.</summary>
+    public async Task<StreamStart> OldestOpenAsync(ActiveStream stream, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var old = stream.Definition;
         var places = await LoadAsync(old, cancellationToken);
@@ -140,7 +195,7 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
     private async Task<Dictionary<int, (long After, long Since)>> OpenWindowsAsync(ActiveStream stream, Dictionary<StreamPlace, PartitionState> places, CancellationToken cancellationToken)
     {
         long? together = null;
-        foreach (var place in Enumerable.Range(0, stream.Compiled.IsShuffled ? stream.Definition.ShufflePartitions : 0).Select(p => stream.Place(StreamStage.Shuffle, p)))
+        foreach (var place in stream.Shuffles)
             together = Math.Min(together ?? long.MaxValue, places.TryGetValue(place, out var state) && await OldestOpenAsync(stream, place, state, cancellationToken) is { } open ? open : long.MinValue);
         var found = new Dictionary<int, (long After, long Since)>();
         foreach (var (place, state) in places.Where(p => p.Key.Stage == StreamStage.Input))
@@ -172,7 +227,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
 
     private static string? TtlOf(JsonElement spec) => RowChanges.Field(RowChanges.Field(spec, "state"), "ttl").ToString();
 
-    private static bool SameHub(string a, string b) =>
+    /// <summary>Whether two names mean the same hub or topic.</summary>
+    public static bool SameHub(string a, string b) =>
         a == b || (KafkaTopic.Of(a) is null && a.Equals(b, StringComparison.OrdinalIgnoreCase));
 
     private static bool KeepsColumns(JsonElement old, JsonElement changed) =>

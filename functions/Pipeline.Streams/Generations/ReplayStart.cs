@@ -12,7 +12,7 @@ internal static class ReplayStart
     /// <summary>That time in microseconds since 1970; null where the place has all events, or replays none.</summary>
     public static async Task<long?> SinceAsync(ActiveStream stream, StreamPlace place, IPartitionLog log, CancellationToken cancellationToken)
     {
-        if (stream.Definition is not { IsReplay: true, From: var from } || from is { Earliest: true, Since: null })
+        if (stream.Definition is not { IsReplay: true, From: var from } || stream.Query.IsTotal)
             return null;
         if (place.Stage == StreamStage.Input)
             return await OfPartitionAsync(stream, from, place.Partition, log, cancellationToken);
@@ -36,9 +36,12 @@ internal static class ReplayStart
         var range = await log.RangeAsync(hub, partition, cancellationToken);
         var first = await FirstAsync(from, hub, number, range, log, cancellationToken);
         if (first == 0)
-            return null;
+        {
+            var start = stream.Definition.LogStarts?.GetValueOrDefault(source);
+            return stream.Query.IsWindowed ? start?.EventTime : start?.Enqueued;
+        }
         if (stream.Query.IsWindowed)
-            return await WindowsSinceAsync(stream, partition, first, range, log, cancellationToken);
+            return await WindowsSinceAsync(stream, source, partition, first, range, log, cancellationToken);
         if (KafkaTopic.Of(hub) is not null && await AfterEarlierAsync(hub, partition, first, range, log, cancellationToken) is { } after)
             return after;
         if (first <= range.Last)
@@ -66,20 +69,22 @@ internal static class ReplayStart
         return latest + 1;
     }
 
-    private static async Task<long?> WindowsSinceAsync(ActiveStream stream, int partition, long first, LogRange range, IPartitionLog log, CancellationToken cancellationToken)
+    private static async Task<long?> WindowsSinceAsync(
+        ActiveStream stream, int source, int partition, long first, LogRange range, IPartitionLog log, CancellationToken cancellationToken)
     {
         // Where the hub has removed the events before, the first one must do.
         var from = Math.Max(range.First, first - Before);
         var to = Math.Min(range.Last, Math.Max(from, first - 1));
         if (from > to)
             return null;
-        var column = stream.Query.TimeColumn;
-        using var times = stream.Spec.TimeExpression is null ? null : new EventTimes(stream.Spec);
+        var (spec, column) = (stream.Spec.Sources[source], stream.Query.TimeColumnOf(source));
+        using var times = spec.TimeExpression is null ? null : new EventTimes(spec);
         var intake = new EventIntake(
-            stream.Spec, column == EventBatch.EnqueuedTimeColumn ? null : column, new StreamStart(Earliest: true), null, isShuffled: false, partition, new PartitionState(), times);
-        await foreach (var read in log.ReadAsync(stream.Spec.Hub, partition, from, to, cancellationToken))
+            spec, column == EventBatch.EnqueuedTimeColumn
+                ? null : column, new StreamStart(Earliest: true), null, isShuffled: false, partition, new PartitionState(), times);
+        await foreach (var read in log.ReadAsync(spec.Hub, partition, from, to, cancellationToken))
         {
-            var events = await stream.Compiled.DecodeAsync(stream.Spec, read, cancellationToken);
+            var events = await stream.Compiled.DecodeAsync(spec, read, cancellationToken);
             times?.Read(events);
             foreach (var one in events)
                 intake.Take(one);

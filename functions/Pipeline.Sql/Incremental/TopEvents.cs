@@ -1,0 +1,60 @@
+namespace Pipeline.Sql;
+
+/// <summary>A top N over plain events. An event that has left it cannot return, so only those in it need to be stored.</summary>
+/// <param name="Scan">Where the events are read.</param>
+/// <param name="Conditions">Which of them count, over the scan's columns.</param>
+/// <param name="Rank">The condition for one in the top N, over the same.</param>
+internal sealed record TopEvents(ScanNode Scan, IReadOnlyList<SqlExpr> Conditions, SqlExpr Rank)
+{
+    /// <summary>The top N that an operator is; null if it is none, or one over more than filtered events.</summary>
+    public static TopEvents? Of(PlanNode node, ExpressionCompiler compiler)
+    {
+        if (node is SortNode { Top: { } top, Keys.Count: > 0 } sort)
+        {
+            var order = string.Join(", ", sort.Keys.Select(key => $"{key.Value} {key.Direction}"));
+            return Below(sort.Input, compiler.FromText($"row_number() OVER (ORDER BY {order}) <= {SqlText.Number(top)}"), []);
+        }
+
+        if (node is not FilterNode filter) return null;
+        var below = filter.Input;
+        while (below is ProjectNode project && project.Items.All(item => item.Value.AsColumn == item.Column)) below = project.Input;
+        if (below is not WindowNode { Calls: [var call] } window
+            || compiler.Parse([call.Value.Text])[0].Text("function_name") is not ("row_number" or "rank" or "dense_rank"))
+            return null;
+        return filter.Conditions.Select(condition => LimitOf(condition, call.Column, compiler)).Min() is { } limit
+            ? Below(window.Input, SqlExpr.Over($"{call.Value} <= {SqlText.Number(limit)}", call.Value), [])
+            : null;
+    }
+
+    /// <summary>A query for the states that are needed, over <see cref="TableState.Rows"/>.</summary>
+    public string Sql(TableState state, int source)
+    {
+        string Print(SqlExpr value) => value.Print(column => state.Tables[source].ValueOf(column.Title));
+
+        return $"SELECT * FROM {TableState.Rows}{SqlWriter.Where(Conditions.Select(c => $"({Print(c)})").Prepend(state.IsOf(source)))} "
+            + $"QUALIFY {Print(Rank)}";
+    }
+
+    private static long? LimitOf(SqlExpr condition, PlanColumn rank, ExpressionCompiler compiler)
+    {
+        var tree = compiler.Parse([condition.Text])[0];
+        return tree.Type() switch
+        {
+            SqlExpr.Equal or "COMPARE_LESSTHAN" or "COMPARE_LESSTHANOREQUALTO" when compiler.ColumnOf(tree.Object("left")) == rank =>
+                tree.Object("right")!.WholeNumber(),
+            SqlExpr.Equal or "COMPARE_GREATERTHAN" or "COMPARE_GREATERTHANOREQUALTO" when compiler.ColumnOf(tree.Object("right")) == rank =>
+                tree.Object("left")!.WholeNumber(),
+            "COMPARE_BETWEEN" when compiler.ColumnOf(tree.Object("input")) == rank => tree.Object("upper")!.WholeNumber(),
+            _ => null,
+        };
+    }
+
+    private static TopEvents? Below(PlanNode node, SqlExpr rank, IReadOnlyList<SqlExpr> conditions)
+    {
+        if (node is ScanNode scan) return new TopEvents(scan, [.. scan.Conditions, .. conditions], rank);
+        if (node is FilterNode filter) return Below(filter.Input, rank, [.. filter.Conditions, .. conditions]);
+        if (node is not ProjectNode project) return null;
+        var values = project.Items.DistinctBy(item => item.Column).ToDictionary(item => item.Column, item => item.Value);
+        return Below(project.Input, rank.Substitute(values), [.. conditions.Select(condition => condition.Substitute(values))]);
+    }
+}

@@ -1,0 +1,46 @@
+namespace Pipeline.Streams;
+
+/// <summary>Decides what a partition emits of running totals or a changing table, and which earlier rows that replaces.</summary>
+internal sealed class TotalsOutput(PartitionSession session, StateStore states)
+{
+    private ActiveStream Stream => session.Stream;
+
+    private KeptResult? Last => session.State.Results is [.., var last] ? last : null;
+
+    /// <summary>Whether the partition emits totals.</summary>
+    public bool IsEmitter =>
+        Stream.Query.IsTotal && session.Place.Stage == (Stream.Compiled.IsShuffled ? StreamStage.Shuffle : StreamStage.Input);
+
+    /// <summary>Whether the sinks have rows of another version of the spec, so that all rows must be emitted, changed or not.</summary>
+    public bool IsOutdated => IsEmitter && (Last is { } last
+        ? last.SpecVersion is { } version ? version != Stream.Definition.SpecVersion : !(last.CommittedAt >= Stream.Definition.UpdatedAt)
+        : session.State.IsSeeded);
+
+    /// <summary>Tells the engine what the next output must be.</summary>
+    public void Prepare()
+    {
+        if (IsOutdated)
+            session.Task.Repeat();
+        // The engine knows what was emitted only from its own first output on.
+        if (session.Task.Incremental is { } engine)
+            engine.AllowsPart = Last?.SpecVersion is not null && Stream.Compiled.Sinks.All(sink => sink.TakesChanges);
+    }
+
+    /// <summary>What the output that was just computed replaces; null if there is nothing, or no sink needs to know.</summary>
+    public async Task<TotalsBase?> BaseAsync(CancellationToken cancellationToken)
+    {
+        if (!Stream.Query.IsTotal || !Stream.Compiled.Sinks.Any(sink => sink.TakesChanges))
+            return null;
+        if (Last is not { } last)
+            return session.State.Inherited is { } inherited ? new TotalsBase(inherited, RepeatsAll: true) : null;
+        if (!last.IsPart && session.Task.Incremental?.IsPart != true)
+            return new TotalsBase(last.Blob, IsOutdated);
+        var file = session.NewFile("parquet");
+        session.Task.WriteFormer(file, cancellationToken);
+        file = await Stream.Compiled.ScoreAsync(file, session.NewFile("parquet"), cancellationToken);
+        var blob = await states.PutAsync(
+            session.Place, $"{session.State.Commit + 1:D12}-former", file, states.HeldResults, cancellationToken);
+        File.Delete(file);
+        return new TotalsBase(blob, IsOutdated);
+    }
+}

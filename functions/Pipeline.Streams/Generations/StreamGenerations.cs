@@ -1,0 +1,168 @@
+using Pipeline.Storage;
+
+namespace Pipeline.Streams;
+
+/// <summary>Stores a stream's definition, and begins its generations. The caller has suspended the stream.</summary>
+internal sealed class StreamGenerations(
+    StreamCompiler compiler, StreamCatalog catalog, GenerationEnd end, StreamChanges changes, WorkerServices services)
+{
+    /// <summary>Stores a definition, and ends the generation before it.</summary>
+    /// <exception cref="ConflictException">The stored one is not the version that it replaces.</exception>
+    public async Task WriteAsync(StreamDefinition definition, string? etag, CancellationToken cancellationToken)
+    {
+        var before = etag is null ? null : (await catalog.StreamsAsync(cancellationToken))
+            .FirstOrDefault(s => s.Name == definition.Name && s.Definition.Generation == definition.Generation - 1);
+        try
+        {
+            await services.Definitions.WriteAsync(definition, etag, cancellationToken);
+        }
+        catch (ConditionFailedException)
+        {
+            throw Conflict(definition);
+        }
+        catalog.Invalidate();
+        if (before is not null)
+            await end.EndAsync(before, cancellationToken);
+        // Who still works on an earlier generation finds its state gone, and stops.
+        await services.States.RemoveStreamAsync(definition.Name, generation => generation < definition.Generation, cancellationToken);
+    }
+
+    /// <summary>A generation with the layout and the shuffle that its spec needs.</summary>
+    public async Task<StreamDefinition> LayOutAsync(
+        StreamDefinition definition, CompiledStream compiled, CancellationToken cancellationToken) =>
+        definition with
+        {
+            ShufflePartitions = compiled.IsShuffled ? await services.Shuffle.CountPartitionsAsync(cancellationToken) : 0,
+            GathersEvents = compiled.GathersEvents,
+            HasCurrentLayout = true,
+            Layout = StreamDefinition.CurrentLayout,
+        };
+
+    /// <summary>Begins a generation, with what it takes over from the last one.</summary>
+    /// <param name="old">The stream as it runs; null if it cannot.</param>
+    /// <param name="etag">The version of the stored definition.</param>
+    /// <param name="next">The new definition.</param>
+    /// <param name="retained">The sources whose stored rows remain valid.</param>
+    /// <param name="cancellationToken">Cancels the work.</param>
+    public async Task<StreamDefinition> BeginAsync(
+        ActiveStream? old, string etag, StreamDefinition next, IReadOnlyList<int> retained, CancellationToken cancellationToken)
+    {
+        if ((await services.Definitions.FindAsync(next.Name, cancellationToken))?.ETag != etag)
+            throw Conflict(next);
+        // An attempt that failed may have left first states.
+        await services.States.RemoveStreamAsync(next.Name, generation => generation == next.Generation, cancellationToken);
+        next = next with { CatchUpTo = null };
+        if (old is not null)
+        {
+            await using var compiled = await compiler.CompileAsync(next.Name, next.Spec, next.Model, cancellationToken);
+            next = await LayOutAsync(next, compiled with { GathersEvents = next.GathersEvents }, cancellationToken);
+        }
+        if (old is not null && (old.Query.IsTotal || next.Truncations is not null))
+        {
+            DataFlow.Enter(old.Compiled.Use(old.Name));
+            next = await SeedAsync(old, next, retained, cancellationToken);
+        }
+        await WriteAsync(next, etag, cancellationToken);
+        return next;
+    }
+
+    /// <summary>
+    /// Applies a TRUNCATE: its source starts again behind it, without rows. Its other partitions start at the same time of the hub's clock.
+    /// </summary>
+    public async Task TruncateAsync(ActiveStream stream, TableTruncatedException truncate, CancellationToken cancellationToken)
+    {
+        var (old, now, source) = (stream.Definition, services.Time.GetUtcNow(), HubPartition.Of(truncate.Partition).Source);
+        var behind = await changes.BehindAsync(old, now, cancellationToken);
+        var after = behind.After!.ToDictionary();
+        foreach (var partition in Enumerable.Range(0, await services.Log.CountPartitionsAsync(old.Hubs[source], cancellationToken)))
+        {
+            var number = HubPartition.Number(source, partition);
+            var first = number == truncate.Partition ? truncate.Position.Sequence
+                : await services.Log.FirstSinceAsync(old.Hubs[source], partition, Micros.ToTime(truncate.Enqueued), cancellationToken);
+            after[number] = Math.Max(first - 1, (old.Origin ?? old.From).After?.GetValueOrDefault(number, -1) ?? -1);
+        }
+
+        var truncations = old.Truncations?.ToDictionary() ?? [];
+        truncations[truncate.Partition] = truncate.Position;
+        // Windows that have closed stay as they are, as with any other change that comes late.
+        var since = stream.Query.IsTotal ? null : (await changes.OldestOpenAsync(stream, now, cancellationToken)).Since;
+        var next = old with
+        {
+            Generation = old.Generation + 1,
+            UpdatedAt = now,
+            From = behind with { After = after, Since = since },
+            Origin = old.Origin ?? old.From,
+            IsReplay = true,
+            Truncations = truncations,
+        };
+        await BeginAsync(stream, stream.ETag, next, [.. Enumerable.Range(0, old.Hubs.Count).Except([source])], cancellationToken);
+    }
+
+    private static ConflictException Conflict(StreamDefinition stream) =>
+        new($"Stream '{stream.Name}' was modified concurrently. Reload it and try again.");
+
+    private async Task<StreamDefinition> SeedAsync(
+        ActiveStream old, StreamDefinition next, IReadOnlyList<int> retained, CancellationToken cancellationToken)
+    {
+        using var folder = TaskFolder.Create();
+        var rows = new GenerationRows(old, services, folder);
+        await rows.LoadAsync(cancellationToken);
+        var seeded = next with { CatchUpTo = new Dictionary<int, long>() };
+        await using var made = await compiler.CompileAsync(next.Name, next.Spec, next.Model, cancellationToken, seeded);
+        var compiled = made with { GathersEvents = next.GathersEvents };
+        if (compiled.Query.IsTotal && (retained.Count > 0 || StateHandover.InheritsResult(old.Compiled, compiled)))
+        {
+            next = await LayOutAsync(seeded with { IsReplay = false, CatchUpTo = await EndsAsync(next, cancellationToken) }, compiled,
+                cancellationToken);
+            await new StateHandover(old, new ActiveStream(next, "", compiled), services)
+                .SeedAsync(rows, retained, folder, cancellationToken);
+        }
+
+        foreach (var (place, state) in rows.States.Where(state => state.Key.Stage == StreamStage.Input))
+        {
+            if (FirstStateOf(old.Definition, next, place.Partition, state, retained) is { } first)
+                await services.States.SaveAsync(place with { Generation = next.Generation }, first, null, cancellationToken);
+        }
+        return next;
+    }
+
+    // An input partition that continues retains its counters, and what it knows of its log.
+    private static PartitionState? FirstStateOf(
+        StreamDefinition old, StreamDefinition next, int partition, PartitionState state, IReadOnlyList<int> retained)
+    {
+        var source = HubPartition.Of(partition).Source;
+        if (source >= next.Hubs.Count || !StreamChanges.SameHub(old.Hubs[source], next.Hubs[source])
+            || next.From.After?.TryGetValue(partition, out var after) != true)
+            return null;
+        if (retained.Contains(source) && after == state.LastSequence)
+        {
+            return new PartitionState
+            {
+                LastSequence = after,
+                LastEnqueued = state.LastEnqueued,
+                LastRecord = state.LastRecord,
+                MaxEventTime = state.MaxEventTime,
+                Watermark = state.Watermark,
+                Counters = state.Counters,
+            };
+        }
+
+        // The events before a TRUNCATE count as read.
+        return next.Truncations?.Keys.Any(number => HubPartition.Of(number).Source == source) != true ? null : new PartitionState
+        {
+            LastSequence = after,
+            Counters = state.Counters with { Events = state.Counters.Events + Math.Max(0, after - state.LastSequence) },
+        };
+    }
+
+    private async Task<Dictionary<int, long>> EndsAsync(StreamDefinition stream, CancellationToken cancellationToken)
+    {
+        var ends = new Dictionary<int, long>();
+        foreach (var number in await HubPartition.AllAsync(services.Log, stream.Hubs, cancellationToken))
+        {
+            var (source, partition) = HubPartition.Of(number);
+            ends[number] = (await services.Log.RangeAsync(stream.Hubs[source], partition, cancellationToken)).Last;
+        }
+        return ends;
+    }
+}

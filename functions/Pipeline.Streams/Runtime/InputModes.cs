@@ -1,0 +1,157 @@
+namespace Pipeline.Streams;
+
+/// <summary>What an input partition does with the events that it has taken. It is chosen once, when the session opens.</summary>
+internal abstract class InputMode(PartitionSession session, EventIntake intake)
+{
+    /// <summary>Whether every step has output that is waited for. Windows are wanted only when they end.</summary>
+    public virtual bool EmitsAtOnce => true;
+
+    /// <summary>Whether the steps of a backlog may share a commit.</summary>
+    public virtual bool MergesSteps => true;
+
+    /// <summary>The size of the events that it buffers until the next commit.</summary>
+    public virtual long BufferedBytes => 0;
+
+    protected PartitionSession Session => session;
+
+    protected EventIntake Intake => intake;
+
+    public static InputMode Of(PartitionSession session, EventIntake intake) => session.Stream.Compiled switch
+    {
+        { GathersEvents: true } => new ShuffledEvents(session, intake),
+        { IsShuffled: true } => new ShuffledPartials(session, intake),
+        { Query.IsWindowed: true } => new LocalWindows(session, intake),
+        _ => new LocalRows(session, intake),
+    };
+
+    /// <summary>Applies the query to the batch.</summary>
+    public virtual async Task ApplyAsync(CancellationToken cancellationToken)
+    {
+        if (intake.Batch.Count == 0)
+            return;
+        var mark = session.Task.Mark;
+        intake.Applied(await session.Task.ApplyAsync(intake.Batch, cancellationToken, session.Source));
+        if (session.RejectsNewKeys)
+            intake.CountDropped(session.Task.RejectNewKeys(mark));
+    }
+
+    /// <summary>
+    /// Whether a window has ended for which a step is due. Sessions and sliding windows may end at any time: they wait for the next step.
+    /// </summary>
+    public bool EndsWindow(DateTimeOffset now, bool isStretched) =>
+        session.Stream.Query.Window is { Slide: > 0 } window && intake.Watermark is { } watermark
+        && EndsWindow(window, watermark, isCurrent: Micros.Of(now) - watermark < window.Slide, isStretched);
+
+    /// <summary>Adds the results of a step to the next commit.</summary>
+    public virtual Task EmitAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Adds what goes with every commit of events.</summary>
+    public virtual Task PrepareCommitAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Adds the output of a time without events to the next commit, and returns whether that is needed.</summary>
+    public virtual Task<bool> IdleAsync(TimeSpan silence, CancellationToken cancellationToken) => Task.FromResult(false);
+
+    /// <summary>Adds the output of the end of the input to the next commit, and returns whether that is needed.</summary>
+    public abstract Task<bool> FinishAsync(CancellationToken cancellationToken);
+
+    /// <summary>An output with the times of the events that it comes from.</summary>
+    public OutboxEntry OfEvents(OutboxEntry entry) =>
+        entry with { EventTime = intake.MaxEventTime ?? 0, Enqueued = intake.LastEnqueued ?? 0 };
+
+    protected virtual bool EndsWindow(StreamWindow window, long watermark, bool isCurrent, bool isStretched) => false;
+}
+
+/// <summary>Emits the rows of a query without windows.</summary>
+internal sealed class LocalRows(PartitionSession session, EventIntake intake) : InputMode(session, intake)
+{
+    // Each step writes its rows, which are not worth merging.
+    public override bool MergesSteps => false;
+
+    public override Task EmitAsync(CancellationToken cancellationToken) =>
+        Intake.Batch.Count > 0 ? Session.AddRowsAsync(Intake.Watermark, OfEvents, cancellationToken) : Task.CompletedTask;
+
+    public override async Task<bool> FinishAsync(CancellationToken cancellationToken)
+    {
+        if (Session.Stream.Query.HasHistory)
+            await Session.AddLastRowsAsync(OfEvents, cancellationToken);
+        return Session.Stream.Query.HasHistory;
+    }
+}
+
+/// <summary>Closes windows whose groups all arrive in this partition.</summary>
+internal sealed class LocalWindows(PartitionSession session, EventIntake intake) : InputMode(session, intake)
+{
+    public override bool EmitsAtOnce => false;
+
+    public override Task EmitAsync(CancellationToken cancellationToken) => CloseAsync(Intake.Watermark, cancellationToken);
+
+    // Windows come early, as if event time went on with the clock.
+    public override async Task<bool> IdleAsync(TimeSpan silence, CancellationToken cancellationToken) =>
+        silence >= Session.Spec.Watermark.Idle && await CloseAsync(Intake.Watermark + Micros.Of(silence), cancellationToken);
+
+    public override Task<bool> FinishAsync(CancellationToken cancellationToken) =>
+        CloseAsync(Session.Stream.Query.IsTotal ? 0 : Session.Task.CompletionOfAll(), cancellationToken);
+
+    // At a high rate nobody waits for windows of the past.
+    protected override bool EndsWindow(StreamWindow window, long watermark, bool isCurrent, bool isStretched) =>
+        (isCurrent || !isStretched) && window.EndsBetween(Session.Task.ClosedTo, watermark);
+
+    private async Task<bool> CloseAsync(long? upTo, CancellationToken cancellationToken) =>
+        upTo is { } time && Intake.Watermark is { } watermark
+        && await Session.CloseWindowsAsync(time, Intake.MaxEventTime ?? watermark, watermark, cancellationToken);
+}
+
+/// <summary>Hash-partitions partial aggregates. Every commit sends a message to every partition, if only with the watermark.</summary>
+internal class ShuffledPartials(PartitionSession session, EventIntake intake) : InputMode(session, intake)
+{
+    public override Task PrepareCommitAsync(CancellationToken cancellationToken) => SendAsync(idle: false, cancellationToken);
+
+    // A partition that has had no event yet holds back no windows: they are retained to be corrected by it.
+    public override async Task<bool> IdleAsync(TimeSpan silence, CancellationToken cancellationToken) =>
+        (silence >= Session.Spec.Watermark.Idle || Intake.LastEnqueued is null || Session.State.Commit == 0)
+        && await FinishAsync(cancellationToken);
+
+    public override async Task<bool> FinishAsync(CancellationToken cancellationToken)
+    {
+        if (!Session.State.Idle)
+            await SendAsync(idle: true, cancellationToken);
+        return !Session.State.Idle;
+    }
+
+    // Windows of the past are not worth a message to every partition.
+    protected override bool EndsWindow(StreamWindow window, long watermark, bool isCurrent, bool isStretched) =>
+        isCurrent && window.Slide >= 2 * Micros.Of(CommitPace.MinStepInterval)
+        && window.EndsBetween(Session.State.Watermark ?? long.MinValue, watermark);
+
+    protected virtual Task<IReadOnlyList<ShufflePart>> TakeAsync(int targets, CancellationToken cancellationToken) =>
+        Session.Task.TakeShuffleAsync(targets, Session.Stream.Query.Shuffle(Session.Stream.Spec.PartitionKey), cancellationToken);
+
+    private async Task SendAsync(bool idle, CancellationToken cancellationToken)
+    {
+        var targets = Session.Stream.Definition.ShufflePartitions;
+        var isBehind = !idle && Intake.LastSequence < Session.Stream.Definition.CatchUpTo?.GetValueOrDefault(Session.Place.Partition, -1);
+        var parts = await TakeAsync(targets, cancellationToken);
+        for (var target = 0; target < targets; target++)
+        {
+            var part = parts.FirstOrDefault(p => p.Partition == target) ?? new ShufflePart(target, default, 0);
+            await Session.AddShuffleAsync(part, isBehind ? null : Intake.Watermark, idle, cancellationToken);
+        }
+    }
+}
+
+/// <summary>Hash-partitions the events themselves, for joins and deduplication.</summary>
+internal sealed class ShuffledEvents(PartitionSession session, EventIntake intake) : ShuffledPartials(session, intake)
+{
+    private readonly EventSender _sender = new(session.Stream, session.Source);
+
+    public override long BufferedBytes => _sender.Bytes;
+
+    public override Task ApplyAsync(CancellationToken cancellationToken)
+    {
+        _sender.Add(Intake.Batch, Intake.Accepted);
+        return Task.CompletedTask;
+    }
+
+    protected override Task<IReadOnlyList<ShufflePart>> TakeAsync(int targets, CancellationToken cancellationToken) =>
+        Task.FromResult(_sender.Take());
+}

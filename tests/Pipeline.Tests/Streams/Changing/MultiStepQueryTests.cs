@@ -1,0 +1,136 @@
+using System.Text.Json;
+using Pipeline.Tests.Storage;
+using Pipeline.Tests.Streams.Runtime;
+
+namespace Pipeline.Tests.Streams.Changing;
+
+/// <summary>
+/// Queries of several steps over three sources of plain events give DuckDB's rows, however partitions lag and hosts restart.
+/// </summary>
+[Trait("Tier", "Full")]
+public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
+{
+    private const string Counts = "select lot, window_start as s, window_end as e, count(*) as n from offers group by lot, ";
+    private const string Tens = Counts + "tumble(t, '10 seconds')";
+    private const string Hops = Counts + "hop(t, '5 seconds', '20 seconds')";
+    private const string InTime = "from lots l, offers o where l.id = o.lot and o.t between l.t and l.t + to_seconds(l.lasts)";
+
+    private static readonly Dictionary<string, string> s_columns = new()
+    {
+        ["offers"] = "id BIGINT, lot BIGINT, buyer BIGINT, amount BIGINT, t TIMESTAMP",
+        ["lots"] = "id BIGINT, owner BIGINT, kind BIGINT, lasts BIGINT, t TIMESTAMP",
+        ["members"] = "id BIGINT, town VARCHAR, t TIMESTAMP",
+    };
+
+    private readonly StreamBed _bed = new(partitions: 2);
+    private readonly DuckDb _duck = new();
+    private StreamHost _host = null!;
+
+    public Task InitializeAsync() => Task.FromResult(_host = NewHost());
+
+    public async Task DisposeAsync() => await _host.DisposeAsync();
+
+    public void Dispose()
+    {
+        _duck.Dispose();
+        _bed.Dispose();
+    }
+
+    [Theory]
+    [InlineData("select m.town, l.id from lots l join members m on l.owner = m.id where l.kind = 1 and m.town in ('a', 'b')",
+        "stores every")]
+    [InlineData("select l.*, m.town from lots l left join members m on l.owner = m.id and m.town <> 'a'", "stores every")]
+    [InlineData("select o.id, town, kind from offers o join members m on m.id = o.buyer join lots l on l.owner = o.buyer", "stores every")]
+    [InlineData("select a.id from offers a natural join offers b", "stores every")]
+    [InlineData($"select kind, avg(best) from (select max(o.amount) as best, l.kind {InTime} group by l.id, l.kind) group by kind",
+        "stores")]
+    [InlineData("select owner, avg(amount) over (partition by owner order by t, id rows between 2 preceding and current row) from "
+        + $"(select l.id, owner, amount, o.t, row_number() over (partition by l.id order by amount desc, o.id) as r {InTime}) where r <= 1",
+        "stores every")]
+    [InlineData("select * from (select *, row_number() over (partition by buyer, lot order by t desc) as r from offers) where r = 1",
+        "stores the top events")]
+    [InlineData("select * from (select *, row_number() over (partition by lot order by amount desc, id) as r from offers) where r <= 3",
+        "stores the top events")]
+    [InlineData("select id, amount from offers order by amount desc, id limit 5", "stores the top events")]
+    [InlineData("select id, 'offer' from offers where amount > 50 union all select id, town from members", "each partition independently")]
+    [InlineData("select who, count(*) from (select buyer as who from offers union all select owner from lots) group by who", "stores")]
+    [InlineData($"select a.lot, a.n from ({Hops}) a join (select max(n) as most, s, e from ({Hops}) group by s, e) b "
+        + "on a.s = b.s and a.e = b.e and a.n >= b.most", "as each closes")]
+    [InlineData("select m.id, m.s from (select id, window_start as s from members group by id, tumble(t, '30 seconds')) m join "
+        + "(select owner, window_start as s from lots group by owner, tumble(t, '30 seconds')) l on m.id = l.owner and m.s = l.s",
+        "as each closes")]
+    [InlineData("select window_end, count(*) from (select t from offers union all select t from lots) group by tumble(t, '20 seconds')",
+        "as each closes")]
+    [InlineData("select o.id from offers o join (select max(amount) as most, window_end as e from offers group by tumble(t, '10 seconds')) "
+        + "on amount = most where t between e - interval 10 seconds and e", "stores every")]
+    [InlineData($"select lot, max(n), count(*) from ({Tens}) group by lot", "")]
+    [InlineData($"select s, max(n) from ({Hops}) group by rollup (s)", "")]
+    [InlineData($"select lot, n - lag(n) over (partition by lot order by s) from ({Tens})", "")]
+    [InlineData($"select * from ({Tens}) order by n desc, s, lot limit 3", "")]
+    [InlineData("select a.lot, count(*), count(b.id) from offers a left join offers b on a.id = b.id + 1 and a.lot = b.lot "
+        + "group by a.lot, tumble(a.t, '1 minute')", "stores every")]
+    public async Task Query_OverPlainEvents_IsThatOfDuckDb(string query, string plan)
+    {
+        var random = new Random(query.Length);
+        var sources = s_columns.Keys.Where(query.Contains).ToList();
+        await _host.PutAsync("s", Spec(sources, query));
+        Assert.Contains(plan, string.Join("; ", (await _host.Streams.FindAsync("s", default))!.Plan!), StringComparison.Ordinal);
+        var shuffled = new int[2];
+        foreach (var (name, columns) in s_columns) _duck.Run($"CREATE TABLE {name} ({columns})");
+        for (var id = 0; id < 120; id++)
+        {
+            var time = _bed.Time.GetUtcNow().AddSeconds(id - 1_000).UtcDateTime;
+            Send(random, "offers", new { id, lot = (id / 8) + random.Next(3), buyer = random.Next(9), amount = random.Next(99), t = time });
+            if (id % 6 == 0)
+                Send(random, "lots",
+                    new { id = id / 6, owner = random.Next(12), kind = random.Next(3), lasts = random.Next(40), t = time });
+            if (id % 12 == 5) Send(random, "members", new { id = id / 12, town = $"{"abc"[random.Next(3)]}", t = time });
+            if (id % 15 != 14) continue;
+            _bed.Time.Advance(TimeSpan.FromSeconds(2));
+            foreach (var (hub, partition) in sources.Select(hub => (hub, random.Next(2)))
+                .Where(one => _bed.Hubs.Log(one.hub, one.Item2).Count > 0))
+                await _host.Runtime.ProcessAsync(hub, partition, _bed.Hubs.Log(hub, partition), default);
+            await _host.ShuffleAsync(shuffled);
+            if (id != 59) continue;
+            await _host.DisposeAsync();
+            _host = NewHost();
+        }
+
+        await _host.Runtime.FlushAsync("s", default);
+
+        var tables = s_columns.Select(table => new Pipeline.Sql.TableSchema(table.Key,
+            [.. table.Value.Split(", ").Select(c => c.Split(' ')).Select(c => new Pipeline.Sql.ColumnSchema(c[0], c[1]))]));
+        var plain = query.Contains("tumble") || query.Contains("hop")
+            ? (await new Pipeline.Sql.QueryPlanner().PlanAsync(query, [.. tables], sources[0], default)).Sql
+            : query;
+        var expected = StreamBed.Rows(_duck, plain);
+        Assert.NotEmpty(expected);
+        Assert.Equal(expected, _bed.Sink.Rows());
+    }
+
+    private static string Spec(List<string> sources, string query)
+    {
+        static Dictionary<string, string> Columns(string name) =>
+            s_columns[name].Split(", ").Select(c => c.Split(' ')).ToDictionary(c => c[0], c => c[1]);
+        var fields = sources.ConvertAll(name => $$"""
+            "hub": "{{name}}", "eventTime": "t",
+            "columns": {{JsonSerializer.Serialize(Columns(name))}}
+            """);
+        var joined = string.Join(", ", sources.Zip(fields, (name, own) => $"\"{name}\": {{ {own} }}").Skip(1));
+        return $$"""
+            { {{fields[0]}}, {{(sources.Count > 1 ? $"\"join\": {{ {joined} }}," : "")}}
+              "from": "earliest", "watermark": { "idle": "1h" },
+              "query": {{JsonSerializer.Serialize(query)}}, "sinks": [{ "record": "all" }] }
+            """;
+    }
+
+    private StreamHost NewHost() => _bed.Host(configure: services => Kafka.MockKafka.Configure(
+        services, _bed.Hubs, ("PipelineHub2", "members"), ("PipelineHub3", "offers"), ("PipelineHub4", "lots")));
+
+    private void Send(Random random, string table, object row)
+    {
+        var json = JsonSerializer.SerializeToElement(row);
+        _bed.Hubs.Append(table, random.Next(2), json.GetRawText());
+        _duck.Run($"INSERT INTO {table} VALUES ({string.Join(", ", json.EnumerateObject().Select(field => $"'{field.Value}'"))})");
+    }
+}
