@@ -23,6 +23,9 @@ public sealed record ProgramPlan(Func<SimulationProgram> Create, long Supersteps
     /// <summary>The units of fields and axes by their names, as UDUNITS strings such as <c>m s-1</c>, for NetCDF output.</summary>
     public IReadOnlyDictionary<string, string> Units { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>The fields that lie on the lower edges of the cells along an axis, with that axis's name.</summary>
+    internal IReadOnlyDictionary<string, string> Staggered { get; init; } = new Dictionary<string, string>();
+
     /// <summary>The vector of the final state that is the program's result; null if the diagnostics are.</summary>
     internal string? Solution { get; init; }
 }

@@ -64,6 +64,7 @@ internal sealed class ShallowWaterDefinition : ProgramDefinition
             Rows = new FieldAxis("latitude", sphere.Latitude(0) * degrees, sphere.LatitudeStep * degrees),
             Columns = new FieldAxis("longitude", sphere.Longitude(0) * degrees, sphere.LongitudeStep * degrees),
             Frame = new FrameStyle("height", MapProjection.Mollweide) { ScalesEachFrame = flow is InterpolatedFlow },
+            Staggered = new Dictionary<string, string> { ["u"] = "longitude", ["v"] = "latitude" },
             Units = new Dictionary<string, string>
             {
                 ["latitude"] = "degrees_north",

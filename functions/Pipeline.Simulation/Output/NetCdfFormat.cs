@@ -14,6 +14,7 @@ internal static class NetCdfFormat
     private const int AttributeTag = 12;
     private const int CharType = 2;
     private const int DoubleType = 6;
+    private const string Edge = "_edge";
 
     /// <summary>The header for outputs with the fields of this one, with a record count of 0.</summary>
     public static byte[] Header(Snapshot snapshot, ProgramPlan plan, string program)
@@ -22,13 +23,15 @@ internal static class NetCdfFormat
         List<(FieldAxis Axis, int Length)> axes = [(plan.Columns ?? new FieldAxis("column", 0, 1), columns)];
         if (rows > 1 || plan.Rows is not null)
             axes.Insert(0, (plan.Rows ?? new FieldAxis("row", 0, 1), rows));
-        var cell = Enumerable.Range(0, axes.Count + 1).ToArray();
+        var (names, centres) = (FieldNames(snapshot).ToList(), axes.ToList());
+        foreach (var (axis, length) in centres.Where(a => names.Exists(name => IsOnEdges(name, a.Axis))))
+            axes.Add((new FieldAxis(axis.Name + Edge, axis.First - (axis.Spacing / 2), axis.Spacing), length));
         List<Variable> variables =
         [
             .. axes.Select((a, i) => new Variable(a.Axis.Name, [i + 1], a.Length, AxisAttributes(a.Axis.Name, plan))),
             new("time", [0], 1, [("long_name", $"simulated time ({plan.TimeUnit})"), ("units", plan.TimeUnit == "s" ? "s" : "1")]),
             new("step", [0], 1, [("long_name", "time step"), ("units", "1")]),
-            .. FieldNames(snapshot).Select(name => new Variable(name, cell, (long)rows * columns, Attributes(name, plan))),
+            .. names.Select(name => new Variable(name, DimensionsOf(name), (long)rows * columns, Attributes(name, plan))),
         ];
 
         using var stream = new MemoryStream();
@@ -58,6 +61,11 @@ internal static class NetCdfFormat
         foreach (var (axis, length) in axes)
             WriteDoubles(stream, [.. Enumerable.Range(0, length).Select(i => axis.First + i * axis.Spacing)]);
         return stream.ToArray();
+
+        bool IsOnEdges(string field, FieldAxis axis) => plan.Staggered.GetValueOrDefault(field) == axis.Name;
+
+        int[] DimensionsOf(string field) =>
+            [0, .. centres.Select(c => 1 + axes.FindIndex(a => a.Axis.Name == c.Axis.Name + (IsOnEdges(field, c.Axis) ? Edge : "")))];
     }
 
     /// <summary>The record of one output.</summary>
@@ -80,6 +88,7 @@ internal static class NetCdfFormat
 
     private static (string, string)[] AxisAttributes(string name, ProgramPlan plan) => name switch
     {
+        _ when name.EndsWith(Edge, StringComparison.Ordinal) => AxisAttributes(name[..^Edge.Length], plan),
         "latitude" => [.. Attributes(name, plan), ("standard_name", name), ("axis", "Y")],
         "longitude" => [.. Attributes(name, plan), ("standard_name", name), ("axis", "X")],
         "x" or "y" => [.. Attributes(name, plan), ("axis", name.ToUpperInvariant())],

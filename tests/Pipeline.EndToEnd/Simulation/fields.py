@@ -58,6 +58,9 @@ def check():
                 assert (result.u.units, result.x.units) == ("K", "m"), path
     with xr.open_dataset(folder / "flow.nc") as flow:
         assert (flow.latitude.units, flow.longitude.units, flow.u.units) == ("degrees_north", "degrees_east", "m s-1")
+        assert (flow.u.dims, flow.v.dims) == (("time", "latitude", "longitude_edge"), ("time", "latitude_edge", "longitude"))
+        np.testing.assert_allclose(flow.longitude_edge, flow.longitude.values - 180 / flow.longitude.size, atol=1e-9)
+        np.testing.assert_allclose(flow.latitude_edge, np.linspace(-90, 90, flow.latitude.size, endpoint=False), atol=1e-9)
         np.testing.assert_allclose(flow.height[0], surface(flow.latitude, flow.longitude), atol=0.05)
 
 
