@@ -92,6 +92,8 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
         };
         if (_bytesShuffled > 0)
             statistics["bytesShuffled"] = _bytesShuffled;
+        if (_sum.RowsOutsideRange > 0)
+            statistics["rowsOutsideRange"] = _sum.RowsOutsideRange;
         if (final.ModelVersion is { } version)
             statistics["version"] = version;
         return new JobOutput(

@@ -33,12 +33,15 @@ public sealed class BatchScoring(IRowScorers models)
     }
 
     /// <summary>Replaces a file with rows of the query by one with what the model says of them, too.</summary>
-    internal async Task ScoreAsync(BatchScore score, IReadOnlyList<ColumnSchema> columns, string file, string compression, CancellationToken cancellationToken)
+    /// <returns>How many rows lie outside the model's training range.</returns>
+    internal async Task<long> ScoreAsync(
+        BatchScore score, IReadOnlyList<ColumnSchema> columns, string file, string compression, CancellationToken cancellationToken)
     {
         var model = score.Model;
         using var scorer = await models.OpenAsync(model.Model, model.Version, score.As, columns, cancellationToken);
         if (scorer.Fingerprint != model.Fingerprint)
             throw new SpecException("/score", $"Version {model.Version} of model '{model.Model}' was deleted and replaced after the job was planned.");
         await scorer.ScoreAsync(file, file, compression, cancellationToken);
+        return scorer.RowsOutsideRange;
     }
 }

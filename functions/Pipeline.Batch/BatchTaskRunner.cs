@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -9,6 +10,9 @@ namespace Pipeline.Batch;
 public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, BatchScoring scoring, BatchPublisher publisher, PartitionedOutput partitioned, SortedResult sorted, ShuffleStore shuffles, PartitionLayouts layouts, DividedTask divided, TimeProvider time)
 {
     private const int ParallelDeletes = 8;
+
+    // The rows of the running task that lie outside its model's training range.
+    private static readonly AsyncLocal<StrongBox<long>?> s_outsideRange = new();
 
     private readonly TaskSessions _sessions = new(store, time);
 
@@ -287,7 +291,8 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         if (plan.Score is not { } score)
             return (await session.WriteAsync(sql, StoredColumns(plan), path, compression, [], cancellationToken)).Sum(f => f.Rows);
         var rows = await session.WriteResultAsync(sql, plan.ResultColumns, path, "snappy", [], cancellationToken);
-        await scoring.ScoreAsync(score, plan.ResultColumns, path, compression, cancellationToken);
+        var outside = await scoring.ScoreAsync(score, plan.ResultColumns, path, compression, cancellationToken);
+        s_outsideRange.Value?.Value += outside;
         return rows;
     }
 
@@ -342,13 +347,22 @@ public sealed class BatchTaskRunner(IObjectStore store, BatchInputs inputs, Batc
         var local = folder.File("output.parquet");
         session.Confine(local, Partitions(local));
         watch.Restart();
+        var outside = s_outsideRange.Value = new StrongBox<long>();
         var rows = await write(session, local);
         var queryMs = watch.ElapsedMilliseconds;
 
         watch.Restart();
         await inputs.EnsureUnchangedAsync(input, cancellationToken);
         var written = await save(local);
-        return input.Report with { Rows = rows, Bytes = written.Length, FetchMs = fetchMs, QueryMs = queryMs, WriteMs = watch.ElapsedMilliseconds };
+        return input.Report with
+        {
+            Rows = rows,
+            Bytes = written.Length,
+            FetchMs = fetchMs,
+            QueryMs = queryMs,
+            WriteMs = watch.ElapsedMilliseconds,
+            RowsOutsideRange = outside.Value,
+        };
     });
 
     internal static DuckDbSession Open(BatchOptions options, TaskFolder folder, TimeProvider time, int threads = 1) => DuckDbSession.Open(new DuckDbSessionOptions

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 
 namespace Pipeline.Batch;
@@ -37,6 +38,10 @@ public sealed record TaskReport(
     /// <summary>The sum of no reports.</summary>
     public static TaskReport None { get; } = new(Tasks: 0);
 
+    /// <summary>Scored rows that lie outside the model's training range.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal long RowsOutsideRange { get; init; }
+
     /// <summary>How long the task took.</summary>
     internal long Milliseconds => FetchMs + QueryMs + WriteMs;
 
@@ -54,7 +59,10 @@ public sealed record TaskReport(
         Slowest is null ? other.Slowest : other.Slowest is null ? Slowest : [.. Slowest.Concat(other.Slowest).OrderByDescending(t => t.Milliseconds).Take(MostSlowest)],
         RowsTaken + other.RowsTaken,
         IsDivided || other.IsDivided,
-        BytesSpilled + other.BytesSpilled);
+        BytesSpilled + other.BytesSpilled)
+    {
+        RowsOutsideRange = RowsOutsideRange + other.RowsOutsideRange,
+    };
 
     /// <summary>The report with the task's name and time, for sums to compare.</summary>
     public TaskReport Of(string task) => this with { Slowest = [new TaskTiming(task, Milliseconds, RowsRead + RowsTaken, BytesRead, Reason)] };

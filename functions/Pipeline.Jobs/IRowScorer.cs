@@ -14,6 +14,9 @@ public interface IRowScorer : IDisposable
     /// <summary>The columns that it adds behind those of the rows.</summary>
     IReadOnlyList<ColumnSchema> Columns { get; }
 
+    /// <summary>How many of the rows so far had a number outside the range that the model was trained on.</summary>
+    long RowsOutsideRange => 0;
+
     /// <summary>Writes rows with what the model says of them. Of a row that it cannot take, because a value is missing or out of range, it
     /// says null.</summary>
     /// <param name="file">The rows: a Parquet file with the result's stored names.</param>

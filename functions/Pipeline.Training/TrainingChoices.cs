@@ -35,8 +35,8 @@ internal sealed record TrainingChoices(
             throw new TrainingException(misfit, "Fix 'metrics'.");
 
         // A fine-tuned model encodes its features as its parent does.
-        var features = spec.Model.From is not null ? spec.Data.Features
-            : [.. spec.Data.Features.Select((_, i) => Encode(spec, i, reports))];
+        var features = spec.Data.Features.Select((feature, i) => spec.Model.From is null ? WithRange(Encode(spec, i, reports), i, reports)
+            : feature.Min is null ? feature : WithRange(feature, i, reports)).ToList();
         var samples = reports.Sum(r => r.Count);
         var usualBatch = BatchSizeFor(samples, spec.Data with { Features = features }, spec.Slices);
         var batchSize = spec.Open.HasFlag(OpenFields.BatchSize) ? usualBatch : spec.BatchSize;
@@ -81,6 +81,16 @@ internal sealed record TrainingChoices(
         .. Features.Index().Where(f => f.Item.Embedding > 0).Select(f =>
             new EmbeddingSpec(Features.Take(f.Index).Sum(before => before.Width), f.Item.Categories!.Count + 1, f.Item.Embedding!.Value)),
     ];
+
+    // It includes the range that the feature has from a parent model.
+    private static FeatureSpec WithRange(FeatureSpec feature, int index, IReadOnlyList<DataReport> reports)
+    {
+        if (feature is not { Categories: null, OneHot: null } || reports.Any(report => report.Ranges is null))
+            return feature;
+        var bounds = reports.SelectMany(report => report.Ranges![index] ?? []).Cast<double?>().Append(feature.Min).Append(feature.Max)
+            .ToList();
+        return feature with { Min = bounds.Min(), Max = bounds.Max() };
+    }
 
     private static FeatureSpec Encode(TrainingSpec spec, int index, IReadOnlyList<DataReport> reports)
     {

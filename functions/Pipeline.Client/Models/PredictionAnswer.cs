@@ -1,7 +1,14 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Training;
 
 /// <summary>The response of <c>POST /api/models/{name}/predict</c>.</summary>
 /// <param name="Model">The model.</param>
 /// <param name="Version">The version that was used.</param>
 /// <param name="Predictions">The predictions, in the order of the input rows.</param>
-public sealed record PredictionAnswer(string Model, int Version, IReadOnlyList<Prediction> Predictions);
+public sealed record PredictionAnswer(string Model, int Version, IReadOnlyList<Prediction> Predictions)
+{
+    /// <summary>How many rows have a number or a date outside the range that the model was trained on.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int RowsOutsideRange { get; init; }
+}

@@ -60,8 +60,12 @@ internal sealed class BatchMaker
         {
             var feature = _data.Features[f];
             var value = double.IsNaN(raw[f]) ? feature.Fill!.Value : raw[f];
+            if (feature is { Clips: true, Min: { } min, Max: { } max })
+                value = Math.Clamp(value, min, max);
             if (feature.Embedding > 0)
                 input[at] = _places[f]!.GetValueOrDefault(value, feature.Categories!.Count);
+            else if (feature.Clips && _places[f] is { Count: > 0 } known && !known.ContainsKey(raw[f]))
+                input.Slice(at, known.Count).Fill(1f / known.Count);
             else if (_places[f] is { } places)
                 input[at + (places.TryGetValue(raw[f], out var place) ? place : feature.Width - 1)] = 1;
             else if (feature.OneHot is null)

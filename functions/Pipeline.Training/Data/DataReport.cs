@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Training;
 
 /// <summary>What a task made of its rows.</summary>
@@ -19,6 +21,12 @@ public sealed record DataReport(
 
     /// <summary>How many training samples there are of each class; null unless the spec lists the classes.</summary>
     public IReadOnlyList<long>? Classes { get; init; }
+
+    /// <summary>
+    /// The least and the greatest value of each numeric feature; null where it has none, and in reports of earlier versions.
+    /// </summary>
+    [JsonInclude]
+    internal IReadOnlyList<double[]?>? Ranges { get; init; }
 
     /// <summary>How many training samples lack each feature; null for none.</summary>
     public IReadOnlyList<long>? Missing { get; init; }

@@ -61,7 +61,11 @@ internal sealed class FeaturePlanner(SampleSourceBuilder sources, TableSchema ta
         {
             var name = SqlText.Name(column.Name);
             string[] parts = column.Type == "DATE" ? ["month", "isodow"] : ["month", "isodow", "hour"];
-            return [new($"epoch({name})", null), .. parts.Select(part => new FeatureSpec($"{part}({name})", null) { Categories = [] })];
+            return
+            [
+                new($"epoch({name})", null) { Clips = true },
+                .. parts.Select(part => new FeatureSpec($"{part}({name})", null) { Categories = [], Clips = true }),
+            ];
         }
         warnings.Add($"Column '{column.Name}' ({column.Type}) is not used as a feature. List it in data.exclude, or set data.features.");
         return [];

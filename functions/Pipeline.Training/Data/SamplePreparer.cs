@@ -65,6 +65,7 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         private readonly long[]? _classes =
             spec.Data.Label is { Inferred: null, Classes.Count: > 0 and var count } ? new long[count] : null;
         private readonly long[] _missing = new long[spec.Data.Features.Count + 1];
+        private readonly double[]?[] _ranges = new double[spec.Data.Features.Count + 1][];
         private readonly InferredLabels _labels = new(spec.Data.Label);
         private readonly ValidationSplit _split = new(spec, task);
         private long _trained;
@@ -100,6 +101,7 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
             new(Write(content, number, _training), Write(content, number, _validation), _trained, _sums, _squares, 0)
             {
                 Origins = _origins,
+                Ranges = _ranges,
                 Texts = Names.Count == 0 ? null : [.. _texts.Select(counts => (counts ?? []).ToDictionary(c => Names[c.Key], c => c.Value, StringComparer.Ordinal))],
                 Classes = _classes,
                 Missing = _missing.Any(count => count > 0) ? _missing : null,
@@ -143,6 +145,8 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
             }
             if (_trained - _missing[column] == 1)
                 _origins[column] = value;
+            var range = _ranges[column] ??= [value, value];
+            (range[0], range[1]) = (Math.Min(range[0], value), Math.Max(range[1], value));
             var distance = value - _origins[column];
             _sums[column] += distance;
             _squares[column] += distance * distance;

@@ -37,7 +37,9 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
         var hasOnnx = job.Network.Program is null;
         if (hasOnnx)
             await WriteAsync(ModelFiles.Container, folder + ModelFiles.Onnx, OnnxModel.Write(document, job.Network, weights.Weights, weights.Buffers), cancellationToken);
-        var metrics = ModelReview.Add(new ModelMetrics(chosen, reports, ConfusionOf(job, predictions)), job, predictions);
+        var metrics = ModelReview.Add(
+            new ModelMetrics(chosen, reports, ConfusionOf(job, predictions)), job, predictions,
+            await ReviewFeaturesAsync(job, cancellationToken));
         await WriteAsync(ModelFiles.Container, folder + ModelFiles.Metrics, Json(metrics), cancellationToken);
         await WriteAsync(ModelFiles.Container, folder + ModelFiles.Card, System.Text.Encoding.UTF8.GetBytes(
             ModelCard.Write(job, document, lineage, metrics, images.Select(i => i.Name))), cancellationToken);
@@ -54,6 +56,18 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
 
         var (columns, path, rows, bytes) = await results.WriteAsync(job, reports, cancellationToken);
         return new PublishedModel(document.Name, version, [.. columns.Select(c => new ResultColumn(c.Name, c.Type))], path, rows, bytes, artifacts);
+    }
+
+    private async Task<IEnumerable<string>> ReviewFeaturesAsync(TrainingJob job, CancellationToken cancellationToken)
+    {
+        if (job.Spec.Data.Features.Count < 2)
+            return [];
+        // In the order of the shards, each of which has rows from all of the dataset.
+        var count = 0;
+        var pieces = job.Index.Shards.SelectMany(shard => shard.Pieces)
+            .TakeWhile(piece => (count += piece.Count) - piece.Count < FeatureReview.MaxRows);
+        var samples = await pictures.Samples.LoadAsync(job.Plan, job.Run, new DataShard("review", [.. pieces]), cancellationToken);
+        return FeatureReview.Warnings(job.Spec, samples, job.Index.TrainingCount() + job.Index.ValidationCount());
     }
 
     private static ConfusionMatrix? ConfusionOf(TrainingJob job, Predictions predictions)

@@ -6,11 +6,11 @@ namespace Pipeline.Training;
 internal static class ModelReview
 {
     /// <summary>Adds the baseline and the warnings to a model's metrics.</summary>
-    public static ModelMetrics Add(ModelMetrics metrics, TrainingJob job, Predictions predictions)
+    public static ModelMetrics Add(ModelMetrics metrics, TrainingJob job, Predictions predictions, IEnumerable<string> ofFeatures)
     {
         var baseline = job.Index.Prior is { } prior ? Baseline(job.Spec, prior, predictions) : null;
         string?[] found = [AbsentClasses(job.Spec, predictions), Unconverged(metrics.Epochs), NoBetter(job.Spec, metrics.Final, baseline)];
-        List<string> warnings = [.. job.Plan.Warnings ?? [], .. found.OfType<string>()];
+        List<string> warnings = [.. job.Plan.Warnings ?? [], .. ofFeatures, .. found.OfType<string>()];
         return metrics with { Baseline = baseline, Warnings = warnings.Count > 0 ? warnings : null };
     }
 

@@ -31,7 +31,11 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
         var model = await runtime.LoadAsync(name, version, cancellationToken);
         var samples = await ReadAsync(model, Rows(model.Document, body), cancellationToken);
         var predictions = Predict(model, samples, cancellationToken);
-        return new PredictionAnswer(model.Document.Name, model.Document.Version, [.. Enumerable.Range(0, predictions.Count).Select(i => Of(model.Document, predictions, i))]);
+        return new PredictionAnswer(model.Document.Name, model.Document.Version,
+            [.. Enumerable.Range(0, predictions.Count).Select(i => Of(model.Document, predictions, i))])
+        {
+            RowsOutsideRange = TrainingRange.CountOutside(model.Document, samples),
+        };
     }
 
     /// <inheritdoc/>

@@ -8,6 +8,7 @@ internal sealed class RowScorer : IRowScorer
 {
     private readonly LoadedModel _model;
     private readonly SessionPool<ScoringSession> _sessions;
+    private long _outsideRange;
 
     /// <param name="model">The model.</param>
     /// <param name="name">What the column of its predictions is called.</param>
@@ -29,12 +30,16 @@ internal sealed class RowScorer : IRowScorer
     public IReadOnlyList<ColumnSchema> Columns { get; }
 
     /// <inheritdoc/>
+    public long RowsOutsideRange => Interlocked.Read(ref _outsideRange);
+
+    /// <inheritdoc/>
     public async Task ScoreAsync(string file, string target, string compression, CancellationToken cancellationToken)
     {
         var session = _sessions.Take();
         try
         {
             await session.ScoreAsync(file, target, compression, cancellationToken);
+            Interlocked.Add(ref _outsideRange, session.OutsideRange);
         }
         catch
         {

@@ -47,6 +47,9 @@ internal sealed class ScoringSession : IDisposable
         Columns = columns;
     }
 
+    /// <summary>The rows of the last file that lie outside the training range.</summary>
+    public long OutsideRange { get; private set; }
+
     private IReadOnlyList<ColumnSchema> Columns { get; }
 
     /// <summary>Writes the rows of a file with what the model says of them.</summary>
@@ -61,6 +64,7 @@ internal sealed class ScoringSession : IDisposable
             _isSetUp = true;
         }
         SaidTable.Clear(_session);
+        OutsideRange = 0;
         try
         {
             await SayAsync(cancellationToken);
@@ -68,6 +72,7 @@ internal sealed class ScoringSession : IDisposable
         catch (SqlExecutionException e) when (!e.MayHeal)
         {
             SaidTable.Clear(_session);
+            OutsideRange = 0;
             var needed = string.Join(", ", _model.Document.Columns.Select(c => SqlText.Name(c.Name)));
             _session.Execute(
                 $"CREATE OR REPLACE TABLE {Numbered} AS SELECT {needed}, row_number() OVER () - 1 AS {SqlText.Name(Number)} FROM {Rows}");
@@ -102,6 +107,7 @@ internal sealed class ScoringSession : IDisposable
             used = [];
             var samples = SampleReader.Empty(_model.Document.Data);
             reader.ReadUsable(rows, samples, used, _most);
+            OutsideRange += TrainingRange.CountOutside(_model.Document, samples);
             SaidTable.Add(_said, _model.Document, ModelRuntime.Predict(_model, samples, cancellationToken), used);
         }
         while (used.Count == _most);

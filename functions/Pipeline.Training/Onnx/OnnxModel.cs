@@ -71,11 +71,14 @@ internal static class OnnxModel
             if (feature.Categories is { } categories)
             {
                 var encoded = Categories(graph, value, categories);
-                parts.AddRange(feature.Embedding > 0 ? [Position(graph, encoded)] : encoded);
+                parts.AddRange(feature.Embedding > 0 ? [Position(graph, encoded)]
+                    : feature.Clips && categories.Count > 0 ? Spread(graph, [.. encoded], categories.Count) : encoded);
                 continue;
             }
             if (feature.Fill is { } fill)
                 value = graph.Add("Where", [graph.Add("IsNaN", [value]), graph.Number(fill), value]);
+            if (feature is { Clips: true, Min: { } min, Max: { } max })
+                value = graph.Add("Min", [graph.Add("Max", [value, graph.Number(min)]), graph.Number(max)]);
             if (feature.OneHot is { } width)
                 value = graph.Add("Equal", [value, graph.Numbers([.. Enumerable.Range(0, width).Select(i => (double)i)])]);
             else if (scaling.Means.Count > 0)
@@ -86,6 +89,13 @@ internal static class OnnxModel
     }
 
     private static (string Column, DataType Type) InputOf(FeatureSpec feature) => (feature.Column, feature.Categories is null ? DataType.Double : DataType.String);
+
+    // The input for all other values is shared among the known ones.
+    private static IEnumerable<string> Spread(OnnxGraph graph, string[] oneHot, int known) =>
+    [
+        graph.Add("Add", [oneHot[0], graph.Add("Mul", [oneHot[1], graph.Number(1f / known)])]),
+        graph.Add("Mul", [oneHot[1], graph.Number(0f)]),
+    ];
 
     // Which of the one-hot inputs is set.
     private static string Position(OnnxGraph graph, IEnumerable<string> oneHot) =>

@@ -11,6 +11,9 @@ public sealed class ResultPictures(SampleStore samples)
     private const int MostMisread = 40;
     private const int MostDots = 5_000;
 
+    /// <summary>Loads a job's samples.</summary>
+    internal SampleStore Samples => samples;
+
     /// <summary>The pictures, each a PNG with its file's name.</summary>
     internal async Task<IReadOnlyList<(string Name, byte[] Png)>> DrawAsync(TrainingJob job, IReadOnlyList<EpochReport> reports, Predictions predictions, CancellationToken cancellationToken)
     {

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Training;
 
 /// <summary>One feature: a column of the dataset, or an expression over its columns.</summary>
@@ -23,6 +25,21 @@ public sealed record FeatureSpec(string Column, int? OneHot)
 
     /// <summary>What replaces a missing number: the mean of the training samples. Null if missing values are refused.</summary>
     public double? Fill { get; init; }
+
+    /// <summary>The least value of a numeric feature in the training samples; null if unknown.</summary>
+    [JsonInclude]
+    internal double? Min { get; init; }
+
+    /// <summary>The greatest value of a numeric feature in the training samples; null if unknown.</summary>
+    [JsonInclude]
+    internal double? Max { get; init; }
+
+    /// <summary>
+    /// Whether it never extrapolates, as the default features of a date: a number is clipped to its range, and an unknown category counts
+    /// as the mean of the known ones.
+    /// </summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool Clips { get; init; }
 
     internal static class Fields
     {

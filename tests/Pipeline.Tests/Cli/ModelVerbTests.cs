@@ -28,6 +28,9 @@ public sealed class ModelVerbTests : IDisposable
 
         Assert.Matches(@"passengers,1,false,[^,]+,accuracy,1,0\.666", trained.Out);
         Assert.Matches(@"age,deck,prediction,probability\s+,1,1,[\d.]+\s+,2,0,[\d.]+", await File.ReadAllTextAsync(_folder["scored.csv"]));
+        await File.WriteAllTextAsync(_folder["old.csv"], "age,deck\n25,1\n90,2\n");
+        Assert.Contains(
+            "Warning: 1 of 2 rows had", (await RunAsync(0, "predict", "passengers", "old.csv")).Error, StringComparison.Ordinal);
         await RunAsync(0, "models", "promote", "passengers/1");
         Assert.Matches(@"passengers .* promoted: 1 .* accuracy 100\.00 % \(baseline 66\.67 %\)", (await RunAsync(0, "models")).Out);
         await RunAsync(ExitCode.NotFound, "predict", "passengers/2", "new.csv");

@@ -40,9 +40,14 @@ internal static class ModelText
         Warn(context, InUse(model));
     }
 
-    /// <summary>Notes the metrics and warnings of the model that a training job has made.</summary>
+    /// <summary>Notes the metrics and warnings of the model that a job has trained, or scored with.</summary>
     public static async Task NoteAsync(CliContext context, PipelineClient client, JobView job)
     {
+        if (job.Output?.Statistics.GetValueOrDefault("rowsOutsideRange") is > 0 and var outside)
+        {
+            context.Note($"Warning: {Shown.Number(outside)} of {Shown.Count(job.Output.Rows, "row")} had a number or a date outside the "
+                + "range that the model was trained on. Their predictions are less reliable; train on rows like them.");
+        }
         // models/{name}/{version}/README.md
         if (job is not { Kind: "training", Output.Artifacts: [var card, ..] }
             || card.Split('/') is not [ModelFiles.Container, var name, _, _])
