@@ -14,7 +14,9 @@ public static class GridApplications
         .AddSingleton<IGridApplication, SignalApplication>()
         .AddSingleton<IGridApplication>(provider => new ModuleApplication(provider.GetService<IModuleSandbox>()))
         .AddSingleton<IGridApplication>(provider =>
-            new ModuleApplication(provider.GetService<IModuleSandbox>()) { Version = ModuleApplication.FilesVersion });
+            new ModuleApplication(provider.GetService<IModuleSandbox>()) { Version = ModuleApplication.FilesVersion })
+        .AddSingleton<IGridApplication>(provider =>
+            new ModuleApplication(provider.GetService<IModuleSandbox>()) { Version = ModuleApplication.OutputsVersion });
 
     /// <summary>The same applications, for a program without services.</summary>
     internal static IGridApplication[] BuiltIn(IModuleSandbox sandbox) =>
@@ -23,5 +25,6 @@ public static class GridApplications
         new SignalApplication(),
         new ModuleApplication(sandbox),
         new ModuleApplication(sandbox) { Version = ModuleApplication.FilesVersion },
+        new ModuleApplication(sandbox) { Version = ModuleApplication.OutputsVersion },
     ];
 }

@@ -13,11 +13,12 @@ internal sealed class ResultFile : IAsyncDisposable
     private readonly DataField[] _columns;
     private readonly List<string> _units = [];
     private readonly List<object?[]> _rows = [];
+    private int _kilobytes;
 
     private ResultFile(ParquetWriter writer, IReadOnlyList<ResultField> fields, DataField[] columns) => (_writer, _fields, _columns) = (writer, fields, columns);
 
-    /// <summary>Rows that are not written yet.</summary>
-    public int Waiting => _rows.Count;
+    /// <summary>Rows that are not written yet. Each kilobyte of a binary value counts as one more.</summary>
+    public int Waiting => _rows.Count + _kilobytes;
 
     public IReadOnlyList<ResultColumn> Columns => [new(_columns[0].Name, "VARCHAR"), .. _fields.Select((f, i) => new ResultColumn(_columns[i + 1].Name, SqlType(f.Type)))];
 
@@ -36,6 +37,7 @@ internal sealed class ResultFile : IAsyncDisposable
                 throw new InvalidDataException($"A row of work unit '{unit}' has {row.Length} values; there are {_fields.Count} columns.");
             _units.Add(unit);
             _rows.Add(row);
+            _kilobytes += row.OfType<byte[]>().Sum(bytes => bytes.Length >> 10);
         }
     }
 
@@ -48,6 +50,8 @@ internal sealed class ResultFile : IAsyncDisposable
             var (column, place) = (_columns[i + 1], i);
             if (_fields[i].Type == typeof(string))
                 await group.WriteAsync(column, _rows.Select(r => (string)r[place]!).ToList());
+            else if (_fields[i].Type == typeof(byte[]))
+                await group.WriteAsync(column, _rows.Select(r => (byte[]?)r[place]).ToList());
             else if (_fields[i].Type == typeof(long))
                 await group.WriteAsync<long>(column, Values<long>(place), cancellationToken: cancellationToken);
             else if (_fields[i].Type == typeof(double))
@@ -58,6 +62,7 @@ internal sealed class ResultFile : IAsyncDisposable
         group.CompleteValidate();
         _units.Clear();
         _rows.Clear();
+        _kilobytes = 0;
     }
 
     public ValueTask DisposeAsync() => _writer.DisposeAsync();
@@ -67,10 +72,12 @@ internal sealed class ResultFile : IAsyncDisposable
 
     private static DataField Column(ResultField field) =>
         field.Type == typeof(string) ? new DataField<string>(field.Name)
+        : field.Type == typeof(byte[]) ? new DataField<byte[]>(field.Name)
         : field.Type == typeof(long) ? new DataField<long?>(field.Name)
         : field.Type == typeof(double) ? new DataField<double?>(field.Name)
         : field.Type == typeof(bool) ? new DataField<bool?>(field.Name)
         : throw new InvalidDataException($"Column '{field.Name}' has the type {field.Type.Name}; results support strings, integers, floats and booleans.");
 
-    private static string SqlType(Type type) => type == typeof(string) ? "VARCHAR" : type == typeof(long) ? "BIGINT" : type == typeof(double) ? "DOUBLE" : "BOOLEAN";
+    private static string SqlType(Type type) => type == typeof(string) ? "VARCHAR" : type == typeof(byte[]) ? "BLOB"
+        : type == typeof(long) ? "BIGINT" : type == typeof(double) ? "DOUBLE" : "BOOLEAN";
 }

@@ -30,7 +30,9 @@ internal sealed class ModuleDisk : IDisposable
         _used = payload.Input.Length + payload.SharedFilePaths.Values.Sum(path => new FileInfo(path).Length);
         Root = new Node(++_lastInode) { Children = new(StringComparer.Ordinal) };
         Create(Root, ModuleFiles.TempFolder, isFolder: true);
-        foreach (var shared in unit.Files!.Shared)
+        if (unit.Files!.Outputs is { } outputs)
+            Create(Root, outputs, isFolder: true);
+        foreach (var shared in unit.Files.Shared)
         {
             var path = payload.SharedFilePaths.GetValueOrDefault(shared)
                 ?? throw new InvalidDataException($"The work unit is missing its file '{shared}'.");
@@ -46,6 +48,28 @@ internal sealed class ModuleDisk : IDisposable
     }
 
     public Node Root { get; }
+
+    /// <summary>The files below a folder of the root, in the same order on every host.</summary>
+    public IEnumerable<(string Path, long Length, Func<byte[]> Read)> FilesOf(string folder)
+    {
+        var pending = new Stack<(string Path, Node? Node)>([(folder, Root.Children!.GetValueOrDefault(folder))]);
+        while (pending.TryPop(out var next))
+        {
+            foreach (var (name, child) in next.Node?.Children?.Reverse() ?? [])
+                pending.Push(($"{next.Path}/{name}", child));
+            if (next.Node is { IsFolder: false } file)
+                yield return (next.Path, file.Length, () => ReadAll(file));
+        }
+
+        byte[] ReadAll(Node file)
+        {
+            var content = new byte[file.Length];
+            Open(file);
+            Read(file, content, 0);
+            Close(file);
+            return content;
+        }
+    }
 
     /// <summary>Follows a path from a folder. Its last part need not exist.</summary>
     public static Errno Resolve(Node from, string path, out Place place)

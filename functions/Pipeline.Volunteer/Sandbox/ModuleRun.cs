@@ -97,15 +97,11 @@ internal sealed partial class ModuleRun : IGridComputation
     {
         try
         {
-            _failure = Execute();
+            using var disk = _unit.Files is null ? null : new ModuleDisk(_unit, _payload);
+            _failure = Execute(disk);
             if (_failure is null)
-            {
-                byte[] result = [.. ModuleColumn.Header(_unit.Columns), .. _calls.Output];
-                // What the server could not read is better said here, where the reason goes along.
-                ModuleColumn.Read(_unit.Columns, result);
-                _result = result;
-                _isDone = true;
-            }
+                _result = _unit.Files?.Outputs is { } folder ? OutputFiles(disk!, folder) : OutputRows();
+            _isDone = _failure is null;
         }
         catch (Exception e) when (e is WasmtimeException or InvalidDataException or IOException or UnauthorizedAccessException)
         {
@@ -119,7 +115,23 @@ internal sealed partial class ModuleRun : IGridComputation
         _rested.Release();
     }
 
-    private string? Execute()
+    private byte[] OutputRows()
+    {
+        byte[] result = [.. ModuleColumn.Header(_unit.Columns), .. _calls.Output];
+        // What the server could not read is better said here, where the reason goes along.
+        ModuleColumn.Read(_unit.Columns, result);
+        return result;
+    }
+
+    private byte[] OutputFiles(ModuleDisk disk, string folder)
+    {
+        byte[] stdout = [.. _calls.Output];
+        var files = disk.FilesOf(folder);
+        return ModuleOutputs.Write(
+            stdout.Length == 0 ? files : files.Append((ModuleOutputs.Stdout, stdout.Length, () => stdout)), _payload.MaxResultBytes);
+    }
+
+    private string? Execute(ModuleDisk? disk)
     {
         using var store = new Store(_engine);
         store.SetLimits(_payload.MemoryBytes, MostTableElements, instances: 1, MostTables, memories: 1);
@@ -128,7 +140,6 @@ internal sealed partial class ModuleRun : IGridComputation
         using var linker = new Linker(_engine);
         var module = _compile();
         _calls.Define(linker, module);
-        using var disk = _unit.Files is null ? null : new ModuleDisk(_unit, _payload);
         if (disk is not null)
             _calls.DefineFiles(linker, disk);
         if (_unit.Files?.Checkpoint is { } checkpoint)

@@ -26,6 +26,9 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
     /// <summary>The version that has files. Jobs without files keep version 1, which every client runs.</summary>
     public const int FilesVersion = 2;
 
+    /// <summary>The version that returns files.</summary>
+    public const int OutputsVersion = 3;
+
     private IReadOnlyList<ModuleColumn> Columns { get; init; } = [ModuleColumn.Line];
 
     /// <inheritdoc/>
@@ -50,7 +53,8 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
     public IGridApplication For(GridSource source)
     {
         var parameters = ModuleParameters.Read(source, []);
-        return new ModuleApplication(sandbox) { Columns = parameters.Columns, Version = parameters.Files is null ? 1 : FilesVersion };
+        var version = parameters.Files is null ? 1 : parameters.Files.Outputs is null ? FilesVersion : OutputsVersion;
+        return new ModuleApplication(sandbox) { Columns = parameters.Columns, Version = version };
     }
 
     /// <inheritdoc/>
@@ -102,7 +106,8 @@ internal sealed class ModuleApplication(IModuleSandbox? sandbox = null) : IGridA
     }
 
     /// <inheritdoc/>
-    public ResultTable Read(ReadOnlyMemory<byte> result) => ModuleColumn.Read(Columns, result.Span);
+    public ResultTable Read(ReadOnlyMemory<byte> result) =>
+        Version == OutputsVersion ? ModuleOutputs.Read(result.Span) : ModuleColumn.Read(Columns, result.Span);
 
     private static async Task<long> CheckModuleAsync(IObjectStore store, string path, CancellationToken ct)
     {

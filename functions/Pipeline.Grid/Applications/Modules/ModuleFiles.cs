@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Grid.Spec;
 using Pipeline.Storage;
 
@@ -9,6 +10,10 @@ namespace Pipeline.Grid.Applications.Modules;
 /// <param name="Input">The path at which the module also finds its standard input; null for none.</param>
 internal sealed record ModuleFiles(IReadOnlyList<string> Shared, string? Checkpoint, string? Input)
 {
+    /// <summary>The folder whose files are the result. Left out where there is none, as older clients refuse unknown fields.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Outputs { get; init; }
+
     /// <summary>The folder that holds the unit's own file.</summary>
     public const string InputFolder = "input";
 
@@ -46,8 +51,15 @@ internal sealed record ModuleFiles(IReadOnlyList<string> Shared, string? Checkpo
             spec.Fault("checkpoint", "Must be a file name without a folder, such as 'state.bin'.");
         else if (checkpoint is not null && names.Contains(checkpoint))
             spec.Fault("checkpoint", $"The module's folder already has '{checkpoint}'. Choose another name.");
-        return spec.Read(ModuleParameters.Fields.Scratch) || shared.Count > 0 || checkpoint is not null || spec.Has("folder")
-            ? new ModuleFiles(shared, checkpoint, null)
+        var outputs = spec.Read(ModuleParameters.Fields.OutputFolder);
+        if (outputs is "." or ".." or ModuleOutputs.Stdout || outputs.AsSpan().ContainsAny('/', '\0') || names.Contains(outputs ?? ""))
+            spec.Fault("outputFolder", "Must be a name without a folder that the module's folder does not have yet, such as 'out'.");
+        else if (outputs is not null && checkpoint is not null)
+            spec.Fault("outputFolder", "Output files do not survive a restart, so a resumed unit would lack some. Remove 'checkpoint'.");
+        else if (outputs is not null && spec.Has("columns"))
+            spec.Fault("outputFolder", "The result then has the columns 'file' and 'content'. Remove 'columns'.");
+        return spec.Read(ModuleParameters.Fields.Scratch) || shared.Count > 0 || (checkpoint ?? outputs) is not null || spec.Has("folder")
+            ? new ModuleFiles(shared, checkpoint, null) { Outputs = outputs }
             : null;
     }
 }

@@ -49,6 +49,9 @@ internal sealed record ModuleParameters(
             "Whether the module can write files, within diskBound. Implied by folder, files and checkpoint.");
         public static readonly SpecField<string?> Checkpoint = Table.Text("checkpoint",
             "The name of a file that the module writes, and finds again after a restart.", maxLength: 255);
+        public static readonly SpecField<string?> OutputFolder = Table.Text("outputFolder",
+            "A folder for the module to write to. The result has a row for each of its files, and one for standard output.",
+            maxLength: 255);
     }
 
     public static ModuleParameters Read(GridSource source, ICollection<SpecFault> faults)

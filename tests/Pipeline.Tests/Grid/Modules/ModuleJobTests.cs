@@ -61,6 +61,24 @@ public sealed class ModuleJobTests : IDisposable
             result.RootElement.GetProperty("rows").EnumerateArray().Select(row => $"{row[0]} {row[1]}").Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    public async Task Run_WithAnOutputFolder_ReturnsItsFiles()
+    {
+        Directory.CreateDirectory(_folder["data", "work"]);
+        File.Copy(Modules.Files, _folder["data", "work", "files.wasm"]);
+        var run = await RunAsync("""
+            { "kind": "grid", "name": "files", "id": "files", "application": "wasm", "parameters": { "module": "work/files.wasm",
+              "range": { "from": 1, "to": 2 }, "outputFolder": "out",
+              "arguments": ["mkdir out/d", "put out/d/a one", "grow out/d/a 5", "put out/b two", "put tmp/c three"] } }
+            """);
+        var saved = await CliRun.OfAsync("result", "files", "--files", _folder["saved"], "--root", _folder["root"]);
+
+        Assert.True(run.ExitCode + saved.ExitCode == ExitCode.Ok, run.Error + saved.Error);
+        Assert.Equal(6, Directory.GetFiles(_folder["saved"], "*", SearchOption.AllDirectories).Length);
+        Assert.Equal("one\0\0", await File.ReadAllTextAsync(_folder["saved", "u000001", "out", "d", "a"]));
+        Assert.Equal(5, (await File.ReadAllLinesAsync(_folder["saved", "u000000", "stdout.txt"])).Length);
+    }
+
     private async Task<CliRun> RunAsync(string spec)
     {
         await File.WriteAllTextAsync(_folder["spec.json"], spec);

@@ -1,13 +1,8 @@
-using Pipeline.Storage;
+namespace Pipeline.Storage;
 
-namespace Pipeline.Grid.Uploads;
-
-/// <summary>One version of an object as a stream that can be searched, so that ASP.NET Core's own file results answer ranges from it. It
-/// reads ahead by ranged reads.</summary>
-internal sealed class ObjectStream(IObjectStore store, ObjectInfo info) : Stream
+/// <summary>One version of an object as a seekable stream. It reads ahead by ranged reads.</summary>
+internal sealed class ObjectStream(IObjectStore store, ObjectInfo info, int aheadBytes = 256 * 1024) : Stream
 {
-    private const int AheadBytes = 256 * 1024;
-
     private byte[] _ahead = [];
     private long _aheadAt;
     private int _aheadLength;
@@ -34,7 +29,7 @@ internal sealed class ObjectStream(IObjectStore store, ObjectInfo info) : Stream
         if (_position < _aheadAt || _position >= _aheadAt + _aheadLength)
         {
             if (_ahead.Length == 0)
-                _ahead = new byte[(int)Math.Min(AheadBytes, info.Length)];
+                _ahead = new byte[(int)Math.Min(aheadBytes, info.Length)];
             _aheadAt = _position;
             _aheadLength = await store.ReadRangeAsync(info.Container, info.Path, _position, _ahead, info.ETag, cancellationToken);
             if (_aheadLength == 0)
