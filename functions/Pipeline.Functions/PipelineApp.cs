@@ -5,6 +5,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pipeline.Batch;
+using Pipeline.Commands;
 using Pipeline.Governance;
 using Pipeline.Grid;
 using Pipeline.Jobs;
@@ -55,6 +56,7 @@ public static class PipelineApp
         services.AddSimulation();
         services.AddTraining();
         services.AddGrid(configuration);
+        services.AddCommands();
         services.AddGovernance(configuration);
         services.AddWorkflows();
         services.AddApiDocs(PipelineModules.Assemblies);

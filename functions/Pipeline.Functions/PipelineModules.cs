@@ -1,5 +1,6 @@
 using System.Reflection;
 using Pipeline.Batch;
+using Pipeline.Commands;
 using Pipeline.Governance;
 using Pipeline.Grid;
 using Pipeline.Jobs;
@@ -26,6 +27,7 @@ internal static class PipelineModules
         typeof(TrainingServices).Assembly,
         typeof(SimulationEngineServices).Assembly,
         typeof(GridEngineServices).Assembly,
+        typeof(CommandServices).Assembly,
         typeof(GovernanceServices).Assembly,
         typeof(UploadServices).Assembly,
         typeof(MonitoringServices).Assembly,

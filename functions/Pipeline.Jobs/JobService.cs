@@ -149,7 +149,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         return _kinds[spec.Kind].Use(spec, by);
     }
 
-    /// <summary>Starts a job anew: another one with the same spec. A workflow that did not complete keeps the steps that did.</summary>
+    /// <summary>Starts a job anew: another one with the same spec. A workflow or a command job keeps what has completed.</summary>
     /// <exception cref="NotFoundException">There is no job <paramref name="id"/>.</exception>
     /// <exception cref="SpecException">The spec is no longer valid, for instance because a dataset is gone.</exception>
     public async Task<(string Id, string Kind)> RestartAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
@@ -157,6 +157,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         var (job, json) = (await GetAsync(client, id, cancellationToken), await GetSpecAsync(id, cancellationToken));
         if (await new Backfills(this).RestartAsync(client, job, json, cancellationToken) is { } backfill)
             return (backfill, job.Kind);
+        if (_kinds[job.Kind] is IResumableJobKind resumable)
+            json = resumable.SpecOfRestart(job, Parse(json));
         Resumption? resumed = null;
         if (job is { Kind: WorkflowSpec.Kind, Status: JobStatus.Failed or JobStatus.Canceled })
             await Workflows.CollectAsync(client, id, resumed = new Resumption([], []), cancellationToken);

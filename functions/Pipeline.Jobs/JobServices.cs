@@ -22,6 +22,7 @@ public static class JobServices
         .AddSingleton<JobSpecs>()
         .AddSingleton<ISpecKinds, JobSpecKinds>()
         .AddSingleton<JobPlans>()
+        .AddSingleton<TaskPlacement>()
         .AddSingleton<JobReceipts>()
         .AddSingleton<IDataUses, JobUses>()
         .AddSingleton<IDataUses, ScheduleUses>()

@@ -57,6 +57,7 @@ internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, Su
             }
         }
 
+        rest.AddRange(await ArchivesAsync(name, cancellationToken));
         return [.. rest.Distinct()];
     }
 
@@ -97,6 +98,14 @@ internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, Su
             return SubjectMentions.Rest(columns, $"the result of job '{job}'", $"delete the job: pipeline jobs delete {job}");
         return columns.Count > 0 || SubjectText.Names(file.Path[job.Length..], subject) ? Working(job) : null;
     }
+
+    // What a user's program writes may have any format.
+    private ValueTask<List<SubjectRest>> ArchivesAsync(string name, CancellationToken cancellationToken) => s_containers.ToAsyncEnumerable()
+        .SelectMany(container => store.ListAsync(container, name, cancellationToken))
+        .Where(file => file.Path.EndsWith(".tar", StringComparison.Ordinal)).Select(file => file.Path.Split('/')[0]).Distinct()
+        .Select(job => new SubjectRest(
+            $"files that the program of job '{job}' wrote, which cannot be searched", $"until you delete it: pipeline jobs delete {job}"))
+        .ToListAsync(cancellationToken);
 
     private static SubjectRest Working(string job) => new($"working files of job '{job}'", $"until it ends; if it has ended, delete it: pipeline jobs delete {job}");
 

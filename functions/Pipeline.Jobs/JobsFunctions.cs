@@ -184,11 +184,8 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     {
         foreach (var parts in artifacts.Where(artifact => artifact.EndsWith('/')).Select(folder => folder.Split('/', 2)))
         {
-            await foreach (var blob in store.ListAsync(parts[0], parts[1], cancellationToken))
-            {
-                if (blob.Path == parts[1] + file)
-                    return $"{parts[0]}/{blob.Path}";
-            }
+            if (ObjectName.IsSegment(file) && await store.FindAsync(parts[0], parts[1] + file, cancellationToken) is { } blob)
+                return $"{parts[0]}/{blob.Path}";
         }
         return null;
     }

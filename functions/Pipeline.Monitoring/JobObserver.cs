@@ -51,6 +51,14 @@ internal sealed partial class JobObserver(
         }
     }
 
+    public Task WriteAsync(string jobId, string task, string? stream, string text) => log.AddAsync(jobId, new JobLogEntry(
+        JobLogEntry.NewId(), time.GetUtcNow(), nameof(LogLevel.Information), scrubber.Scrub(text), task, JobLogWriter.Instance)
+    {
+        Stream = stream,
+    });
+
+    public Task FlushAsync(string jobId) => log.FlushAsync(jobId);
+
     [LoggerMessage(1, LogLevel.Information, "Accepted {Kind} job '{JobId}'")]
     private partial void LogAccepted(string kind, string jobId);
 

@@ -56,6 +56,9 @@ public static class ObjectName
         if (fault is not null) throw new InvalidObjectNameException($"'{Show(name)}' is not a valid name: {fault}.");
     }
 
+    /// <summary>Whether <see cref="CheckSegment"/> accepts a name.</summary>
+    internal static bool IsSegment(string name) => !name.Contains('/') && PathFault(name) is null;
+
     /// <summary>Checks what a listing's paths are to start with: the start of a path, or nothing.</summary>
     /// <exception cref="InvalidObjectNameException">No path can start so; the message says why.</exception>
     internal static void CheckPrefix(string prefix)

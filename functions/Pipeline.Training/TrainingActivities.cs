@@ -46,7 +46,12 @@ public sealed class TrainingActivities(
         var job = await workspace.OpenAsync(run, token);
         await state.WriteAsync(run.Checkpoint(0), (await pretrained.StartAsync(job, token)).ToBytes(), token);
         var isDistributed = job.IsSynchronous && workspace.Topology is { IsSingleProcess: false };
-        return TrainingShape.Of(job.Plan).With(job.Index) with { IsDistributed = isDistributed };
+        var shape = TrainingShape.Of(job.Plan).With(job.Index);
+        // Workers that have to share the labelled slots must not wait for each other.
+        if (shape.Requires is [_, ..] labels && workspace.Placement is { } placement)
+            isDistributed &= (await placement.FindMembersAsync(labels, token))?.Sum(member => member.Slots) is not { } n
+                || n >= shape.Workers;
+        return shape with { IsDistributed = isDistributed };
     }, TrainingShape.Failed, cancellationToken);
 
     private async Task PlanTrialAsync(JobRun run, CancellationToken cancellationToken)

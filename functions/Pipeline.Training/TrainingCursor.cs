@@ -46,6 +46,7 @@ public sealed record TrainingCursor(
     {
         IsDistributed = Shape.IsDistributed,
         IsRetry = Pace.Timeouts > 0,
+        Requires = Shape.Requires,
     };
 
     /// <summary>

@@ -15,12 +15,16 @@ public sealed class TrainingJobKind(TrainingPlanner planner, TrainingPrograms pr
     /// <inheritdoc/>
     public SpecTable Fields => TrainingSpec.Fields.Table;
 
+    /// <summary>Knows where a job can run.</summary>
+    internal TaskPlacement Placement { get; init; } = new();
+
     /// <inheritdoc/>
-    public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken) => spec.Keep(await planner.PlanAsync(spec.Once(TrainingSpec.Read), cancellationToken));
+    public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken) =>
+        spec.Keep(await CheckAsync(spec, cancellationToken));
 
     /// <inheritdoc/>
     public async Task<JobPlan> PlanAsync(JobSpec spec, CancellationToken cancellationToken) =>
-        TrainingExplanation.Of(spec, await planner.PlanAsync(spec.Once(TrainingSpec.Read), cancellationToken), programs);
+        TrainingExplanation.Of(spec, await CheckAsync(spec, cancellationToken), programs);
 
     /// <inheritdoc/>
     public DataUse Use(JobSpec spec, string by)
@@ -31,5 +35,12 @@ public sealed class TrainingJobKind(TrainingPlanner planner, TrainingPrograms pr
             inputs = [.. inputs, folder];
         string[] models = read.Model.From is { } from ? [ModelName.Split(from).Name] : [];
         return new DataUse(by, [.. inputs.Select(DataUse.Dataset), .. models.Select(DataUse.Model)], [DataUse.Model(read.Output)]);
+    }
+
+    private async Task<TrainingPlan> CheckAsync(JobSpec spec, CancellationToken cancellationToken)
+    {
+        var read = spec.Once(TrainingSpec.Read);
+        await Placement.CheckAsync(read.Requires ?? [], cancellationToken);
+        return await planner.PlanAsync(read, cancellationToken);
     }
 }

@@ -14,7 +14,12 @@ public static class TrainingServices
     {
         services.TryAddSingleton(QueryPlanner.Create);
         return services
-            .AddSingleton<IJobKind, TrainingJobKind>()
+            .AddSingleton<IJobKind>(provider =>
+                new TrainingJobKind(provider.GetRequiredService<TrainingPlanner>(), provider.GetRequiredService<TrainingPrograms>())
+                {
+                    Placement = provider.GetService<TaskPlacement>() ?? new TaskPlacement(),
+                })
+            .AddSingleton<IModelFiles, OnnxModelFiles>()
             .AddSingleton<TrainingPlanner>()
             .AddSingleton<SampleSourceBuilder>()
             .AddSingleton<SamplePreparer>()
@@ -25,6 +30,7 @@ public static class TrainingServices
                 provider.GetRequiredService<IObjectStore>())
             {
                 Topology = provider.GetService<Topology>(),
+                Placement = provider.GetService<TaskPlacement>(),
             })
             .AddSingleton<TrainingBlobs>()
             .AddSingleton<WarmWorkers>()

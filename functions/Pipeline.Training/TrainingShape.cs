@@ -47,6 +47,10 @@ public sealed record TrainingShape(
     [JsonInclude]
     internal bool IsDistributed { get; init; }
 
+    /// <inheritdoc cref="TrainingSpec.Requires"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<string>? Requires { get; init; }
+
     /// <summary>No training, for a reason.</summary>
     public static TrainingShape Failed(JobError error) => new(0, new StrategySpec(), 0, 0, 0, 1, 0, "", Error: error);
 
@@ -56,6 +60,7 @@ public sealed record TrainingShape(
     {
         Trials = plan.Trials?.Count ?? 0,
         Judged = plan.Spec.Stopping?.Metric,
+        Requires = plan.Spec.Requires,
     };
 
     internal TrainingShape With(DataIndex index) => this with

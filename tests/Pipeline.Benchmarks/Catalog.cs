@@ -1,6 +1,7 @@
 using Pipeline.Benchmarks.Backlog;
 using Pipeline.Benchmarks.Batch;
 using Pipeline.Benchmarks.Cluster;
+using Pipeline.Benchmarks.Commands;
 using Pipeline.Benchmarks.Dashboard;
 using Pipeline.Benchmarks.Durable;
 using Pipeline.Benchmarks.Governance;
@@ -25,6 +26,7 @@ internal static class Catalog
         new SimulationBenchmark(), new GridBenchmark(), new DashboardBenchmark(), new SubjectsBenchmark(), new ClusterBenchmark(),
         new FlinkBenchmark(), new ChangesBenchmark(), new SuiteBenchmark(), new FlexBenchmark(), new WorkflowBenchmark(),
         new MergeBenchmark(), new IncrementalBenchmark(), new ViewsBenchmark(), new FunctionBenchmark(), new PublishBenchmark(),
+        new CommandBenchmark(),
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =

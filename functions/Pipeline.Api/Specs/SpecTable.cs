@@ -121,6 +121,13 @@ public sealed class SpecTable(string? about = null)
         return Value(name, type.Schema, value => type.Read(value) ?? [], [], about, required: false);
     }
 
+    /// <summary>An array of strings, which may repeat; empty where the field is absent or faulty.</summary>
+    internal SpecField<IReadOnlyList<string>> Strings(string name, string about, int maxCount = 100, bool required = false)
+    {
+        var type = SpecTypes.Strings(maxCount);
+        return Value(name, type.Schema, value => type.Read(value) ?? [], [], about, required);
+    }
+
     /// <summary>An array of numbers from <paramref name="min"/> to <paramref name="max"/>, or a word, which gives an empty one.</summary>
     public SpecField<IReadOnlyList<double>?> Numbers(string name, double min, double max, string word, string? about = null, int maxCount = 100) =>
         Value(name, SpecTypes.Numbers(min, max, word, maxCount), about, required: false);

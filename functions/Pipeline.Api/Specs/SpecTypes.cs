@@ -159,6 +159,11 @@ internal static partial class SpecTypes
         () => new() { ["type"] = "boolean" },
         value => value.Json.ValueKind is JsonValueKind.True or JsonValueKind.False ? value.Json.GetBoolean() : value.Wrong<bool?>("true or false"));
 
+    /// <summary>An array of strings, which may repeat.</summary>
+    public static SpecType<IReadOnlyList<string>?> Strings(int maxCount) => new(
+        () => new() { ["type"] = "array", ["items"] = new JsonObject { ["type"] = "string" }, ["maxItems"] = maxCount },
+        value => ReadStrings(value, maxCount));
+
     /// <summary>An array of texts, none twice.</summary>
     public static SpecType<IReadOnlyList<string>?> Texts(int maxCount) => new(
         () => new()
@@ -170,11 +175,8 @@ internal static partial class SpecTypes
         },
         value =>
         {
-            if (value.Json.ValueKind != JsonValueKind.Array || value.Json.EnumerateArray().Any(e => e.ValueKind != JsonValueKind.String))
-                return value.Wrong<IReadOnlyList<string>>("an array of strings");
-            var texts = value.Json.EnumerateArray().Select(e => e.GetString()!).ToList();
-            if (texts.Count > maxCount)
-                return value.Refuse<IReadOnlyList<string>>($"Must have at most {maxCount} entries; got {texts.Count}.");
+            if (ReadStrings(value, maxCount) is not { } texts)
+                return null;
             return texts.GroupBy(t => t, StringComparer.OrdinalIgnoreCase).FirstOrDefault(g => g.Count() > 1) is { } twice
                 ? value.Fault<IReadOnlyList<string>>($"'{twice.Key}' is listed twice.") : texts;
         });
@@ -342,6 +344,15 @@ internal static partial class SpecTypes
     }
 
     public static JsonArray Array(IEnumerable<string> words) => [.. words.Select(w => (JsonNode?)w)];
+
+    private static IReadOnlyList<string>? ReadStrings(SpecValue value, int maxCount)
+    {
+        if (value.Json.ValueKind != JsonValueKind.Array || value.Json.EnumerateArray().Any(e => e.ValueKind != JsonValueKind.String))
+            return value.Wrong<IReadOnlyList<string>>("an array of strings");
+        var texts = value.Json.EnumerateArray().Select(e => e.GetString()!).ToList();
+        return texts.Count > maxCount
+            ? value.Refuse<IReadOnlyList<string>>($"Must have at most {maxCount} entries; got {texts.Count}.") : texts;
+    }
 
     // JSON does not tell 1000 and 1e3 apart, nor do people.
     private static bool IsInteger(JsonElement value, out long number)

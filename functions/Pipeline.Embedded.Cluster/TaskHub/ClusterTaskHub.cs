@@ -4,6 +4,7 @@ using DurableTask.Core.Settings;
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.Logging;
 using Pipeline.Embedded.Durable;
+using Pipeline.Jobs;
 
 namespace Pipeline.Embedded.Cluster;
 
@@ -28,7 +29,8 @@ internal sealed class ClusterTaskHub : ITaskHub, IDisposable
         (_options, _journal) = (options, journal);
         _service = new AzureStorageOrchestrationService(EngineSettings(options, loggers));
         _client = new ClusterClient(_service, options.Local, directory);
-        var shims = new FunctionShims(functions, options.Local, loggers, _abort.Token);
+        var declined = new DeclinedTasks([.. options.Labels, TaskPlacement.LabelOf(options.Member)], options.Settings.PollingInterval);
+        var shims = new FunctionShims(functions, options.Local, declined, loggers, _abort.Token);
         var versioning = new VersioningSettings
         {
             Version = options.Local.DefaultVersion,
@@ -36,7 +38,7 @@ internal sealed class ClusterTaskHub : ITaskHub, IDisposable
                 ? VersioningSettings.VersionMatchStrategy.CurrentOrOlder
                 : VersioningSettings.VersionMatchStrategy.None,
         };
-        var journaled = new JournaledService(_service, journal, loggers.CreateLogger("Pipeline.Durable"));
+        var journaled = new JournaledService(_service, journal, declined, loggers.CreateLogger("Pipeline.Durable"));
         _worker = new TaskHubWorker(journaled, shims, shims, versioning, loggers)
         {
             ErrorPropagationMode = ErrorPropagationMode.UseFailureDetails,
@@ -118,5 +120,6 @@ internal sealed class ClusterTaskHub : ITaskHub, IDisposable
 /// <param name="Local">The hub's name, versions and activity slots, as for one machine.</param>
 /// <param name="Member">The member's name.</param>
 /// <param name="RunsTasks">False for a member that is only a client.</param>
+/// <param name="Labels">The labels that jobs can require.</param>
 internal sealed record ClusterTaskHubOptions(
-    ClusterAccount Account, ClusterSettings Settings, TaskHubOptions Local, string Member, bool RunsTasks);
+    ClusterAccount Account, ClusterSettings Settings, TaskHubOptions Local, string Member, bool RunsTasks, IReadOnlyList<string> Labels);

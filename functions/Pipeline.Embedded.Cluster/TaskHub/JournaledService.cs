@@ -8,7 +8,8 @@ namespace Pipeline.Embedded.Cluster;
 /// <summary>
 /// The engine's storage provider, with each activity in the journal from when its message is received until its result is sent.
 /// </summary>
-internal sealed class JournaledService(IOrchestrationService inner, TaskJournal journal, ILogger logger) : IOrchestrationService
+internal sealed class JournaledService(IOrchestrationService inner, TaskJournal journal, DeclinedTasks declined, ILogger logger)
+    : IOrchestrationService
 {
     public int TaskOrchestrationDispatcherCount => inner.TaskOrchestrationDispatcherCount;
 
@@ -22,6 +23,7 @@ internal sealed class JournaledService(IOrchestrationService inner, TaskJournal 
 
     public async Task<TaskActivityWorkItem?> LockNextTaskActivityWorkItem(TimeSpan receiveTimeout, CancellationToken cancellationToken)
     {
+        await declined.YieldAsync(cancellationToken);
         var item = await inner.LockNextTaskActivityWorkItem(receiveTimeout, cancellationToken);
         if (item?.TaskMessage is not { Event: TaskScheduledEvent task } message)
             return item;

@@ -1,6 +1,7 @@
 using Microsoft.DurableTask;
 using Microsoft.Extensions.Logging;
 using Pipeline.Embedded.Durable;
+using Pipeline.Jobs;
 
 namespace Pipeline.Embedded.Cluster;
 
@@ -24,7 +25,9 @@ internal sealed class JsonInputContext(TaskOrchestrationContext inner, string? i
     public override T GetInput<T>() => PayloadCodec.Converter.Deserialize<T>(input)!;
 
     public override Task<TResult> CallActivityAsync<TResult>(TaskName name, object? input = null, TaskOptions? options = null) =>
-        inner.CallActivityAsync<TResult>(name, input, options);
+        input is IPlacedTask { Requires.Count: > 0 } placed
+            ? DeclinedTasks.CallAsync<TResult>(inner, name, placed, options)
+            : inner.CallActivityAsync<TResult>(name, input, options);
 
     public override Task<TResult> CallSubOrchestratorAsync<TResult>(
         TaskName orchestratorName, object? input = null, TaskOptions? options = null) =>

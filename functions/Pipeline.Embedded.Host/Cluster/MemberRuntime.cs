@@ -33,7 +33,8 @@ internal sealed class MemberRuntime : IAsyncDisposable
         _logger = loggers.CreateLogger("Pipeline.Cluster");
         _journal = new TaskJournal(membership.Name, TimeProvider.System);
         _slots = Has(MemberRoles.Tasks) ? options.MaxConcurrentActivities : 0;
-        var hub = new ClusterTaskHubOptions(membership.Account, membership.Settings, options, membership.Name, Has(MemberRoles.Tasks));
+        var hub = new ClusterTaskHubOptions(
+            membership.Account, membership.Settings, options, membership.Name, Has(MemberRoles.Tasks), membership.Labels);
         _hub = new ClusterTaskHub(hub, functions, _journal, membership.Directory, loggers);
     }
 
@@ -130,6 +131,9 @@ internal sealed class MemberRuntime : IAsyncDisposable
             _slots,
             _startedAt,
             TimeProvider.System.GetUtcNow(),
-            _journal.Running);
+            _journal.Running)
+        {
+            Labels = _membership.Labels.Count > 0 ? _membership.Labels : null,
+        };
     }
 }

@@ -35,6 +35,9 @@ internal sealed record Membership(
     private const string ManifestPath = "cluster.json";
     private const int MaxMachineName = 50;
 
+    /// <summary>The labels that jobs can require.</summary>
+    public IReadOnlyList<string> Labels { get; init; } = [];
+
     /// <summary>What the members report.</summary>
     public ClusterDirectory Directory { get; } = new(Store, Settings.FailoverTimeout, HasEmbeddedHubs, TimeProvider.System);
 
@@ -58,7 +61,10 @@ internal sealed record Membership(
                 ? await ClaimHubsAsync(
                     store, new(EventHubsEndpoint.IdOf(root), name, Environment.MachineName, address, 0), cancellationToken)
                 : null;
-            return new Membership(name, member.Roles, address, account, store, settings, embedded, hubs, keysAreNew);
+            return new Membership(name, member.Roles, address, account, store, settings, embedded, hubs, keysAreNew)
+            {
+                Labels = TaskPlacement.LabelsOf(configuration),
+            };
         }
         catch (Exception e) when (e is ClusterException or StorageException or BrokerException)
         {

@@ -1,3 +1,4 @@
+using Pipeline.Commands;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Embedded.Cli.Uploads;
 using Pipeline.Jobs;
@@ -22,7 +23,7 @@ internal static class JobRunner
         await using var app = await context.ConnectAsync();
         JobVolunteers.Check(context, app, spec, volunteers);
         await TorchDownload.EnsureAsync(context, app, spec);
-        await NearbyData.UploadMissingAsync(context, app.Client, spec);
+        spec = await NearbyData.UploadMissingAsync(context, app.Client, spec);
         context.Interrupted.ThrowIfCancellationRequested();
 
         // Not given up halfway: the job might have started, and nobody would know its id.
@@ -46,6 +47,8 @@ internal static class JobRunner
             throw new CliException(e.Fault with { Advice = advice, Job = id }, e);
         }
         await ModelText.NoteAsync(context, app.Client, job);
+        if (job.Output?.Statistics.GetValueOrDefault("files") is > 0 and var files && job.Kind == CommandSpec.Kind)
+            context.Note($"Save its {Shown.Count(files, "file")} with: result {id} --files FOLDER");
         context.Note(JobText.Summary(job));
     }
 

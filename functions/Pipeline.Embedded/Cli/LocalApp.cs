@@ -1,3 +1,4 @@
+using Pipeline.Commands;
 using Pipeline.Embedded.Cluster;
 using Pipeline.Embedded.EventHubs;
 using Pipeline.Embedded.Hosting;
@@ -28,7 +29,7 @@ internal sealed class LocalApp : IAsyncDisposable
         {
             Url = new Uri("http://127.0.0.1:0"),
             // Somebody waits for the outputs of the stream that this verb runs.
-            Settings = new Dictionary<string, string?>(settings.App.Settings) { [DatasetSinkServices.Setting] = "1s" },
+            Settings = new Dictionary<string, string?>(OwnSettings(settings)) { [DatasetSinkServices.Setting] = "1s" },
         };
         // What goes wrong comes back as an answer; a log between the lines of a result would help nobody who did not ask for it.
         try
@@ -44,13 +45,18 @@ internal sealed class LocalApp : IAsyncDisposable
 
     /// <summary>Connects to the app that 'serve' runs on the folder, or else to the folder's datasets alone, without an app.</summary>
     public static AppConnection ConnectToData(CliSettings settings) =>
-        FindServed(settings) ?? new AppConnection(LocalFunctions.Connect(settings.App), host: null);
+        FindServed(settings)
+            ?? new AppConnection(LocalFunctions.Connect(settings.App with { Settings = OwnSettings(settings) }), host: null);
 
     /// <summary>Connects to the app that 'serve' runs on the folder.</summary>
     /// <exception cref="CliException">None does.</exception>
     public static AppConnection ConnectToServed(CliSettings settings) => FindServed(settings)
         ?? throw new CliException(
             CliFault.Conflict($"No app is running on {settings.Root}, so no events arrive.", "Start one in another terminal: serve"));
+
+    // An app that lives for one command has no other user, and runs programs as the one who typed it.
+    private static Dictionary<string, string?> OwnSettings(CliSettings settings) =>
+        new(settings.App.Settings) { [ProgramPolicy.RoleSetting] = nameof(Role.Submitter) };
 
     private static AppConnection? FindServed(CliSettings settings)
     {

@@ -37,6 +37,7 @@ internal sealed class LocalFunctions : HttpMessageHandler
         var configuration = new ConfigurationManager();
         HostConfiguration.Fill(configuration, options);
         var services = new ServiceCollection().AddSingleton<IConfiguration>(configuration).AddLogging(logging => logging.ClearProviders());
+        services.AddSingleton(Topology.SingleProcess);
         options.Configure(new FunctionsWorkerBuilder(services), configuration);
         foreach (var type in s_classes) services.AddTransient(type);
         return new PipelineClient(new HttpClient(new LocalFunctions(services.BuildServiceProvider()))

@@ -88,7 +88,8 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     public bool IsStream => Kind is "stream" || (Kind is null && (Member(Document, "hub") ?? Member(Document, "topic")) is not null);
 
     /// <summary>Whether it trains a model or asks one.</summary>
-    public bool UsesModel => Kind is "training" || (Member(Document, "model") ?? Member(Document, "score")) is not null
+    public bool UsesModel => Kind is "training"
+        || (Kind is not "command" && (Member(Document, "model") ?? Member(Document, "score")) is not null)
         || Steps.Any(step => step.UsesModel);
 
     /// <summary>The model that it scores with; null for none.</summary>

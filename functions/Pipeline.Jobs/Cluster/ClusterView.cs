@@ -28,7 +28,11 @@ internal sealed record ClusterMember(
     int Slots,
     DateTimeOffset StartedAt,
     DateTimeOffset SeenAt,
-    IReadOnlyList<MemberTask> Tasks);
+    IReadOnlyList<MemberTask> Tasks)
+{
+    /// <summary>The labels that jobs can require; null if it has none.</summary>
+    public IReadOnlyList<string>? Labels { get; init; }
+}
 
 /// <summary>Whether a member takes work.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<MemberStatus>))]

@@ -32,6 +32,10 @@ internal sealed record JobLogEntry(
 
     private const int MaxMessageLength = 4_000;
 
+    /// <summary>For a line that a command job's program wrote: stdout or stderr.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Stream { get; init; }
+
     /// <summary>The time of the entry's last change, by which logs are sorted.</summary>
     internal DateTimeOffset UpdatedAt => Time.AddMilliseconds(Milliseconds ?? 0);
 

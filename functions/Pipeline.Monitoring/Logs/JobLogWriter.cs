@@ -54,6 +54,19 @@ internal sealed partial class JobLogWriter(JobLogStore store, TimeProvider time,
         }
     }
 
+    /// <summary>Adds a line, and writes the buffer before it would drop any.</summary>
+    public Task AddAsync(string jobId, JobLogEntry entry)
+    {
+        lock (_lock)
+        {
+            Add(jobId, entry);
+            var buffer = _jobs[jobId];
+            if (buffer.Entries.Count >= MaxBuffered / 4 && buffer.Draining.IsCompleted)
+                buffer.Draining = Task.Run(() => FlushAsync(jobId));
+            return buffer.Draining;
+        }
+    }
+
     /// <summary>A job's entries that are not written yet.</summary>
     public List<JobLogEntry> Buffered(string jobId)
     {
@@ -91,7 +104,8 @@ internal sealed partial class JobLogWriter(JobLogStore store, TimeProvider time,
             await FlushDueAsync();
     }
 
-    private async Task FlushAsync(string jobId)
+    /// <summary>Writes a job's buffer.</summary>
+    public async Task FlushAsync(string jobId)
     {
         if (Buffered(jobId) is not { Count: > 0 } entries)
             return;
@@ -126,6 +140,8 @@ internal sealed partial class JobLogWriter(JobLogStore store, TimeProvider time,
         public Dictionary<string, JobLogEntry> Entries { get; } = new(StringComparer.Ordinal);
 
         public DateTimeOffset FlushedAt { get; set; } = createdAt;
+
+        public Task Draining { get; set; } = Task.CompletedTask;
 
         public bool IsDue(DateTimeOffset now) => Entries.Count >= MaxBuffered / 4
             || (Entries.Count > 0 && (now - FlushedAt).Ticks >= Math.Clamp((now - _createdAt).Ticks / 10, MinDelay.Ticks, MaxDelay.Ticks));

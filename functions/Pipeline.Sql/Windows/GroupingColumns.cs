@@ -8,8 +8,10 @@ internal sealed class GroupingColumns(TableSchema stream, IReadOnlyList<TableSch
     /// <summary>What the query groups by beside the window: plain columns of the stream by their names.</summary>
     public IEnumerable<string> Names(JsonObject query, IReadOnlyList<string> texts)
     {
-        var joined = references.Where(r => query.Object("from_table")!.Everything().Any(n => n.Type() == "BASE_TABLE" && Same(n.Text("table_name"), r.Name))).ToList();
-        foreach (var (group, text) in query.Objects("group_expressions").Select(g => Target(query, g)).Zip(texts).Where(p => !WindowMarkers.In(p.First)))
+        var joined = references.Where(r =>
+            query.Object("from_table")!.Everything().Any(n => n.Type() == "BASE_TABLE" && Same(n.Text("table_name"), r.Name))).ToList();
+        foreach (var (group, text) in query.Objects("group_expressions").Select(g => Target(query, g)).Zip(texts)
+            .Where(p => !WindowMarkers.In(p.First)))
         {
             var name = group.IsExpression("COLUMN_REF") ? group.Texts("column_names")[^1] : "";
             var column = stream.Columns.FirstOrDefault(c => Same(c.Name, name));

@@ -5,6 +5,9 @@ namespace Pipeline.Storage;
 /// <summary>Adds uploaded Parquet files to a dataset in one commit, whether a client sent them or an import job converted them.</summary>
 internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog, TableCommitter tables)
 {
+    /// <summary>Says of the latest version whether the commit is still to be made; null for always.</summary>
+    public Func<DeltaSnapshot?, bool>? IsNeeded { get; init; }
+
     /// <summary>Commits the files. Calling it again with the same files changes nothing.</summary>
     /// <param name="dataset">The dataset.</param>
     /// <param name="uploaded">The Parquet files, already in the dataset's folder.</param>
@@ -33,7 +36,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             // Another attempt, or the end of the quiet period, may have committed some of them.
             var isCommitted = described.ToLookup(file => DatasetUploads.IsKnown(table, file));
             var added = isCommitted[false].ToList();
-            if (added.Count == 0 && described.Count > 0)
+            if (IsNeeded?.Invoke(table) == false || (added.Count == 0 && described.Count > 0))
                 return null;
             var change = new TableChange("WRITE")
             {

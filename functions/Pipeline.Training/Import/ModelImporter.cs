@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -11,7 +12,7 @@ internal sealed class ModelImporter(ModelPublisher publisher, IObjectStore store
     private const string ImageColumn = "image";
 
     /// <exception cref="SpecException">The file cannot be used, or the features or classes do not fit it.</exception>
-    public async Task<ModelDocument> ImportAsync(string name, ModelImport request, CancellationToken ct)
+    public async Task<ModelDocument> ImportAsync(string name, ModelImport request, CancellationToken ct, JobRun? run = null)
     {
         if (ModelName.Fault(name) is { } fault)
             throw Invalid("", fault);
@@ -31,7 +32,8 @@ internal sealed class ModelImporter(ModelPublisher publisher, IObjectStore store
         }
 
         var spec = JsonSerializer.SerializeToElement(new { request.Features, request.Classes }, StoredJson.Options);
-        var lineage = new ModelLineage("", Guid.NewGuid().ToString("n"), time.GetUtcNow(), 0, 0, 0, [], graph.Software, spec);
+        var lineage = new ModelLineage(
+            run?.JobId ?? "", run?.Run ?? Guid.NewGuid().ToString("n"), time.GetUtcNow(), 0, 0, 0, [], graph.Software, spec);
         document = document with { Version = await publisher.ClaimAsync(name, lineage, ct) };
         var metrics = new ModelMetrics(new EpochReport(0, 0, 0, new Dictionary<string, double>(), 0, 0, 0, 0, 0, 0, false), []);
         await WriteAsync(ModelFiles.Onnx, request.Onnx);

@@ -13,6 +13,7 @@ namespace Pipeline.Training;
 /// <param name="ChangedAt">The round from which on there are as many; 0 if it was never changed.</param>
 /// <param name="Rounds">How many rounds the worker goes through by itself, as long as it hears of the others.</param>
 public sealed record RoundTask(string JobId, string JobRun, int Round, int Worker, int Workers, int WorkersBefore, int ChangedAt, int Rounds = 1)
+    : IPlacedTask
 {
     internal JobRun Run => new(JobId, JobRun);
 
@@ -32,4 +33,10 @@ public sealed record RoundTask(string JobId, string JobRun, int Round, int Worke
     /// <summary>Whether workers timed out in their last task of several rounds. They then wait less for each other to start.</summary>
     [JsonInclude]
     internal bool IsRetry { get; init; }
+
+    /// <inheritdoc cref="TrainingSpec.Requires"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<string>? Requires { get; init; }
+
+    IReadOnlyList<string>? IPlacedTask.Requires => Requires;
 }

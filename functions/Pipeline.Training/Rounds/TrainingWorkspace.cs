@@ -13,6 +13,9 @@ public sealed class TrainingWorkspace(JobPlans plans, TrainingPrograms programs,
     /// <summary>Where the app runs; null if unknown.</summary>
     internal Topology? Topology { get; init; }
 
+    /// <summary>Knows where a job can run.</summary>
+    internal TaskPlacement? Placement { get; init; }
+
     /// <summary>Puts what the tasks made of their rows together.</summary>
     /// <exception cref="TrainingException">There are too few samples.</exception>
     public async Task<DataIndex> WriteIndexAsync(JobRun run, CancellationToken cancellationToken)

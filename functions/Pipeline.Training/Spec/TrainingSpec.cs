@@ -57,6 +57,10 @@ public sealed record TrainingSpec(
     /// <summary>The candidates of a search; null where there is none.</summary>
     public IReadOnlyList<Trial>? Trials { get; init; }
 
+    /// <summary>The labels that the members of its workers need; null for none.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<string>? Requires { get; init; }
+
     /// <summary>The most workers that may take part in a round.</summary>
     public const int MostWorkers = 256;
 
@@ -106,6 +110,8 @@ public sealed record TrainingSpec(
         public static readonly SpecField<string?> OutputModel = OutputTable.Text("model", "The model's name: letters, digits, '-' and '_'.", required: true, maxLength: ModelName.MaxLength);
         public static readonly SpecField<SpecReader?> Output = Table.Section("output", OutputTable,
             "The resulting model; named after the job by default.", shorthand: "model");
+
+        public static readonly SpecField<IReadOnlyList<string>> Requires = TaskPlacement.Declare(Table);
 
         public static readonly SpecTable OptionsTable = new();
         public static readonly SpecField<int?> Slices = OptionsTable.Integer("slices", 1, MostWorkers,
@@ -178,6 +184,7 @@ public sealed record TrainingSpec(
         var options = reader.Read(Fields.Options);
         var (slices, checkpointEvery) = (options.Read(Fields.Slices), options.Read(Fields.CheckpointEvery));
         options.End();
+        var requires = TaskPlacement.Read(reader, Fields.Requires);
         reader.End();
 
         var parts = slices ?? DefaultSlices(batchSize, workers);
@@ -192,7 +199,7 @@ public sealed record TrainingSpec(
             ? new TrainingSpec(spec.Name, data!, model, loss ?? "cross-entropy", optimizer, schedule ?? new ScheduleSpec(),
                 clip, batchSize, epochs, workers, seed, stopping, metrics, augment, strategy, exchange,
                 output ?? ModelName.From(spec.Name), federated ? workers : parts, checkpointEvery)
-            { ClassWeights = classWeights, Open = open }
+            { ClassWeights = classWeights, Open = open, Requires = requires.Count > 0 ? requires : null }
             : throw new SpecException(faults);
     }
 

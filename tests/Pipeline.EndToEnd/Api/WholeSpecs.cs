@@ -20,6 +20,17 @@ internal static class WholeSpecs
             { "kind": "workflow", "name": "w", "backfill": { "from": "2026-01-01", "to": "2026-01-02",
               "job": { "kind": "batch", "name": "b", "query": "select $day", "parameters": { "day": "{today}" } } } }
             """),
+        ("command", """
+            { "kind": "command", "name": "c", "command": ["cat", "{file}", "{k}"], "each": { "file": "reads/*.txt", "values": { "k": [1, 2] } },
+              "files": ["reads/index"], "tables": { "f": "flights" }, "model": "m/1", "parameters": { "n": 1 }, "env": { "A": "b" },
+              "stdout": "out/{stem}.csv", "artifacts": ["logs/*"], "output": { "files": "out/*.csv", "dataset": "o", "mode": "append" },
+              "timeout": "5m", "retries": 2, "toleratedFailures": 0.1, "parallel": 4, "requires": ["gpu"] }
+            """),
+        ("command", """
+            { "kind": "command", "name": "c", "command": ["python", "train.py"],
+              "gang": { "launcher": "torch", "ranks": 2, "hosts": 1, "checkpoint": "state" },
+              "output": { "files": "model.onnx", "model": "m", "features": ["a"], "classes": ["p", "q"] } }
+            """),
         ("scoring", """{ "kind": "scoring", "name": "s", "model": "m", "version": 2, "dataset": "d", "output": { "dataset": "o" } }"""),
         ("scoring", """{ "kind": "scoring", "name": "s", "model": "m", "dataset": "d", "output": "o" }"""),
         ("training", """

@@ -38,14 +38,14 @@ internal sealed class ThreeMembers : IAsyncDisposable
     /// <summary>Ends a test that hangs.</summary>
     public CancellationToken Token => _timeout.Token;
 
-    public static async Task<ThreeMembers> StartAsync(IReadOnlyDictionary<string, string>? settings = null)
+    public static async Task<ThreeMembers> StartAsync(IReadOnlyDictionary<string, string>? settings = null, string[]? labels = null)
     {
         await NodeTools.InstallAsync();
         var cluster = new ThreeMembers();
         cluster._account = await AzuriteAccount.StartAsync(NodeTools.Folder, cluster.Token);
         try
         {
-            await cluster.StartMembersAsync(settings ?? new Dictionary<string, string>());
+            await cluster.StartMembersAsync(settings ?? new Dictionary<string, string>(), labels);
             return cluster;
         }
         catch
@@ -154,7 +154,7 @@ internal sealed class ThreeMembers : IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
-    private async Task StartMembersAsync(IReadOnlyDictionary<string, string> settings)
+    private async Task StartMembersAsync(IReadOnlyDictionary<string, string> settings, string[]? labels)
     {
         Store = new BlobObjectStore(new BlobServiceClient(_account.ConnectionString));
         Proxies = [new StorageProxy(_account.Ports), new StorageProxy(_account.Ports)];
@@ -170,6 +170,7 @@ internal sealed class ThreeMembers : IAsyncDisposable
             new Dictionary<string, string>(settings)
             {
                 ["AzureWebJobsStorage"] = account,
+                ["PipelineLabels"] = labels is null || name == "front" ? "" : labels[name[^1] - '0'],
                 // Azurite shares the processor with everything else, so it gets fewer queues to be polled.
                 ["AzureFunctionsJobHost__extensions__durableTask__storageProvider__partitionCount"] = "2",
             },

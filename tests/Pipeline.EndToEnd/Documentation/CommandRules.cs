@@ -9,7 +9,7 @@ internal static partial class CommandRules
 {
     // Programs of other people that commands marked 'console' may call: they want an account, or a container engine, or change the machine.
     private static readonly string[] s_foreign =
-        ["azd", "az", "azcopy", "func", "docker", "kubectl", "npx", "npm", "git", "cd", "cp", "printf", "curl", "eval", "export"];
+        ["azd", "az", "azcopy", "func", "docker", "kubectl", "npx", "npm", "git", "cd", "cp", "printf", "curl", "eval", "export", "mpicc"];
 
     /// <summary>Whether a command goes on until somebody stops it.</summary>
     public static bool IsEndless(IReadOnlyList<string> words) =>

@@ -27,7 +27,12 @@ public sealed class RegionalApps : IAsyncLifetime
     private static async Task<RunningApp> StartAsync(string region)
     {
         using var data = new TestData();
-        var app = await RunningApp.StartAsync(settings: new Dictionary<string, string?> { ["PipelineRegion"] = region, ["HOOK_SECRET"] = "a secret of the test" });
+        var app = await RunningApp.StartAsync(settings: new Dictionary<string, string?>
+        {
+            ["PipelineRegion"] = region,
+            ["HOOK_SECRET"] = "a secret of the test",
+            ["PipelineCommandPrograms"] = "cp",
+        });
         await app.UploadAsync("patients", "part.parquet", data.Parquet($"select range as id, '{Canary.Value}' as name from range(1000)"));
         using var put = await app.Http.PutAsync("api/datasets/patients/policy", new StringContent(Policy));
         Assert.True(put.IsSuccessStatusCode, await put.Content.ReadAsStringAsync());

@@ -56,6 +56,22 @@ public sealed class ResidencyJobTests(RegionalApps apps) : IClassFixture<Regiona
         Assert.Contains("residency/read", (await abroad.RefusedAsync(Workflow)).Detail, StringComparison.Ordinal);
     }
 
+    [SkippableFact]
+    public async Task Command_WithAGovernedInput_RunsOnlyWhereItMay_AndItsOutputCarriesThePolicyOn()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+        const string Copy = """
+            { "kind": "command", "name": "copy", "command": ["cp", "-r", "tables/p/.", "out"], "tables": { "p": "patients" },
+              "output": { "files": "out/*.parquet", "dataset": "copied" } }
+            """;
+        var (app, abroad) = (await apps.InAsync("West Europe"), await apps.InAsync("East US"));
+
+        await app.RunAsync(Copy);
+
+        Assert.Equal(["northeurope", "westeurope"], await RegionsAsync(app, "copied"));
+        Assert.Contains("residency/read", (await abroad.RefusedAsync(Copy)).Detail, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Simulation_OfAMatrixWithAPolicy_ItsResultCarriesThePolicyOn()
     {

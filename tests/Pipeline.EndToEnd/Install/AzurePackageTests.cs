@@ -149,6 +149,17 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
     }
 
     [SkippableFact]
+    public async Task Command_CommitsTheRowsOfEachTask()
+    {
+        await azure.EnsureStartedAsync();
+
+        await azure.RunAsync(
+            "exec", "--count", "3", "--stdout", "n.csv", "--rows", "n.csv", "--into", "printed", "--", "printf", "n\n{task}\n");
+
+        Assert.Equal("n\n0\n1\n2\n", await azure.RunAsync("query", "from printed order by n", "-o", "csv"));
+    }
+
+    [SkippableFact]
     public async Task Workflow_RunsItsStepsInOrder()
     {
         await azure.EnsureStartedAsync();

@@ -66,6 +66,7 @@ public sealed class PublishedAzureApp(Packages packages) : IAsyncLifetime, IDisp
         _app = await RunningApp.StartAsync(_storage.ConnectionString, worker: _package.Path, settings: new Dictionary<string, string?>
         {
             ["PipelineSignIn"] = "app",
+            ["PipelineCommandPrograms"] = "printf",
             ["PipelineKafka:other:bootstrapServers"] = $"localhost:{_kafka.Endpoint.KafkaPort}",
             ["PipelineKafka:other:securityProtocol"] = "SASL_PLAINTEXT",
             ["PipelineKafka:other:saslMechanism"] = "PLAIN",

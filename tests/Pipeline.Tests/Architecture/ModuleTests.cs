@@ -7,7 +7,8 @@ namespace Pipeline.Tests.Architecture;
 /// <summary>The compiler enforces project references. These tests check that the references are the intended ones.</summary>
 public class ModuleTests
 {
-    private static readonly string[] s_scenarios = ["Batch", "Streams", "Training", "Simulation", "Grid", "Governance", "Uploads"];
+    private static readonly string[] s_scenarios =
+        ["Batch", "Streams", "Training", "Simulation", "Grid", "Commands", "Governance", "Uploads"];
 
     private static readonly string[] s_projects =
     [

@@ -46,7 +46,7 @@ internal sealed class BackfillCommand : Verb
         if (spec is not null)
         {
             await TorchDownload.EnsureAsync(context, app, spec);
-            await NearbyData.UploadMissingAsync(context, app.Client, spec);
+            spec = await NearbyData.UploadMissingAsync(context, app.Client, spec);
         }
         var json = spec?.Json
             ?? JsonSerializer.SerializeToUtf8Bytes((await app.Client.GetScheduleAsync(argument, context.Interrupted)).Spec);

@@ -39,7 +39,7 @@ internal sealed class PlanCommand : Verb
     internal static async Task ExplainAsync(CliContext context, SpecFile spec, bool withCost = false)
     {
         await using var app = context.ConnectToData();
-        await NearbyData.UploadMissingAsync(context, app.Client, spec with { Updates = DataUpdates.None });
+        spec = await NearbyData.UploadMissingAsync(context, app.Client, spec with { Updates = DataUpdates.None });
         var plan = await app.Client.PlanAsync(spec.Json, context.Interrupted);
         if (!withCost)
             plan = plan with { Cost = null };

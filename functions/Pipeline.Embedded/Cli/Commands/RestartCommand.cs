@@ -36,7 +36,7 @@ internal sealed class RestartCommand : Verb
             throw new CliException(CliFault.Usage("--set, --select and --prefix apply to a corrected spec. Name it after the job's ID."));
         await using var app = await context.ConnectAsync();
         if (spec is not null)
-            await NearbyData.UploadMissingAsync(context, app.Client, spec);
+            spec = await NearbyData.UploadMissingAsync(context, app.Client, spec);
         var accepted = await (spec is null ? app.Client.RestartAsync(id, context.Interrupted)
             : app.Client.RestartAsync(id, spec.Json, context.Interrupted));
         await StartedJob.ShowAsync(context, app, accepted, parsed.GetValue(_wait));

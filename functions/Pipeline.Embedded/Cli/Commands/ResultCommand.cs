@@ -14,12 +14,19 @@ internal sealed class ResultCommand : Verb
         HelpName = "NAME",
     };
 
+    private readonly Option<string?> _files = new("--files")
+    {
+        Description = "Save the files that a command job's tasks, or a grid job's modules, returned into a folder instead",
+        HelpName = "DIR",
+    };
+
     public ResultCommand()
         : base("result", "Show a completed job's rows")
     {
         Arguments.Add(_id);
         _output.AddTo(this);
         Options.Add(_artifact);
+        Options.Add(_files);
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
@@ -38,7 +45,10 @@ internal sealed class ResultCommand : Verb
 
         var target = _output.Read(context, parsed);
         await using var app = await context.ConnectAsync();
-        await target.WriteAsync(new JobRows(app.Client, parsed.GetRequiredValue(_id)));
+        if (parsed.GetValue(_files) is { } folder)
+            await new ReturnedFiles(context, app.Client, parsed.GetRequiredValue(_id), folder).SaveAsync();
+        else
+            await target.WriteAsync(new JobRows(app.Client, parsed.GetRequiredValue(_id)));
     }
 
     private static async Task SaveAsync(CliContext context, string id, string artifact, string? file)

@@ -39,7 +39,7 @@ internal sealed class SubmitCommand : Verb
             throw new CliException(
                 CliFault.Usage("--wait only applies to jobs, but this spec has a schedule. To run it once now, use 'run SPEC'."));
         await using var app = await context.ConnectAsync();
-        await NearbyData.UploadMissingAsync(context, app.Client, spec);
+        spec = await NearbyData.UploadMissingAsync(context, app.Client, spec);
         context.Interrupted.ThrowIfCancellationRequested();
         if (spec.HasSchedule)
         {

@@ -73,7 +73,7 @@ internal sealed class SubscriptionAddCommand : Verb
         var name = parsed.GetValue(_name) ?? (JobId.Fault(named) is null ? named : throw new CliException(CliFault.Usage(
             "The spec has no name that a subscription can have.", "Add --name NAME, with letters, digits, '-' and '_'.")));
         await using var app = await context.ConnectAsync();
-        await NearbyData.UploadMissingAsync(context, app.Client, spec with { IsQuery = false }); // Its files must not expire.
+        spec = await NearbyData.UploadMissingAsync(context, app.Client, spec with { IsQuery = false }); // Its files must not expire.
         SubscriptionsCommand.Answer(context, new SubscriptionList([await app.Client.SubscribeAsync(name, spec.Json, context.Interrupted)]));
         if (app.InProcess)
             context.Note("It starts jobs while an app is running: start 'serve'.");

@@ -33,12 +33,13 @@ internal static class ClusterText
     }
 
     private static TextTable Table(IReadOnlyList<ClusterMember> members) => TextTable.Of(
-        [new("member"), new("status"), new("roles"), new("holds"), new("tasks"), new("version"), new("url")],
+        [new("member"), new("status"), new("roles"), new("holds"), new("tasks"), new("version"), new("url"), new("labels")],
         members,
         m =>
         [
             m.Name, m.Status.ToString(), string.Join(',', m.Roles), string.Join(',', m.Leases),
             m.Slots > 0 ? $"{Shown.Number(m.Tasks.Count)}/{Shown.Number(m.Slots)}" : "", m.Version, m.Url,
+            string.Join(',', m.Labels ?? []),
         ]);
 
     private static TextTable Table(IReadOnlyList<MemberTask> tasks, TimeProvider time) => TextTable.Of(

@@ -9,10 +9,17 @@ internal static class NearbyData
     /// Uploads the local files that a query names, and the datasets and raw files of a spec that are in a <c>data</c> folder beside or
     /// above it. What the app already has is replaced only as far as <see cref="SpecFile.Updates"/> allows.
     /// </summary>
-    public static async Task UploadMissingAsync(CliContext context, PipelineClient client, SpecFile spec)
+    /// <returns>The spec to send: that of a command job names the bundles with its local files.</returns>
+    public static async Task<SpecFile> UploadMissingAsync(CliContext context, PipelineClient client, SpecFile spec)
+    {
+        await UploadDataAsync(context, client, spec);
+        return await CommandBundles.UploadAsync(context, client, spec);
+    }
+
+    private static async Task UploadDataAsync(CliContext context, PipelineClient client, SpecFile spec)
     {
         foreach (var step in WorkflowFile.WithDistinctInputs(spec.Steps))
-            await UploadMissingAsync(context, client, step with { Updates = spec.Updates });
+            await UploadDataAsync(context, client, step with { Updates = spec.Updates });
         await UploadRawFilesAsync(context, client, spec);
         var wanted = await spec.DatasetsAsync(context.Interrupted);
         if (wanted.Count == 0)

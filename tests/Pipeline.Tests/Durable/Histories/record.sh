@@ -54,6 +54,7 @@ if "$program" release --help > /dev/null 2>&1; then
     "$program" release apply release.json --root there > answer.txt
 fi
 
+export PipelineCommandRole=submitter
 serve
 run '{ "kind": "batch", "id": "batch", "name": "one task", "tables": { "flights": "flights" },
     "query": "select month, count(*) as flights from flights where month < '"'2001-04'"' group by month" }'
@@ -93,6 +94,15 @@ run '{ "kind": "workflow", "id": "workflow-failed", "name": "failed", "retries":
 run '{ "kind": "workflow", "id": "workflow", "name": "completed", "steps": {
     "each": { "forEach": { "n": [1, 2] }, "query": "select $n as n" },
     "check": { "kind": "check", "query": "select 1 as n where false", "after": ["each"] } } }'
+
+# An array job, one that fails, and a gang that is started twice. Its launcher only has to fail once.
+if "$program" exec --help > /dev/null 2>&1; then
+    run '{ "kind": "command", "id": "command", "name": "array", "command": ["true"], "each": { "count": 40 }, "parallel": 2 }'
+    run '{ "kind": "command", "id": "command-failed", "name": "failed", "command": ["false"], "each": { "count": 3 }, "parallel": 2 }'
+    mkdir bin && printf '#!/bin/sh\n! mkdir "%s/once"\n' "$work" > bin/mpiexec && chmod +x bin/mpiexec
+    run '{ "kind": "command", "id": "command-gang", "name": "gang", "command": ["true"], "gang": { "launcher": "mpi", "ranks": 2 },
+        "env": { "PATH": "'"$work"'/bin:/usr/bin:/bin" } }'
+fi
 
 # A text that someone copies into a dataset becomes rows.
 mkdir -p root/store/datasets/copied

@@ -8,7 +8,7 @@ import { JobsList } from "../parts/jobs-list.js";
 import { schedules } from "../parts/schedules.js";
 
 const BEYOND = 8;
-const kinds = ["batch", "training", "scoring", "simulation", "grid", "workflow"];
+const kinds = ["batch", "training", "scoring", "simulation", "grid", "command", "workflow"];
 const statuses = ["Pending", "Running", "Suspended", "Completed", "Failed", "Canceled"];
 
 export const tone = job => job.status === "Completed" ? "good" : job.status === "Failed" ? "bad" : job.status === "Canceled" ? "off" : "";

@@ -1,0 +1,67 @@
+using Microsoft.DurableTask;
+using Pipeline.Jobs;
+
+namespace Pipeline.Commands;
+
+/// <summary>
+/// Hands out an array job's tasks in ranges. A range starts as one task and grows with the measured rate, so that short tasks share the
+/// cost of an activity. It shrinks towards the end, so that the lanes finish together.
+/// </summary>
+internal sealed class ArraySchedule(TaskOrchestrationContext context, CommandState state)
+{
+    private const int MaxRange = 1_000;
+    private const int MaxGrowth = 64;
+
+    // A history ends when its lanes have drained, so it should have many ranges for each.
+    private readonly int _maxRanges = Math.Max(1_000, 20 * state.Shape.Parallel);
+    private int _ranges;
+    private JobError? _error;
+
+    public CommandState State { get; private set; } = state;
+
+    public bool IsOver => State.Next >= Shape.Pending || State.Failures > Shape.MaxFailures;
+
+    private CommandShape Shape => State.Shape;
+
+    private bool MayStart => _error is null && State.Failures <= Shape.MaxFailures;
+
+    /// <returns>The error that ends the job, other than failed tasks.</returns>
+    public async Task<JobError?> RunAsync()
+    {
+        Show();
+        await Task.WhenAll(Enumerable.Range(0, Math.Min(Shape.Parallel, Shape.Pending)).Select(_ => RunLaneAsync()));
+        return _error;
+    }
+
+    private async Task RunLaneAsync()
+    {
+        var size = 1;
+        while (MayStart && !IsOver && _ranges < _maxRanges)
+        {
+            var first = State.Next;
+            var end = first + Math.Clamp((Shape.Pending - first) / Shape.Parallel, 1, size);
+            State = State with { Next = end };
+            while (MayStart && first < end)
+            {
+                _ranges++;
+                var range = new TaskRange(State.Run, first, end - first, Shape.MaxFailures - State.Failures, 2 * Shape.RangeSeconds)
+                {
+                    Requires = Shape.Requires,
+                };
+                var report = await context.CallActivityAsync<RangeReport>(
+                    nameof(CommandActivities.RunCommandTasks), range, JobOrchestration.Retries);
+                _error ??= report.Error;
+                // After a crash, a turn may get the answer to a call of the turn that it replaces.
+                if (report.Error is not null || report.First != first || report.Done > end - first)
+                    continue;
+                first += report.Done;
+                size = (int)Math.Clamp(
+                    Shape.RangeSeconds * report.Done / Math.Max(report.Seconds, 1e-6), 1, Math.Min(MaxGrowth * size, MaxRange));
+                State = State with { Done = State.Done + report.Done, Failures = State.Failures + report.Failures };
+                Show();
+            }
+        }
+    }
+
+    private void Show() => context.SetCustomStatus(new JobState(State.Progress()));
+}

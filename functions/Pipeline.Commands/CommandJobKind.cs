@@ -1,0 +1,98 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Commands;
+
+/// <summary>Command jobs: native programs, as an array of tasks or as a gang of ranks.</summary>
+internal sealed class CommandJobKind(
+    ProgramPolicy policy, CommandPlanner planner, DatasetOutput dataset, IModelFiles models, TaskPlacement placement, Topology topology)
+    : IJobKind, IResumableJobKind
+{
+    public string Kind => CommandSpec.Kind;
+
+    public string Orchestrator => CommandOrchestrator.Name;
+
+    public SpecTable Fields => CommandFields.Table;
+
+    public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken) =>
+        spec.Keep(await CheckAsync(spec, cancellationToken));
+
+    public async Task<JobPlan> PlanAsync(JobSpec spec, CancellationToken cancellationToken)
+    {
+        var plan = await CheckAsync(spec, cancellationToken);
+        var (command, gang) = (plan.Spec, plan.Spec.Gang);
+        var bytes = plan.Shared.Concat(plan.Tasks.SelectMany(task => task.Files)).Sum(file => file.Length);
+        List<string> details =
+        [
+            string.Join(' ', command.Command.Select((argument, i) => i == 0 ? argument : plan.Fill(argument, 0))),
+            $"{plan.Shared.Count:N0} shared files, {ByteSize.Format(plan.Shared.Sum(file => file.Length))}",
+            $"timeout {Duration.Format(command.Timeout)}, retries: {command.Retries}",
+        ];
+        var summary = gang is null ? $"Runs {command.Command[0]} as {plan.Tasks.Count:N0} {(plan.Tasks.Count == 1 ? "task" : "tasks")}."
+            : $"Runs {command.Command[0]} as {gang.Ranks:N0} ranks on {gang.Hosts} {(gang.Hosts == 1 ? "host" : "hosts")}.";
+        return new JobPlan(
+            Kind, spec.Name, summary, [new PlanStage("run", [], gang?.Hosts ?? plan.Tasks.Count, bytes, 0, 0, details)], [], []);
+    }
+
+    public DataUse Use(JobSpec spec, string by)
+    {
+        var command = spec.Once(CommandSpecReader.Read);
+        var folders = command.SharedFiles.Append(command.Each.File).Concat(command.Bundles).OfType<string>()
+            .Select(CommandPlanner.DatasetOf);
+        IEnumerable<string?> inputs =
+        [
+            .. folders.OfType<string>().Concat(command.Tables.Select(table => table.Value.Name)).Select(DataUse.Dataset),
+            command.Model is { } model ? DataUse.Model(model.Split('/')[0]) : null,
+            command.From is { } job ? DataUse.Result(job) : null,
+        ];
+        return new DataUse(by, [.. inputs.OfType<string>().Distinct()], command.Output switch
+        {
+            { Dataset: { } name } => [DataUse.Dataset(name)],
+            { Model: { } name } => [DataUse.Model(name)],
+            _ => [],
+        });
+    }
+
+    public byte[] SpecOfRestart(JobView job, JobSpec spec)
+    {
+        var document = JsonObject.Create(spec.Document)!;
+        // A job that has committed its output starts over, as the rows of its tasks would be added twice.
+        if (job.Status == JobStatus.Failed || (job.Output?.Statistics.GetValueOrDefault("failed") > 0 && document["output"] is null))
+            document["from"] = job.Id;
+        else if (job.Status == JobStatus.Completed)
+            document.Remove("from");
+        return JsonSerializer.SerializeToUtf8Bytes(document, StoredJson.Options);
+    }
+
+    private async Task<CommandPlan> CheckAsync(JobSpec spec, CancellationToken ct)
+    {
+        var command = spec.Once(CommandSpecReader.Read);
+        policy.Authorize(command);
+        await placement.CheckAsync(command.Requires, ct);
+        if (command.Gang is { } gang)
+            await CheckAsync(gang, command.Requires, ct);
+        if (command.Output?.Model is { } model && models.FaultOfName(model) is { } fault)
+            throw new SpecException("/output/model", fault);
+        if (command.Output?.Dataset is not null)
+            await dataset.CheckAsync(command.Output, ct);
+        return await planner.PlanAsync(command, ct);
+    }
+
+    private async Task CheckAsync(GangSpec gang, IReadOnlyList<string> labels, CancellationToken ct)
+    {
+        var members = await placement.FindMembersAsync(labels, ct);
+        if (members is null && !topology.IsSingleProcess)
+        {
+            throw new SpecException("/gang", "A gang cannot run on Azure Functions: its instances cannot connect to each other, "
+                + "and have neither mpiexec nor torchrun. Run it on one machine, or on a cluster.");
+        }
+        if (gang.Hosts > (members?.Count ?? 1))
+        {
+            throw new SpecException("/gang/hosts", $"The gang needs {gang.Hosts} hosts, but " + (members is null
+                ? "this app is no cluster. Remove 'hosts'."
+                : $"the cluster has {members.Count} that can run it. Start more members, or use fewer hosts."));
+        }
+    }
+}

@@ -1,0 +1,65 @@
+using Microsoft.Azure.Functions.Worker;
+using Microsoft.DurableTask;
+using Pipeline.Jobs;
+
+namespace Pipeline.Commands;
+
+/// <summary>Runs a command job: plan, tasks or a gang, commit.</summary>
+public static class CommandOrchestrator
+{
+    /// <summary>The orchestrator's function name.</summary>
+    public const string Name = "CommandJob";
+
+    /// <summary>Runs the job.</summary>
+    [Function(Name)]
+    public static async Task<JobOutput?> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, CommandInput job)
+    {
+        var progress = new JobProgress("plan");
+        try
+        {
+            var state = job.State ?? await PlanAsync(context, job);
+            if (state.Shape.Error is { } refused)
+                throw context.Fail(progress, refused);
+            progress = state.Progress();
+            (state, var isOver, var error) = await RunTasksAsync(context, state);
+            progress = state.Progress();
+            if (error is not null)
+                throw context.Fail(progress, error);
+            if (!isOver)
+            {
+                context.ContinueAsNew(job with { State = state }, preserveUnprocessedEvents: false);
+                return null;
+            }
+
+            var end = new CommandEnd(state.Run, state.Next - 1, state.Failures + state.Done);
+            var outcome =
+                await context.CallActivityAsync<CommandOutcome>(nameof(CommandActivities.CommitCommand), end, JobOrchestration.Retries);
+            context.SetCustomStatus(new JobState(progress));
+            return outcome.Output ?? throw context.Fail(progress, outcome.Error!);
+        }
+        catch (TaskFailedException e)
+        {
+            throw context.Fail(progress, JobOrchestration.ErrorOf(e, e.TaskName));
+        }
+    }
+
+    private static async Task<CommandState> PlanAsync(TaskOrchestrationContext context, CommandInput job)
+    {
+        var run = context.StartRun(job.Id, job.RunSeed, job.SubmittedAt);
+        var shape = await context.CallActivityAsync<CommandShape>(nameof(CommandActivities.PlanCommand), run, JobOrchestration.Retries);
+        return new CommandState(run with { StartedAt = null }, shape);
+    }
+
+    private static async Task<(CommandState, bool IsOver, JobError?)> RunTasksAsync(TaskOrchestrationContext context, CommandState state)
+    {
+        if (state.Shape.Parallel == 0)
+        {
+            var gang = new GangSchedule(context, state);
+            var failure = await gang.RunAsync();
+            return (gang.State, gang.IsOver, failure);
+        }
+        var array = new ArraySchedule(context, state);
+        var error = await array.RunAsync();
+        return (array.State, array.IsOver, error);
+    }
+}

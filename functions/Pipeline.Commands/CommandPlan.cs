@@ -1,0 +1,50 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text.Json;
+using Pipeline.Sql;
+
+namespace Pipeline.Commands;
+
+/// <summary>A command job with its inputs pinned to their versions.</summary>
+/// <param name="Spec">The spec.</param>
+/// <param name="Shared">The files that every task gets.</param>
+/// <param name="Tasks">The tasks; a gang has one.</param>
+/// <param name="Columns">For each table, the columns of its files.</param>
+internal sealed record CommandPlan(
+    CommandSpec Spec, IReadOnlyList<InputFile> Shared, IReadOnlyList<CommandTask> Tasks,
+    IReadOnlyDictionary<string, IReadOnlyList<ColumnSchema>> Columns)
+{
+    /// <summary>The numbers of the tasks that no earlier job has completed.</summary>
+    public IReadOnlyList<int> Pending { get; init; } = [];
+
+    /// <summary>A hash of all that the tasks have in common.</summary>
+    public string Key { get; init; } = "";
+
+    /// <summary>How many tasks may fail.</summary>
+    public int MaxFailures() => (int)Math.Floor(((decimal)Spec.ToleratedFailures * Tasks.Count));
+
+    /// <summary>A hash of all that a task's outcome depends on.</summary>
+    public string KeyOf(int task) => Hash(new
+    {
+        Key,
+        Tasks[task].Files,
+        Values = Spec.Command.Append(Spec.Stdout ?? "").Select(text => Fill(text, task)),
+    });
+
+    /// <summary>An argument or a path with a task's values.</summary>
+    public string Fill(string text, int task) => Placeholders.Fill(text, name => name == "task"
+        ? task.ToString(CultureInfo.InvariantCulture)
+        : Tasks[task].Values.GetValueOrDefault(name) ?? Spec.Parameters.GetValueOrDefault(name));
+
+    /// <summary>The same with the job's parameters alone.</summary>
+    public static string Fill(string text, CommandSpec spec) => Placeholders.Fill(text, spec.Parameters.GetValueOrDefault);
+
+    public static string Hash<T>(T value) =>
+        Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(value, StoredJson.Options)))[..32];
+}
+
+/// <summary>One run of the program.</summary>
+/// <param name="Input">Its file, partition and values, for people; empty if it has none.</param>
+/// <param name="Values">What replaces its placeholders.</param>
+/// <param name="Files">The files that it alone gets.</param>
+internal sealed record CommandTask(string Input, IReadOnlyDictionary<string, string> Values, IReadOnlyList<InputFile> Files);

@@ -1,0 +1,21 @@
+using Microsoft.Extensions.DependencyInjection;
+using Pipeline.Jobs;
+
+namespace Pipeline.Commands;
+
+/// <summary>Registers command jobs.</summary>
+internal static class CommandServices
+{
+    public static IServiceCollection AddCommands(this IServiceCollection services) => services
+        .AddSingleton<IJobKind, CommandJobKind>()
+        .AddSingleton<ProgramPolicy>()
+        .AddSingleton<CommandPlanner>()
+        .AddSingleton<CommandPreparer>()
+        .AddSingleton<InputStager>()
+        .AddSingleton<WorkspacePool>()
+        .AddSingleton<ArrayRunner>()
+        .AddSingleton<GangPlacer>()
+        .AddSingleton<GangHost>()
+        .AddSingleton<DatasetOutput>()
+        .AddSingleton<CommandCommitter>();
+}

@@ -1,0 +1,44 @@
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Commands;
+
+/// <summary>The blobs of one start of a gang. A host that outlives its attempt writes only here, where nobody reads any more.</summary>
+internal sealed class GangAttempt(IObjectStore store, JobRun run, int number)
+{
+    public string Folder { get; } = $"{run.Gang()}{CommandFiles.Number(number)}/";
+
+    /// <summary>The folder of the results of the hosts that have succeeded.</summary>
+    public string Results => $"{Folder}results/";
+
+    /// <summary>The <see cref="Checkpoint"/> that it starts from.</summary>
+    public string Start => $"{Folder}start.json";
+
+    /// <summary>The latest <see cref="Checkpoint"/> that it has saved.</summary>
+    public string Saved => $"{Folder}saved.json";
+
+    public string StateOf(int host) => $"{Folder}hosts/{CommandFiles.Number(host)}.json";
+
+    public string SnapshotsOf(int host) => $"{Folder}snapshots/{CommandFiles.Number(host)}/";
+
+    public string SnapshotOf(int host, int version) => $"{SnapshotsOf(host)}{CommandFiles.Number(version)}.tar";
+
+    /// <summary>Tells its hosts to stop.</summary>
+    /// <returns>The first reason that anybody gave.</returns>
+    public Task<string> StopAsync(string reason, CancellationToken ct) => store.GetOrAddAsync($"{Folder}stop.json", reason, ct);
+
+    public async Task<bool> IsStoppedAsync(CancellationToken ct) =>
+        await store.FindAsync(JobFiles.Container, $"{Folder}stop.json", ct) is not null;
+
+    /// <summary>Stops it, and returns the checkpoint to continue from. In this order, as a running attempt deletes old ones.</summary>
+    public async Task<Checkpoint?> EndAsync(CancellationToken ct)
+    {
+        await StopAsync("A host was lost.", ct);
+        return await store.FindAsync<Checkpoint>(Saved, ct) ?? await store.FindAsync<Checkpoint>(Start, ct);
+    }
+}
+
+/// <summary>The checkpoint folders of all hosts at one instant.</summary>
+/// <param name="Key">See <see cref="CommandPlan.KeyOf"/>.</param>
+/// <param name="Layers">For each attempt that saved one, each host's tar file of what it had changed; null if nothing.</param>
+internal sealed record Checkpoint(string Key, IReadOnlyList<IReadOnlyList<string?>> Layers);

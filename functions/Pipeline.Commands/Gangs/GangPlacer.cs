@@ -1,0 +1,32 @@
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Commands;
+
+/// <summary>Prepares an attempt of a gang: ends the one before, chooses the checkpoint, and finds members with a free slot.</summary>
+internal sealed class GangPlacer(IObjectStore store, JobPlans plans, TaskPlacement placement)
+{
+    public async Task<GangPlaces> PlaceAsync(GangTask task, CancellationToken ct)
+    {
+        var plan = await plans.ReadAsync<CommandPlan>(task.Run, ct);
+        var checkpoint = task.Attempt > 0 ? await new GangAttempt(store, task.Run, task.Attempt - 1).EndAsync(ct) : null;
+        await store.TryAddAsync(new GangAttempt(store, task.Run, task.Attempt).Start, checkpoint ?? new Checkpoint(plan.KeyOf(0), []), ct);
+        var hosts = plan.Spec.Gang!.Hosts;
+        if (hosts == 1)
+            return new GangPlaces([plan.Spec.Requires]);
+
+        var members = await placement.FindMembersAsync(plan.Spec.Requires, ct) ?? [];
+        // This job's own tasks are about to end.
+        var free = members
+            .Select(member => (Member: member, Slots: member.Slots - member.Tasks.Count(other => other.Job != task.Run.JobId)))
+            .Where(member => member.Slots > 0).OrderByDescending(member => member.Slots).Select(member => member.Member).ToList();
+        if (free.Count < hosts)
+            return new GangPlaces([]);
+        return new GangPlaces([.. free.Take(hosts).Select(m => new[] { TaskPlacement.LabelOf(m.Name) })])
+        {
+            Address = new Uri(free[0].Url).IdnHost,
+            // Any member may receive a host's activity first, and declines it.
+            StartSeconds = 30 + (5 * (await placement.FindMembersAsync([], ct))!.Count),
+        };
+    }
+}

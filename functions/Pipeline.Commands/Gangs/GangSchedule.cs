@@ -1,0 +1,66 @@
+using Microsoft.DurableTask;
+using Pipeline.Jobs;
+
+namespace Pipeline.Commands;
+
+/// <summary>Starts a gang until it succeeds or has used its retries. It waits for members with a timer, which holds no slot.</summary>
+internal sealed class GangSchedule(TaskOrchestrationContext context, CommandState state)
+{
+    private const int MaxTurns = 100;
+    private const int MaxWaitSeconds = 15;
+
+    public CommandState State { get; private set; } = state;
+
+    public bool IsOver => State.Done > 0 || State.Failures > State.Shape.MaxFailures;
+
+    /// <returns>The error that ends the job, other than failed ranks.</returns>
+    public async Task<JobError?> RunAsync()
+    {
+        for (var turn = 1; turn <= MaxTurns && !IsOver; turn++)
+        {
+            var task = new GangTask(State.Run, State.Next, 0);
+            var places = await context.CallActivityAsync<GangPlaces>(nameof(CommandActivities.PlaceGang), task, JobOrchestration.Retries);
+            if (places.Error is not null)
+                return places.Error;
+            if (places.Hosts.Count == 0)
+            {
+                Show("waiting for members with a free slot");
+                await context.CreateTimer(TimeSpan.FromSeconds(Math.Min(turn, MaxWaitSeconds)), CancellationToken.None);
+                continue;
+            }
+            Show(State.Failures == 0 ? null : $"attempt {State.Failures + 1}");
+            var report = await RunHostsAsync(task with { Address = places.Address, StartSeconds = places.StartSeconds }, places);
+            if (report.Error is not null)
+                return report.Error;
+            State = State with
+            {
+                Next = State.Next + 1,
+                Done = report.Outcome == GangOutcome.Completed ? 1 : 0,
+                Failures = State.Failures + (report.Outcome == GangOutcome.Failed ? 1 : 0),
+            };
+        }
+        return null;
+    }
+
+    // The first host that fails decides: one that has died reports only when its activity is redelivered.
+    private async Task<GangReport> RunHostsAsync(GangTask task, GangPlaces places)
+    {
+        var deadline = places.Hosts.Count > 1 ? context.CurrentUtcDateTime.AddSeconds(places.StartSeconds) : (DateTime?)null;
+        var running = places.Hosts.Select((labels, host) => RunHostAsync(task with { Host = host, Requires = labels, Deadline = deadline }))
+            .ToList();
+        while (running.Count > 0)
+        {
+            var ended = await Task.WhenAny(running);
+            running.Remove(ended);
+            if (await ended is { Outcome: not GangOutcome.Completed } report)
+                return report;
+        }
+        return new GangReport(GangOutcome.Completed);
+    }
+
+    private async Task<GangReport> RunHostAsync(GangTask task) =>
+        await context.CallActivityAsync<GangReport?>(nameof(CommandActivities.RunGangHost), task, JobOrchestration.Retries)
+            ?? new GangReport(GangOutcome.NotStarted);
+
+    private void Show(string? note) => context.SetCustomStatus(new JobState(State.Progress() with { Note = note }));
+}

@@ -1,0 +1,100 @@
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Commands;
+
+/// <summary>Ends a job: judges its tasks, commits their outputs and writes the result.</summary>
+internal sealed class CommandCommitter(
+    IObjectStore store, JobPlans plans, DatasetOutput dataset, IModelFiles models, WorkspacePool workspaces)
+{
+    public async Task<JobOutput> CommitAsync(CommandEnd end, CancellationToken ct)
+    {
+        var (run, path) = (end.Run, $"{end.Run.Folder}output.json");
+        workspaces.Clear(run);
+        var output = await store.FindAsync<JobOutput>(path, ct);
+        try
+        {
+            output ??= await store.GetOrAddAsync(path, await WriteAsync(end, ct), ct);
+        }
+        catch (Exception e) when (e is StorageException or CommandException)
+        {
+            // Another attempt may have finished, and deleted what this one was reading.
+            output = await store.FindAsync<JobOutput>(path, ct);
+            if (output is null)
+                throw;
+        }
+        await store.DeleteAllAsync(JobFiles.Container, run.Staged(), _ => true, ct);
+        await store.DeleteAllAsync(JobFiles.Container, run.Gang(), _ => true, ct);
+        return output;
+    }
+
+    private async Task<JobOutput> WriteAsync(CommandEnd end, CancellationToken ct)
+    {
+        var (run, plan) = (end.Run, await plans.ReadAsync<CommandPlan>(end.Run, ct));
+        var results = plan.Spec.Gang is null ? await JudgeTasksAsync(run, plan, ct) : await JudgeGangAsync(end, plan.Spec.Gang, ct);
+        var statistics = new Dictionary<string, long>
+        {
+            ["tasks"] = results.Count,
+            ["failed"] = results.Count(result => result.Exit.Error is not null),
+            ["reused"] = results.Count(result => result.IsReused),
+            ["files"] = results.Sum(result => result.Files),
+        };
+        if (plan.Spec.Output is { } output)
+            await CommitOutputAsync(run, plan, output, [.. results.SelectMany(result => result.Staged)], statistics, ct);
+
+        var archives = results.Select(result => run.Archives() + result.Archive?.Split('/')[0]).ToHashSet();
+        await store.DeleteAllAsync(JobFiles.Results, run.Archives(), path => !archives.Contains(path), ct);
+        await using var rows = await ResultTable.WriteAsync(plan, results, ct);
+        var file = await store.CommitAsync(JobFiles.Results, $"{JobFiles.Result(run.JobId)}{run.Run}/part-00000.parquet", rows, ct);
+        return new JobOutput(ResultTable.Columns, JobFiles.Results, [file.Path], 1, results.Count, file.Length, statistics,
+            statistics["files"] > 0 ? [$"{JobFiles.Results}/{run.Archives()}"] : null);
+    }
+
+    // The first attempt's choice among the results holds for all: a task of a lost turn may still store another.
+    private async Task<List<TaskResult>> JudgeTasksAsync(JobRun run, CommandPlan plan, CancellationToken ct)
+    {
+        var results = await TaskResult.ReadAllAsync(store, run.Results(), ct);
+        var failed = results.FindAll(result => result.Exit.Error is not null);
+        if (failed.Count <= plan.MaxFailures() && failed.Count < plan.Tasks.Count && results.Count == plan.Tasks.Count)
+            return await store.GetOrAddAsync($"{run.Folder}results.json", results, ct);
+        var advice = $"See: pipeline logs {run.JobId}. To run the tasks that have not completed: pipeline restart {run.JobId}";
+        if (failed is not [var first, ..])
+            throw new CommandException($"The results of {plan.Tasks.Count - results.Count:N0} tasks are missing.", advice);
+        var count = plan.Tasks.Count == 1 ? ""
+            : $"{failed.Count:N0} of {plan.Tasks.Count:N0} tasks failed, and {results.Count - failed.Count:N0} completed. ";
+        var input = plan.Tasks[first.Task].Input is { Length: > 0 } text ? $"{text}: " : "";
+        throw new CommandException(count + input + first.Exit.Error, advice, $"task {first.Task}");
+    }
+
+    private async Task<List<TaskResult>> JudgeGangAsync(CommandEnd end, GangSpec gang, CancellationToken ct)
+    {
+        var attempt = new GangAttempt(store, end.Run, end.Attempt);
+        var results = await TaskResult.ReadAllAsync(store, attempt.Results, ct);
+        if (results.Count == gang.Hosts)
+            return [.. results.Select(result => result with { Attempts = end.Starts })];
+        throw new CommandException(
+            $"The gang failed {(end.Starts == 1 ? "once" : $"{end.Starts} times")}. {await attempt.StopAsync("A host was lost.", ct)}",
+            $"See: pipeline logs {end.Run.JobId}. To continue from its last checkpoint: pipeline restart {end.Run.JobId}", "gang");
+    }
+
+    private async Task CommitOutputAsync(
+        JobRun run, CommandPlan plan, OutputSpec output, List<StagedFile> files, Dictionary<string, long> statistics, CancellationToken ct)
+    {
+        if (files.Count == 0)
+            throw new CommandException($"No task has written a file that matches '{output.Files}'.", "Correct output.files.");
+        if (plan.Spec.Gang is not null && files.CountBy(file => file.Path).FirstOrDefault(file => file.Value > 1).Key is { } path)
+        {
+            throw new CommandException(
+                $"Several hosts have written '{path}', but they share no file system.", "Write it from one rank, or a file for each rank.");
+        }
+        if (output.Dataset is not null)
+        {
+            statistics["rowsWritten"] = await dataset.CommitAsync(run, output, files, ct);
+            return;
+        }
+        if (files.Count > 1)
+            throw new CommandException($"{files.Count:N0} files match '{output.Files}', but a model is one file.", "Narrow output.files.");
+        statistics["version"] =
+            await models.ImportAsync(output.Model!, run.Staged() + files[0].Name, output.Features, output.Classes, run, ct);
+    }
+}

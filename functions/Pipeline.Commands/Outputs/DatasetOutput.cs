@@ -1,0 +1,77 @@
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Commands;
+
+/// <summary>Makes rows of a dataset of the files that programs write, by the rules of an upload.</summary>
+internal sealed class DatasetOutput(IObjectStore store, DatasetCatalog catalog, TableCommitter tables)
+{
+    /// <summary>Converts a table file, or checks a Parquet file.</summary>
+    /// <returns>A Parquet file.</returns>
+    public static async Task<string> ToParquetAsync(
+        string file, string path, TypedConversion conversion, TaskFolder scratch, CancellationToken ct)
+    {
+        if (TableFile.Is(path))
+            file = (await conversion.ConvertAsync(file, path, TextOptions.None, scratch, ct)).Parquet;
+        else if (!path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase))
+            throw new InvalidDataException($"The output '{path}' is no table file ({TableFile.Formats}). Narrow output.files.");
+        await FooterReader.ReadAsync(file, path, ct);
+        await VariantGuard.CheckAsync(file, path, ct);
+        return file;
+    }
+
+    /// <summary>Reads text files with the types that the dataset has.</summary>
+    public async Task<TypedConversion> ConversionAsync(OutputSpec output, CancellationToken ct) => new(
+        catalog,
+        output.Mode == OutputSpec.Append && await tables.FindAsync(output.Dataset!, ct) is { Files.Count: > 0 } table
+            ? DatasetCatalog.SnapshotOf(table) : null,
+        (await tables.Pseudonyms.FindAsync(output.Dataset!, ct)).Columns);
+
+    /// <exception cref="SpecException">The dataset has data that the job may not touch.</exception>
+    public async Task CheckAsync(OutputSpec output, CancellationToken ct)
+    {
+        DatasetCatalog.ExpectedMissing.Value = [output.Dataset!];
+        if (output.Mode == OutputSpec.Fail && await catalog.ExistsAsync(output.Dataset!, ct)
+            && (await catalog.FindAsync(output.Dataset!, ct)).Files.Count > 0)
+            throw Occupied(output);
+    }
+
+    /// <summary>Adds all files in one commit. Done twice, it changes nothing.</summary>
+    /// <returns>The number of rows.</returns>
+    public async Task<long> CommitAsync(JobRun run, OutputSpec output, IReadOnlyList<StagedFile> files, CancellationToken ct)
+    {
+        var (dataset, prefix, copies) = (output.Dataset!, $"{run.JobId}~{run.Run}-", new ObjectInfo[files.Count]);
+        await Parallel.ForAsync(0, files.Count, CommandFiles.Concurrently(ct), async (i, token) =>
+        {
+            var partition = string.Concat(files[i].Path.Split('/')[..^1].Where(HivePartition.IsPartition).Select(folder => $"{folder}/"));
+            var target = $"{dataset}/{partition}{prefix}{CommandFiles.Number(i)}{DatasetFolders.Extension}";
+            copies[i] =
+                await store.CopyAsync((JobFiles.Container, run.Staged() + files[i].Name), (DatasetFolders.Container, target), token);
+        });
+        var committer = new UploadCommitter(store, catalog, tables)
+        {
+            IsNeeded = table => !Knows(table)
+                && (output.Mode != OutputSpec.Fail || table is not { Files.Count: > 0 } ? true : throw Occupied(output)),
+        };
+        try
+        {
+            var (_, rows, _) = await committer.CommitAsync(dataset, copies, replace: output.Mode != OutputSpec.Append, ct);
+            await store.WriteAsync(
+                DatasetFolders.Container, $"{dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, ct);
+            return rows;
+        }
+        catch (Exception e) when (e is SpecException or StorageException { MayHeal: false })
+        {
+            if (!Knows(await tables.FindLogAsync(dataset, ct)))
+                await store.DeleteAllAsync(DatasetFolders.Container, $"{dataset}/", IsOwn, ct);
+            throw;
+        }
+
+        bool IsOwn(string path) => path.AsSpan(path.LastIndexOf('/') + 1).StartsWith(prefix, StringComparison.Ordinal);
+
+        bool Knows(DeltaSnapshot? table) => table is not null && table.Files.Keys.Concat(table.Removed.Keys).Any(key => IsOwn(key.Path));
+    }
+
+    private static SpecException Occupied(OutputSpec output) => new("/output/dataset",
+        $"The dataset '{output.Dataset}' already has data. Choose another name, or set output.mode to 'append' or 'replace'.");
+}

@@ -1,0 +1,72 @@
+using Pipeline.Jobs;
+
+namespace Pipeline.Commands;
+
+/// <summary>How a program ended.</summary>
+/// <param name="Code">Its exit code; null if it timed out.</param>
+/// <param name="Error">Why it failed; null if it did not.</param>
+internal sealed record ProgramExit(int? Code, string? Error);
+
+/// <summary>Runs a program to its end.</summary>
+internal sealed class ProgramRunner(ProcessScope scope, TimeSpan timeout, TimeProvider time)
+{
+    // How long a descendant outside the process group may hold the output open, before and after it is killed.
+    private static readonly TimeSpan s_lingering = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_draining = TimeSpan.FromMinutes(1);
+
+    /// <param name="command">The program and its arguments.</param>
+    /// <param name="folder">Its working folder.</param>
+    /// <param name="log">Takes its output.</param>
+    /// <param name="stdout">Takes its standard output instead.</param>
+    /// <param name="ct">Kills it.</param>
+    public async Task<ProgramExit> RunAsync(
+        IEnumerable<string> command, string folder, ProgramLog log, Stream? stdout, CancellationToken ct)
+    {
+        ct.ThrowIfCancellationRequested();
+        using var process = scope.Start(command, folder);
+        using var limit = new CancellationTokenSource(timeout, time);
+        using var drain = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+        using StreamReader output = process.StandardOutput, error = process.StandardError;
+        var id = process.Id;
+        var copying = Task.WhenAll(
+            KillOnFailureAsync(stdout is null ? log.CopyAsync(output, TaskLog.Stdout, drain.Token)
+                : output.BaseStream.CopyToAsync(stdout, drain.Token)),
+            KillOnFailureAsync(log.CopyAsync(error, TaskLog.Stderr, drain.Token)));
+        await using (limit.Token.Register(() => Posix.Kill(id)))
+        await using (ct.Register(() => Posix.Kill(id)))
+            await process.WaitForExitAsync(CancellationToken.None);
+
+        var hasTimedOut = limit.IsCancellationRequested && process.ExitCode != 0;
+        Posix.KillGroup(id);
+        if (process.ExitCode == 0)
+            await copying.WaitAsync(s_lingering, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (process.ExitCode != 0 || !copying.IsCompleted)
+            scope.KillAll();
+        drain.CancelAfter(s_draining);
+        await copying;
+        ct.ThrowIfCancellationRequested();
+        if (process.ExitCode == 0)
+            return new ProgramExit(0, null);
+        var reason = hasTimedOut ? $"The program exceeded its timeout of {Duration.Format(timeout)}."
+            : $"The program exited with code {process.ExitCode}{(process.ExitCode == 137 ? ": it was killed, or ran out of memory" : "")}.";
+        return new ProgramExit(hasTimedOut ? null : process.ExitCode, $"{reason}\n{log.Tail}".TrimEnd());
+
+        // The program would block on a full pipe.
+        async Task KillOnFailureAsync(Task copy)
+        {
+            try
+            {
+                await copy;
+            }
+            catch (OperationCanceledException) when (drain.IsCancellationRequested)
+            {
+                // A process that has removed its tag still holds the pipe.
+            }
+            catch
+            {
+                scope.KillAll();
+                throw;
+            }
+        }
+    }
+}

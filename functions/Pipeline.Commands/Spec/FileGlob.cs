@@ -1,0 +1,84 @@
+using System.IO.Enumeration;
+
+namespace Pipeline.Commands;
+
+/// <summary>
+/// A relative path with wildcards: <c>*</c> and <c>?</c> within a name, <c>**</c> for any number of folders. A folder stands for the files
+/// below it. As in a shell, wildcards skip names that start with a dot.
+/// </summary>
+internal sealed class FileGlob(string pattern)
+{
+    private const int MaxDepth = 32;
+
+    private readonly string[] _segments = Split(pattern);
+
+    /// <summary>The names before the first wildcard.</summary>
+    public IReadOnlyList<string> Prefix => [.. _segments.TakeWhile(segment => !segment.AsSpan().ContainsAny('*', '?'))];
+
+    /// <summary>The folder that all matches are in; empty for the working folder.</summary>
+    public string Folder => string.Join('/', Prefix.Take(pattern.EndsWith('/') ? _segments.Length : _segments.Length - 1));
+
+    /// <summary>Why a path or a glob does not name something in the working folder; null if it does.</summary>
+    public static string? Fault(string path) =>
+        path.StartsWith('/') || path.Contains('\0', StringComparison.Ordinal) || Split(path) is not [_, ..] names || names.Contains("..")
+            ? $"'{path}' must be a relative path within the working folder, without '..'."
+            : null;
+
+    /// <summary>A path without <c>./</c> and repeated slashes.</summary>
+    public static string Normalize(string path) => string.Join('/', Split(path));
+
+    public bool IsMatch(string path) => Split(path).Aggregate(Expand([0]), Step).Contains(_segments.Length);
+
+    /// <summary>The files that match below a folder, as relative paths in ordinal order.</summary>
+    /// <exception cref="InvalidDataException">Links to folders form a cycle.</exception>
+    public List<string> Find(string root)
+    {
+        var found = new List<string>();
+        Walk("", Expand([0]), 0);
+        found.Sort(StringComparer.Ordinal);
+        return found;
+
+        void Walk(string folder, HashSet<int> states, int depth)
+        {
+            if (depth > MaxDepth)
+                throw new InvalidDataException($"'{folder}' is more than {MaxDepth} folders deep. Check it for a link to itself.");
+            foreach (var entry in new DirectoryInfo(Path.Combine(root, folder)).EnumerateFileSystemInfos())
+            {
+                var next = Step(states, entry.Name);
+                if (entry is DirectoryInfo && next.Count > 0)
+                    Walk($"{folder}{entry.Name}/", next, depth + 1);
+                else if (next.Contains(_segments.Length))
+                    found.Add(folder + entry.Name);
+            }
+        }
+    }
+
+    private static string[] Split(string path) => [.. path.Split('/', StringSplitOptions.RemoveEmptyEntries).Where(name => name != ".")];
+
+    // A state is the number of segments that have matched.
+    private HashSet<int> Step(HashSet<int> states, string name)
+    {
+        var next = new HashSet<int>();
+        foreach (var state in states)
+        {
+            var segment = state < _segments.Length ? _segments[state] : "**";
+            if (name[0] == '.' && segment[0] != '.')
+                continue;
+            if (segment == "**")
+                next.Add(state);
+            else if (segment == name || FileSystemName.MatchesSimpleExpression(segment, name, ignoreCase: false))
+                next.Add(state + 1);
+        }
+        return Expand(next);
+    }
+
+    private HashSet<int> Expand(HashSet<int> states)
+    {
+        for (var state = 0; state < _segments.Length; state++)
+        {
+            if (_segments[state] == "**" && states.Contains(state))
+                states.Add(state + 1);
+        }
+        return states;
+    }
+}

@@ -1,0 +1,58 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Microsoft.DurableTask;
+using Pipeline.Embedded.Durable;
+using Pipeline.Jobs;
+
+namespace Pipeline.Embedded.Cluster;
+
+/// <summary>
+/// Places activities by labels. All members share one queue, so one that lacks a label answers with a marker, and the orchestration calls
+/// again. Abandoning the message instead would hide it for a time that doubles with each delivery.
+/// </summary>
+internal sealed class DeclinedTasks(IReadOnlyList<string> labels, TimeSpan pollingInterval)
+{
+    private const string Marker = "$declined";
+
+    private long _declinedAt;
+
+    public static JsonElement Answer { get; } = JsonSerializer.SerializeToElement(Marker);
+
+    /// <summary>Declines an input that is an <see cref="IPlacedTask"/> and needs labels that this member lacks.</summary>
+    public bool TryDecline(JsonElement? input)
+    {
+        var isForOthers = input is { ValueKind: JsonValueKind.Object } task && task.EnumerateObject().Any(field =>
+            field.Name.Equals(nameof(IPlacedTask.Requires), StringComparison.OrdinalIgnoreCase)
+            && field.Value.ValueKind == JsonValueKind.Array
+            && !TaskPlacement.Satisfies(labels, field.Value.EnumerateArray().Select(label => label.ToString())));
+        if (isForOthers)
+            Volatile.Write(ref _declinedAt, Stopwatch.GetTimestamp());
+        return isForOthers;
+    }
+
+    /// <summary>
+    /// After a task was declined, waits until the others have polled the queue. The member that runs the orchestration polls as soon as it
+    /// has queued the task again, and would otherwise receive it every time.
+    /// </summary>
+    public async Task YieldAsync(CancellationToken cancellationToken)
+    {
+        if (Volatile.Read(ref _declinedAt) is not 0 and var at
+            && (3 * pollingInterval) - Stopwatch.GetElapsedTime(at) is { Ticks: > 0 } rest)
+            await Task.Delay(rest, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Calls an activity until a member accepts it.</summary>
+    public static async Task<T> CallAsync<T>(TaskOrchestrationContext context, TaskName name, IPlacedTask task, TaskOptions? options)
+    {
+        for (var declined = 0; ; declined++)
+        {
+            var answer = await context.CallActivityAsync<JsonElement?>(name, task, options);
+            if (answer is not { ValueKind: JsonValueKind.String } text || !text.ValueEquals(Marker))
+                return PayloadCodec.Converter.Deserialize<T>(answer?.GetRawText())!;
+            if (context.CurrentUtcDateTime > task.Deadline)
+                return default!;
+            var seconds = task.Deadline is null ? Math.Clamp(declined / 5.0, 0.4, 30) : 0.4;
+            await context.CreateTimer(TimeSpan.FromSeconds(seconds), CancellationToken.None);
+        }
+    }
+}

@@ -1,0 +1,147 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Pipeline.Commands;
+using static Pipeline.Commands.CommandFields;
+
+namespace Pipeline.Embedded.Cli.Commands;
+
+/// <summary>The options of <c>exec</c>, and the spec that they stand for.</summary>
+internal sealed class ExecOptions
+{
+    private readonly Argument<string[]> _command = new("PROGRAM")
+    {
+        Description = "After --: the program and its arguments. Files that they name are sent along",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    private readonly Option<string?> _each = Text("--each", "GLOB", "One task for each file, as {file}, {name} and {stem}");
+    private readonly Option<string?> _partition = Text("--each-partition", "DATASET", "One task for each partition, as {partition}");
+    private readonly Option<string[]> _values = List("--each-value", "NAME=A,B", "One task for each value, as {NAME}");
+    private readonly Option<int?> _count = CommonArguments.Number("--count", "N", "N tasks, numbered from 0 as {task}", 1, MaxTasks);
+    private readonly Option<string[]> _files = List("--file", "GLOB", "Files that every task gets");
+    private readonly Option<string[]> _tables = List("--table", "DATASET", "A dataset, as Parquet files in tables/DATASET/");
+    private readonly Option<string?> _model = Text("--model", "MODEL", "A model, as model/model.onnx");
+    private readonly Option<string[]> _env = List("--env", "NAME=VALUE", "Set an environment variable");
+    private readonly Option<string[]> _artifacts = List("--artifact", "GLOB", "Files to bring back and save here");
+    private readonly Option<string?> _stdout = Text("--stdout", "FILE", "Save each task's standard output, such as out/{stem}.txt");
+    private readonly Option<string?> _rows = Text("--rows", "GLOB", "Table files whose rows go to the dataset --into");
+    private readonly Option<string?> _onnx = Text("--onnx", "FILE", "An ONNX file that becomes a version of the model --into");
+    private readonly Option<string?> _into = Text("--into", "NAME", "The dataset for --rows, or the model for --onnx");
+    private readonly Option<string?> _mode = Text("--mode", "MODE", "If the dataset has data: fail, append or replace [default: fail]");
+    private readonly Option<string?> _features = Text("--features", "A,B", "The columns that the ONNX model reads");
+    private readonly Option<string?> _timeout = Text("--timeout", "DURATION", "Kill an attempt after this time [default: 1d]");
+    private readonly Option<int?> _retries =
+        CommonArguments.Number("--retries", "N", "Start a failed task again up to N times [default: 0; 3 with --ranks]", 0, MaxRetries);
+    private readonly Option<string?> _tolerate = Text("--tolerate", "FRACTION", "The fraction of tasks that may fail, such as 0.05");
+    private readonly Option<int?> _parallel = CommonArguments.Number("--parallel", "N", "Max tasks at a time", 1, MaxParallel);
+    private readonly Option<int?> _ranks = CommonArguments.Number("--ranks", "N", "Start N ranks together", 1, MaxRanks);
+    private readonly Option<bool> _mpi = new("--mpi") { Description = "Start the ranks with mpiexec" };
+    private readonly Option<bool> _torch = new("--torch") { Description = "Start the ranks with torchrun" };
+    private readonly Option<int?> _hosts = CommonArguments.Number("--hosts", "N", "Spread the ranks over N cluster members", 1, MaxHosts);
+    private readonly Option<string?> _checkpoint = Text("--checkpoint", "DIR", "The folder that the ranks find again after a failure");
+    private readonly Option<string[]> _requires = List("--require", "LABEL", "Run only on members with this label");
+
+    public void AddTo(Command command)
+    {
+        command.Arguments.Add(_command);
+        Option[] options =
+        [
+            _each, _partition, _values, _count, _files, _tables, _model, _env, _artifacts, _stdout, _rows, _onnx, _into, _mode, _features,
+            _timeout, _retries, _tolerate, _parallel, _ranks, _mpi, _torch, _hosts, _checkpoint, _requires,
+        ];
+        foreach (var option in options)
+            command.Options.Add(option);
+    }
+
+    /// <exception cref="CliException">The options do not go together.</exception>
+    public JsonObject Read(ParseResult parsed, string folder)
+    {
+        var command = parsed.GetRequiredValue(_command);
+        // Otherwise a mistyped option, or the rest of an unquoted glob, would be taken for the program.
+        if (parsed.Tokens.SkipWhile(token => token.Value != "--").Count() != command.Length + 1)
+            throw Usage($"'{command[0]}' is not expected here. Write -- before the program, and put globs in quotes.");
+        var tables = All(_tables).Append(parsed.GetValue(_partition)).OfType<string>().Distinct();
+        var name = string.Concat(Path.GetFileName(command[0]).Where(c => !char.IsControl(c)).Take(100));
+        return Object(
+            ("kind", CommandSpec.Kind),
+            ("name", name.Length > 0 ? name : "exec"),
+            ("command", Array(command)),
+            ("each", Object(
+                ("file", parsed.GetValue(_each)), ("partition", parsed.GetValue(_partition)), ("count", parsed.GetValue(_count)),
+                ("values", Object([.. Pairs(_values).Select(pair => (pair.Name, (JsonNode?)Array(pair.Value.Split(','))))])))),
+            ("files", Array(All(_files).Union(NamedFiles(parsed, command, folder)))),
+            ("tables", Object([.. tables.Select(table => (table, (JsonNode?)table))])),
+            ("model", parsed.GetValue(_model)),
+            ("env", Object([.. Pairs(_env).Select(pair => (pair.Name, (JsonNode?)pair.Value))])),
+            ("stdout", parsed.GetValue(_stdout)),
+            ("artifacts", Array(All(_artifacts))),
+            ("output", ReadOutput(parsed)),
+            ("timeout", parsed.GetValue(_timeout)),
+            ("retries", parsed.GetValue(_retries)),
+            ("toleratedFailures", parsed.GetValue(_tolerate) is not { } text ? null
+                : double.TryParse(text, CultureInfo.InvariantCulture, out var fraction) && fraction is >= 0 and <= 1 ? fraction
+                : throw Usage($"--tolerate must be a number from 0 to 1; got '{text}'.")),
+            ("parallel", parsed.GetValue(_parallel)),
+            ("gang", ReadGang(parsed)),
+            ("requires", Array(All(_requires))))!;
+
+        string[] All(Option<string[]> option) => parsed.GetValue(option) ?? [];
+
+        IEnumerable<(string Name, string Value)> Pairs(Option<string[]> option) => All(option).Select(text =>
+            text.Split('=', 2) is [[_, ..] key, var value]
+                ? (key, value)
+                : throw Usage($"{option.Name} takes {option.HelpName}; got '{text}'."));
+    }
+
+    private static Option<string?> Text(string name, string value, string about) => new(name) { Description = about, HelpName = value };
+
+    private static Option<string[]> List(string name, string value, string about) => new(name) { Description = about, HelpName = value };
+
+    private static JsonArray? Array(IEnumerable<string> values) => values.Any() ? [.. values.Select(value => (JsonNode?)value)] : null;
+
+    // Without the fields that are null; null without any.
+    private static JsonObject? Object(params (string Name, JsonNode? Value)[] fields)
+    {
+        var result = new JsonObject();
+        foreach (var (name, value) in fields.Where(field => field.Value is not null))
+        {
+            if (!result.TryAdd(name, value))
+                throw Usage($"'{name}' is given twice.");
+        }
+        return result.Count > 0 ? result : null;
+    }
+
+    private static CliException Usage(string message) => new(CliFault.Usage(message));
+
+    // Arguments such as params.nml or --config=a.toml, but not what an earlier run has written.
+    private IEnumerable<string> NamedFiles(ParseResult parsed, string[] command, string folder)
+    {
+        var outputs = (parsed.GetValue(_artifacts) ?? []).Append(parsed.GetValue(_rows)).Append(parsed.GetValue(_onnx))
+            .Append(parsed.GetValue(_checkpoint)).OfType<string>().Select(glob => new FileGlob(glob)).ToList();
+        return command.Skip(1).SelectMany(argument => new[] { argument, argument[(argument.IndexOf('=', StringComparison.Ordinal) + 1)..] })
+            .Where(path => FileGlob.Fault(path) is null && File.Exists(Path.Combine(folder, path)) && !outputs.Exists(o => o.IsMatch(path)))
+            .Select(FileGlob.Normalize);
+    }
+
+    private JsonObject? ReadOutput(ParseResult parsed)
+    {
+        var (rows, onnx, into) = (parsed.GetValue(_rows), parsed.GetValue(_onnx), parsed.GetValue(_into));
+        var output = Object(
+            ("files", rows ?? onnx), (onnx is null ? "dataset" : "model", into), ("mode", parsed.GetValue(_mode)),
+            ("features", Array(parsed.GetValue(_features)?.Split(',', StringSplitOptions.TrimEntries) ?? [])));
+        return output is null || (into is not null && (rows is null) != (onnx is null)) ? output
+            : throw Usage("Use --rows GLOB --into DATASET, or --onnx FILE --into MODEL.");
+    }
+
+    private JsonObject? ReadGang(ParseResult parsed)
+    {
+        var (mpi, torch) = (parsed.GetValue(_mpi), parsed.GetValue(_torch));
+        var gang = Object(
+            ("launcher", mpi ? GangSpec.Mpi : torch ? GangSpec.Torch : null), ("ranks", parsed.GetValue(_ranks)),
+            ("hosts", parsed.GetValue(_hosts)), ("checkpoint", parsed.GetValue(_checkpoint)));
+        return gang is null || (mpi != torch && gang["ranks"] is not null)
+            ? gang
+            : throw Usage("A gang needs --ranks N, and --mpi or --torch.");
+    }
+}

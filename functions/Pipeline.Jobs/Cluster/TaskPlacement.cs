@@ -1,0 +1,59 @@
+using Microsoft.Extensions.Configuration;
+
+namespace Pipeline.Jobs;
+
+/// <summary>The input of an activity that only some members of a cluster may run. The others decline it, and it is queued again.</summary>
+internal interface IPlacedTask
+{
+    /// <summary>The labels that a member needs; null or empty for none.</summary>
+    IReadOnlyList<string>? Requires { get; }
+
+    /// <summary>A call that is declined after this time returns null.</summary>
+    DateTime? Deadline => null;
+}
+
+/// <summary>Knows the labels of the app's instances, and so where a job can run.</summary>
+internal sealed class TaskPlacement(IConfiguration? configuration = null, IClusterDirectory? cluster = null)
+{
+    /// <summary>The setting with an instance's labels, separated by commas.</summary>
+    public const string Setting = "PipelineLabels";
+
+    public static IReadOnlyList<string> LabelsOf(IConfiguration? configuration) =>
+        (configuration?[Setting] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    /// <summary>The label that one member alone has.</summary>
+    public static string LabelOf(string member) => $"@{member}";
+
+    public static bool Satisfies(IEnumerable<string>? labels, IEnumerable<string> required) =>
+        !required.Except(labels ?? [], StringComparer.OrdinalIgnoreCase).Any();
+
+    public static SpecField<IReadOnlyList<string>> Declare(SpecTable spec) =>
+        spec.Texts("requires", $"The labels that an instance needs in its setting {Setting}, such as gpu.", maxCount: 20);
+
+    public static IReadOnlyList<string> Read(SpecReader reader, SpecField<IReadOnlyList<string>> field)
+    {
+        var labels = reader.Read(field);
+        foreach (var (index, _) in labels.Index().Where(label => label.Item is not { Length: > 0 and <= 63 } or ['@', ..]))
+            reader.Fault(field.Name, index, "A label must have 1 to 63 characters, and cannot start with '@'.");
+        return labels;
+    }
+
+    /// <summary>The members that are up, run tasks and have the labels; null if the app is no cluster.</summary>
+    public async Task<IReadOnlyList<ClusterMember>?> FindMembersAsync(
+        IReadOnlyList<string> required, CancellationToken cancellationToken) =>
+        cluster is null ? null : [.. (await cluster.GetAsync(cancellationToken)).Members
+            .Where(member => member is { Status: MemberStatus.Up, Slots: > 0 } && Satisfies(member.Labels, required))];
+
+    /// <exception cref="SpecException">No instance has all the labels.</exception>
+    public async Task CheckAsync(IReadOnlyList<string> required, CancellationToken cancellationToken)
+    {
+        if (required.Count == 0)
+            return;
+        var members = await FindMembersAsync(required, cancellationToken);
+        if (members is null ? !Satisfies(LabelsOf(configuration), required) : members.Count == 0)
+        {
+            throw new SpecException("/requires", $"{(members is null ? "This app lacks" : "No member that runs tasks has")} the labels "
+                + $"{string.Join(", ", required)}. Add them to the setting {Setting} where they apply, or remove 'requires'.");
+        }
+    }
+}

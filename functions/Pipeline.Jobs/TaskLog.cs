@@ -1,0 +1,20 @@
+namespace Pipeline.Jobs;
+
+/// <summary>Writes a program's output to its job's log, and to no other: it may quote data that has a policy.</summary>
+internal sealed class TaskLog(IJobObserver? observer, string jobId) : IAsyncDisposable
+{
+    public const string Stdout = "stdout";
+    public const string Stderr = "stderr";
+
+    private volatile bool _hasLines;
+
+    /// <inheritdoc cref="IJobObserver.WriteAsync"/>
+    public Task WriteAsync(string task, string? stream, string text)
+    {
+        _hasLines = true;
+        return observer?.WriteAsync(jobId, task, stream, text) ?? Task.CompletedTask;
+    }
+
+    /// <summary>Stores the lines, so that every instance has them when the job ends.</summary>
+    public ValueTask DisposeAsync() => _hasLines && observer is not null ? new(observer.FlushAsync(jobId)) : default;
+}

@@ -1,0 +1,100 @@
+using Pipeline.Commands;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+using Pipeline.Tests.Storage;
+
+namespace Pipeline.Tests.Commands;
+
+/// <summary>A gang's checkpoint is what its folders held at one instant.</summary>
+public sealed class CheckpointTests : IDisposable
+{
+    private const int Hosts = 3;
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly DirectoryObjectStore _store;
+
+    public CheckpointTests()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+        _store = new DirectoryObjectStore(_folder["store"]);
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    [SkippableTheory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [Trait("Tier", "Full")]
+    public async Task Restore_AfterAStopAtARandomTime_GivesEveryHostAStateThatAllHadAtOnce(int seed)
+    {
+        var (random, run) = (new Random(seed), new JobRun("job", "run"));
+        var (checkpoint, states) = (new Checkpoint("key", []), new List<string> { "" });
+        for (var number = 0; number < 2; number++)
+        {
+            var attempt = new GangAttempt(_store, run, number);
+            await _store.PutAsync(attempt.Start, checkpoint, default);
+            using var stop = new CancellationTokenSource();
+            var loops = new List<Task>();
+            foreach (var host in Enumerable.Range(0, Hosts))
+                loops.Add(await StartAsync(attempt, new GangTask(run, number, host) { StartSeconds = 600 }, stop.Token));
+            var steps = StepsOf(number, 0);
+            Assert.Contains(Describe(steps), states);
+            Assert.All(Enumerable.Range(1, Hosts - 1), host => Assert.Equal(Describe(steps), Describe(StepsOf(number, host))));
+
+            states = [Describe(steps)];
+            for (var write = 0; write < 12; write++)
+            {
+                // A host's file is named after its step.
+                var host = write < Hosts ? write : random.Next(Hosts);
+                var next = steps.GetValueOrDefault(host) + 1;
+                var (before, after) = (_folder[$"{number}-{host}", $"{host}-{next - 1}"], _folder[$"{number}-{host}", $"{host}-{next}"]);
+                if (next > 1)
+                    File.Move(before, after);
+                else
+                    await File.WriteAllTextAsync(after, "state");
+                steps[host] = next;
+                states.Add(Describe(steps));
+                if (write == Hosts)
+                    await Poll.UntilAsync(() => _store.FindAsync<Checkpoint>(attempt.Saved, default), saved => saved is not null);
+                await Task.Delay(random.Next(500), default(CancellationToken));
+            }
+            checkpoint = (await attempt.EndAsync(default))!;
+            Assert.Equal(number + 1, checkpoint.Layers.Count);
+            await stop.CancelAsync();
+            await Task.WhenAll(loops)
+                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        }
+        await new CheckpointFolder(_folder["2-0"]).RestoreAsync(_store, checkpoint, 0, default);
+        Assert.Contains(Describe(StepsOf(2, 0)), states);
+    }
+
+    [SkippableFact]
+    public async Task HasOpenFile_WhileAProgramWritesInTheFolder_IsTrue()
+    {
+        Directory.CreateDirectory(_folder["state"]);
+        using var scope = new ProcessScope(new Dictionary<string, string>());
+        using var process = scope.Start(["sh", "-c", "exec sleep 600 > state/half"], _folder.Path);
+
+        await Poll.UntilAsync(() => Task.FromResult(scope.HasOpenFile(_folder["state"])), isOpen => isOpen);
+        Assert.False(scope.HasOpenFile(_folder["store"]));
+        scope.KillAll();
+        await process.WaitForExitAsync();
+        Assert.False(scope.HasOpenFile(_folder["state"]));
+    }
+
+    private static string Describe(Dictionary<int, int> steps) => string.Join(' ', steps.OrderBy(host => host.Key));
+
+    private Dictionary<int, int> StepsOf(int attempt, int host) => Directory.GetFiles(_folder[$"{attempt}-{host}"])
+        .Select(file => Path.GetFileName(file).Split('-').Select(int.Parse).ToArray()).ToDictionary(name => name[0], name => name[1]);
+
+    private async Task<Task> StartAsync(GangAttempt attempt, GangTask task, CancellationToken stop)
+    {
+        var board = new GangBoard(_store, attempt, task, Hosts, TimeProvider.System);
+        Assert.True(await board.TryJoinAsync(stop));
+        var folder = new CheckpointFolder(_folder[$"{task.Attempt}-{task.Host}"]);
+        var saver =
+            new CheckpointSaver(_store, attempt, board, task.Host, folder, new(new TaskLog(null, "job"), "host"), TimeProvider.System);
+        await saver.RestoreAsync(stop);
+        return Task.WhenAll(board.RunAsync(stop), saver.RunAsync(new ProcessScope(new Dictionary<string, string>()), stop));
+    }
+}

@@ -1,0 +1,57 @@
+using Pipeline.Commands;
+using Pipeline.Tests.Api;
+using Pipeline.Tests.Cli;
+using Pipeline.Tests.Storage;
+
+namespace Pipeline.Tests.Commands;
+
+/// <summary>An app that runs any program.</summary>
+public sealed class CommandApp : IAsyncLifetime, IDisposable
+{
+    internal WholeApp App { get; } = new()
+    {
+        Settings = new Dictionary<string, string?> { [ProgramPolicy.RoleSetting] = "submitter", ["PipelineLabels"] = "big" },
+    };
+
+    public Task InitializeAsync() => App.InitializeAsync();
+
+    public Task DisposeAsync() => App.DisposeAsync();
+
+    public void Dispose() => App.Dispose();
+}
+
+/// <summary>A user's folder and command line, connected to an app.</summary>
+internal sealed class CommandBed(WholeApp app) : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    public string Key { get; set; } = app.Host.FunctionKey;
+
+    public string this[string path] => _folder[path];
+
+    public void Dispose() => _folder.Dispose();
+
+    public string Write(string file, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(_folder[file])!);
+        File.WriteAllText(_folder[file], text);
+        return file;
+    }
+
+    public string Read(string file) => File.ReadAllText(_folder[file]);
+
+    public Task<CliRun> TryAsync(params string[] args) => CliRun.OfAsync(
+        environment => environment with { WorkingFolder = _folder.Path },
+        [args[0], "--url", app.Host.BaseAddress.ToString(), "--key", Key, .. args[1..]]);
+
+    public async Task<CliRun> RunAsync(params string[] args)
+    {
+        var run = await TryAsync(args);
+        Assert.True(run.ExitCode == 0, run.Error);
+        return run;
+    }
+
+    /// <summary>The rows of a command's answer, without the header.</summary>
+    public async Task<string[]> RowsAsync(params string[] args) =>
+        [.. (await RunAsync([.. args, "--output", "csv"])).Out.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries).Skip(1)];
+}
