@@ -32,10 +32,10 @@ internal sealed class CommandBenchmark : IBenchmark
             foreach (var file in (string[])["heat.c", "train.py"])
                 File.Copy(SamplesFolder.Find("programs", file), Path.Combine(folder.Path, file));
             await TimeAsync(["sh", "-c", $"mpicc -O2 heat.c -o heat -Wl,-rpath,{prefix}/lib"]);
-            cases.Add(("mpi", "mpiexec -n 2 ./heat 20000 1500000",
-                "--ranks 2 --mpi --checkpoint state --artifact rod.csv -- ./heat 20000 1500000"));
-            cases.Add(("torch", "torchrun --standalone --nproc-per-node 2 train.py --epochs 200",
-                "--ranks 2 --torch --checkpoint state --artifact model.onnx -- python train.py --epochs 200"));
+            cases.Add(("mpi", "mpiexec -n 2 ./heat 20000 300000",
+                "--ranks 2 --mpi --checkpoint state --artifact rod.csv -- ./heat 20000 300000"));
+            cases.Add(("torch", "torchrun --standalone --nproc-per-node 2 train.py --epochs 40",
+                "--ranks 2 --torch --checkpoint state --artifact model.onnx -- python train.py --epochs 40"));
         }
 
         await using var server = HostProcess.Start(
