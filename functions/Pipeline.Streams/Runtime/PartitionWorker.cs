@@ -185,7 +185,9 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         await _loop.PostAsync(() =>
         {
             _flush = null;
-            return RunAsync(Command.Continue, loaded => ((InputProcessor)loaded.Processor).FlushAsync(default), default);
+            // After a failure the tick must read the missing events, and a flush that succeeded would hide that from it.
+            return Behind is not null ? Task.CompletedTask
+                : RunAsync(Command.Continue, loaded => ((InputProcessor)loaded.Processor).FlushAsync(default), default);
         }, CancellationToken.None);
     });
 

@@ -148,6 +148,28 @@ public abstract class StreamTroubleTests(bool hasLeases) : IDisposable
     }
 
     [Fact]
+    public async Task Failure_OfATickBeforeTheFlush_IsMadeGoodByTheNextTick()
+    {
+        await using var host = _bed.Host();
+        await host.PutAsync("ids", StreamBed.Spec("select id from trades"));
+        _bed.Trade(0, 0, "S1", 1, 0);
+        await host.DeliverAsync(0, 0, 1);
+        await host.TickAsync();
+        _bed.Trade(0, 1, "S1", 1, 1);
+        await host.DeliverAtOnceAsync(0, 1, 1);
+
+        _bed.Store.Before = call => call.IsChange ? throw new IOException("The disk is away.") : Task.CompletedTask;
+        await host.TickAsync();
+        _bed.Store.Before = _ => Task.CompletedTask;
+        // Without the test's synchronization context, the flush is posted before the clock returns.
+        await Task.Run(() => _bed.Time.Advance(TimeSpan.FromMilliseconds(50)));
+        await host.TickAsync();
+        await host.TickAsync();
+
+        Assert.Equal(["[0]", "[1]"], _bed.Sink.Rows());
+    }
+
+    [Fact]
     public async Task HubThatCannotBeAsked_OfOneStream_HoldsUpNoOther()
     {
         await using var host = _bed.Host();
