@@ -189,7 +189,13 @@ public sealed class StreamService
         definition = await _sources.PinStartAsync(definition, now, cancellationToken);
         definition = await _generations.BeginAsync(active, etag, definition, retained, cancellationToken);
         await _quarantine.ForgetReadAgainAsync(definition, _log, cancellationToken);
-        return View(definition, null);
+        var keepsRows = active is { Query.IsTotal: false } && active.Compiled.Sinks.Any(sink => sink.Key is not null);
+        return View(definition, null) with
+        {
+            Change = keepsRows
+                ? "Sinks with a key keep the rows that it no longer emits. If the query has changed, delete them there."
+                : null,
+        };
     }
 
     private async Task EnsureIsThereAsync(StreamDefinition definition, StreamStart to, DateTimeOffset now, CancellationToken cancellationToken)

@@ -1,6 +1,6 @@
 namespace Pipeline.Streams;
 
-/// <summary>Decides what a partition emits of running totals or a changing table, and which earlier rows that replaces.</summary>
+/// <summary>Decides what a partition emits of running totals or a changing table, and which earlier rows an output replaces.</summary>
 internal sealed class TotalsOutput(PartitionSession session, StateStore states)
 {
     private ActiveStream Stream => session.Stream;
@@ -27,16 +27,24 @@ internal sealed class TotalsOutput(PartitionSession session, StateStore states)
     }
 
     /// <summary>What the output that was just computed replaces; null if there is nothing, or no sink needs to know.</summary>
-    public async Task<TotalsBase?> BaseAsync(CancellationToken cancellationToken)
+    public async Task<TotalsBase?> BaseAsync(WindowResults closed, CancellationToken cancellationToken)
     {
-        if (!Stream.Query.IsTotal || !Stream.Compiled.Sinks.Any(sink => sink.TakesChanges))
+        if (!Stream.Query.IsTotal)
+            return Stream.Compiled.Sinks.Any(sink => sink.Key is not null) ? await FormerAsync(closed, cancellationToken) : null;
+        if (!Stream.Compiled.Sinks.Any(sink => sink.TakesChanges))
             return null;
         if (Last is not { } last)
             return session.State.Inherited is { } inherited ? new TotalsBase(inherited, RepeatsAll: true) : null;
         if (!last.IsPart && session.Task.Incremental?.IsPart != true)
             return new TotalsBase(last.Blob, IsOutdated);
+        return await FormerAsync(closed, cancellationToken);
+    }
+
+    private async Task<TotalsBase?> FormerAsync(WindowResults closed, CancellationToken cancellationToken)
+    {
         var file = session.NewFile("parquet");
-        session.Task.WriteFormer(file, cancellationToken);
+        if (!session.Task.WriteFormer(closed, file, cancellationToken))
+            return null;
         file = await Stream.Compiled.ScoreAsync(file, session.NewFile("parquet"), cancellationToken);
         var blob = await states.PutAsync(
             session.Place, $"{session.State.Commit + 1:D12}-former", file, states.HeldResults, cancellationToken);

@@ -14,20 +14,26 @@ internal sealed class EmptyWindows(DuckDbSession session, WindowedPlan plan, Str
     {
         state.NoteFirstPane();
         if (state.Position.FirstPane is not { } first) return 0;
-        var windows = new List<string>();
+        var windows = new List<(long, long)>();
         for (var end = window.ClosingAt(upTo); end > Math.Max(after, first) && windows.Count < MaxAtOnce; end = window.ClosingAt(end - 1))
         {
             var start = window.OldestOpen(end - 1);
             if (start < since) break;
-            windows.Add($"({SqlText.Number(start)}, {SqlText.Number(end)})");
+            windows.Add((start, end));
         }
 
+        return Fill(windows, cancellationToken);
+    }
+
+    /// <summary>Adds a state to the block for each of some windows that has none there.</summary>
+    public long Fill(IReadOnlyList<(long Start, long End)> windows, CancellationToken cancellationToken)
+    {
         if (windows.Count == 0) return 0;
         const string Bounds = $"{WindowSql.Start}, {WindowSql.End}";
         using var insert = session.Prepare(
             $"INSERT INTO {plan.Block} BY NAME SELECT *, make_timestamp({WindowSql.Start}) AS {plan.Pane}, "
             + $"make_timestamp({WindowSql.End}) AS {plan.EndColumn}, 0 AS {WindowSql.Revision} "
-            + $"FROM (FROM (VALUES {string.Join(", ", windows)}) w({Bounds}) "
+            + $"FROM (FROM {WindowSql.Values(windows)} "
             + $"EXCEPT SELECT {Bounds} FROM {plan.Block}), ({plan.EmptyStateSql})");
         return insert.Run(cancellationToken);
     }

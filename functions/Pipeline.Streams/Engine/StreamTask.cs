@@ -274,9 +274,10 @@ public sealed class StreamTask : IDisposable
         Incremental?.Repeat();
     }
 
-    /// <summary>Writes the rows that the last output of an <see cref="Incremental"/> result replaces.</summary>
-    internal void WriteFormer(string path, CancellationToken cancellationToken) =>
-        WriteResult(Incremental!.FormerSql, path, cancellationToken);
+    /// <summary>Writes the rows that the last output replaces. Of windows, these are the rows that corrections removed, if any.</summary>
+    internal bool WriteFormer(WindowResults closed, string path, CancellationToken cancellationToken) => Incremental is { } result
+        ? WriteResult(result.FormerSql, path, cancellationToken) >= 0
+        : _closer!.Retract(closed, cancellationToken) > 0 && WriteResult($"FROM {WindowCloser.Retracted}", path, cancellationToken) > 0;
 
     /// <summary>Writes rows of the windows that were closed last into Parquet for people and other programs.</summary>
     /// <param name="path">The file, within the task's folders.</param>

@@ -8,6 +8,9 @@ internal sealed class WindowCloser : IDisposable
     /// <summary>The rows of the windows that were closed last: their window, and the result's columns by position.</summary>
     public const string Closed = SplitNames.Prefix + "closed";
 
+    /// <summary>The rows that <see cref="Retract"/> found: the result's columns by position.</summary>
+    public const string Retracted = SplitNames.Prefix + "retracted";
+
     private const string Units = SplitNames.Prefix + "units";
     private const string Row = SplitNames.Prefix + "row";
     private const string Rows = SplitNames.Prefix + "n";
@@ -19,6 +22,7 @@ internal sealed class WindowCloser : IDisposable
     private readonly long _since;
     private readonly string _block;
     private readonly string _names;
+    private readonly string _finalSql;
     private PreparedSql _due;
     private bool _knowsLate;
     private readonly PreparedSql _final;
@@ -34,7 +38,7 @@ internal sealed class WindowCloser : IDisposable
     {
         (_session, _state, _window, _since) = (session, state, window, since);
         var windowed = plan.Windowed!;
-        _block = windowed.Block;
+        (_block, _finalSql) = (windowed.Block, windowed.FinalSql);
         _empty = windowed.EmptyStateSql is null ? null : new EmptyWindows(session, windowed, window, state, since);
         _names = string.Join(", ", plan.Result.Select((_, i) => SplitNames.Column(i)));
         IReadOnlyList<ColumnSchema> unit = [new(WindowSql.Start, "BIGINT"), new(WindowSql.End, "BIGINT"), new(WindowSql.Revision, "BIGINT")];
@@ -95,6 +99,27 @@ internal sealed class WindowCloser : IDisposable
         return results;
     }
 
+    /// <summary>
+    /// Finds the rows that the windows which were closed last had before their correction, and no longer have. They are computed again from
+    /// the states of earlier revisions, so nothing is stored for them. Call it before the position moves.
+    /// </summary>
+    /// <returns>How many rows <see cref="Retracted"/> has.</returns>
+    public long Retract(WindowResults closed, CancellationToken cancellationToken)
+    {
+        var last = _state.Position;
+        List<(long, long)> windows =
+            [.. closed.Windows.Where(w => w.Revision > 0 && w.End <= last.Watermark).Select(w => (w.Start, w.End))];
+        if (windows.Count == 0) return 0;
+        _session.Run(
+            InsertBlock(_state.Sql.Emitted(last, windows)), cancellationToken, _state.Sql.DueParameters(last.Horizon, last.Watermark));
+        _empty?.Fill(windows, cancellationToken);
+        _session.Execute($"DROP TABLE IF EXISTS {Retracted}");
+        var rows =
+            _session.Create(Retracted, $"SELECT {_names} FROM ({_finalSql}) EXCEPT SELECT {_names} FROM {Closed}", cancellationToken);
+        _clearBlock.Run(cancellationToken);
+        return rows;
+    }
+
     public void Dispose()
     {
         foreach (var statement in (PreparedSql[])[_due, _final, _units, _readUnits, _count, _clearBlock, _clearClosed, _clearUnits]) statement.Dispose();
@@ -131,11 +156,19 @@ internal sealed class WindowCloser : IDisposable
         return sessions;
     });
 
+    // Sessions and sliding windows are also emitted again when a neighbour is corrected. Sinks replace rows only for a new revision.
+    private long RevisionOf(long end, long ofStates)
+    {
+        var last = _state.Position;
+        var wasComplete = _window.Kind == StreamWindowKind.Sliding ? end < last.Watermark : end <= last.Watermark;
+        return IsTotal || (wasComplete && ofStates <= last.Revision) ? _state.Revision : ofStates;
+    }
+
     /// <summary>The windows by their ends. A former session that is no more is given out without rows.</summary>
     private WindowResults Read(PreparedSql query, List<(long Start, long End)> former, CancellationToken cancellationToken)
     {
         var windows = query.Read(cancellationToken)
-            .ConvertAll(window => new WindowResult(window[0], window[1], IsTotal ? _state.Revision : window[2], 0, window[3]));
+            .ConvertAll(window => new WindowResult(window[0], window[1], RevisionOf(window[1], window[2]), 0, window[3]));
         var present = former.Count == 0 ? [] : windows.Select(w => (w.Start, w.End)).ToHashSet();
         windows.AddRange(former.Where(f => f.Start >= _since && !present.Contains(f)).Select(f => new WindowResult(f.Start, f.End, _state.Revision, 0, 0)));
         windows.RemoveAll(w => w.Rows == 0 && w.Revision == 0);

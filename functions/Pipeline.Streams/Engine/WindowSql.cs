@@ -153,6 +153,17 @@ internal sealed class WindowSql(WindowedPlan plan, StreamWindow window)
         return $"SELECT DISTINCT {Start}, {End} FROM {former} WHERE {End} <= {SqlText.Number(from.Watermark)} AND {End} > {SqlText.Number(from.Horizon)}";
     }
 
+    /// <summary>
+    /// The states from which some windows were last emitted. Its values are those of <see cref="Due"/> from the horizon on.
+    /// </summary>
+    public string Emitted(StreamPosition from, IEnumerable<(long Start, long End)> windows) =>
+        $"(WITH {State} AS (FROM main.{State} WHERE {Revision} <= {SqlText.Number(from.Revision)}) "
+        + $"SELECT * FROM {Due} SEMI JOIN {Values(windows)} USING ({Start}, {End}))";
+
+    /// <summary>A table of windows.</summary>
+    public static string Values(IEnumerable<(long Start, long End)> windows) =>
+        $"(VALUES {string.Join(", ", windows.Select(w => $"({SqlText.Number(w.Start)}, {SqlText.Number(w.End)})"))}) w({Start}, {End})";
+
     /// <summary>The start of the first window that holds a time.</summary>
     private string FirstStart(string time) => $"({Floor($"({time} - {_size})")} + {_slide})";
 

@@ -101,7 +101,8 @@ internal sealed class Outbox(
         {
             if (entry.Blob is not null)
             {
-                var output = await OutputAsync(entry, cancellationToken) with { Report = Report };
+                using var scratch = ScratchFor([entry], receiver);
+                var output = await OutputAsync(entry, receiver, scratch, cancellationToken) with { Report = Report };
                 Report.IsPart = entry.IsPart;
                 await TryAsync(receiver.Name, () => TotalsChanges.PublishAsync(
                     receiver.Sink, output, entry.Base, stream.Query, services.States, fence, cancellationToken), cancellationToken);
@@ -119,7 +120,8 @@ internal sealed class Outbox(
         var waiting = _unsent.Where(e => e.Kind == receiver.Kind && !e.IsTakenBy(receiver.Index)).ToList();
         if (waiting.Count == 0 || !(isLast || IsDue(receiver, waiting))) return;
         var outputs = new List<StreamOutput>();
-        foreach (var entry in waiting) outputs.Add(await OutputAsync(entry, cancellationToken));
+        using var scratch = ScratchFor(waiting, receiver);
+        foreach (var entry in waiting) outputs.Add(await OutputAsync(entry, receiver, scratch, cancellationToken));
         await TryAsync(receiver.Name, () => receiver.Sink.PublishAsync(outputs, replay, fence, cancellationToken), cancellationToken);
         waiting.ForEach(e => Taken(e, receiver));
         _gatheredAt[receiver] = services.Time.GetTimestamp();
@@ -135,6 +137,17 @@ internal sealed class Outbox(
 
         return services.Time.GetElapsedTime(last) >= receiver.Sink.Gathers
             || waiting.Count >= MostGathered || waiting.Sum(e => e.Windows?.Count ?? 0) >= MostWindows || waiting.Sum(e => e.Blob?.Bytes ?? 0) >= MostBytes;
+    }
+
+    // Null unless the sink must delete rows of corrected windows.
+    private TaskFolder? ScratchFor(List<OutboxEntry> entries, SinkReceiver receiver) =>
+        !stream.Query.IsTotal && receiver.Sink.Key is not null && entries.Exists(e => e.Base is not null) ? TaskFolder.Create() : null;
+
+    private async Task<StreamOutput> OutputAsync(OutboxEntry entry, SinkReceiver receiver, TaskFolder? scratch, CancellationToken ct)
+    {
+        var output = await OutputAsync(entry, ct);
+        return scratch is null || entry.Base is null ? output : await WindowRetractions.PrependAsync(
+            receiver.Sink.Key!, output, await services.States.FetchAsync(entry.Base.Blob, scratch, ct), scratch, ct);
     }
 
     private async Task<StreamOutput> OutputAsync(OutboxEntry entry, CancellationToken cancellationToken)

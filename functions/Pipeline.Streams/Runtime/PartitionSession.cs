@@ -189,7 +189,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
             await Task.WriteClosedAsync(file, 0, closed.Rows, cancellationToken);
             file = await Stream.Compiled.ScoreAsync(file, NewFile("parquet"), cancellationToken);
             var windows = closed.Windows.Select(w => new OutputWindow(w.Start, w.End, (int)w.Revision, w.FirstRow, checked((int)w.Rows))).ToList();
-            var (previous, isPart) = (await _totals.BaseAsync(cancellationToken), Task.Incremental?.IsPart == true);
+            var (previous, isPart) = (await _totals.BaseAsync(closed, cancellationToken), Task.Incremental?.IsPart == true);
             await AddAsync(OutboxKind.Results, file, closed.Rows,
                 e => e with { Windows = windows, EventTime = eventTime, Base = previous, IsPart = isPart }, cancellationToken);
         }

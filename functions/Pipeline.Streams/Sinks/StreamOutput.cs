@@ -19,7 +19,7 @@ public sealed record StreamOutput(
     /// <summary>When the hub took the last event that the commit saw, in microseconds since 1970. Events are in this order, whatever their own times say.</summary>
     public long Enqueued { get; init; }
 
-    /// <summary>Of the changes of running totals: how many rows, the first ones, were deleted.</summary>
+    /// <summary>How many rows, the first ones, were deleted: from running totals or, for a sink with a key, by a correction.</summary>
     public long Deleted { get; init; }
 
     /// <summary>Of the changes of running totals: the columns that identify a row; null if only the whole row does.</summary>

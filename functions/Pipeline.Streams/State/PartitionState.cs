@@ -126,7 +126,7 @@ internal sealed record OutboxEntry(OutboxKind Kind, long Commit, StateBlob? Blob
     /// <summary>The windows of the rows; null where the query has none.</summary>
     public IReadOnlyList<OutputWindow>? Windows { get; init; }
 
-    /// <summary>Of running totals: those emitted before, for sinks that take changes; null where there are none.</summary>
+    /// <summary>The totals that were emitted before, or the rows that corrected windows have lost; null where there are none.</summary>
     public TotalsBase? Base { get; init; }
 
     /// <summary>Whether it and its <see cref="Base"/> have only the rows of the sinks' keys that have changed.</summary>
