@@ -10,7 +10,9 @@ namespace Pipeline.Embedded.Cli.Commands;
 /// <summary><c>exec -- PROGRAM ARGUMENTS</c>: a command job, with its output shown live and its files saved here.</summary>
 internal sealed class ExecCommand : Verb
 {
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
+    // A quiet program is polled less often: ranks that use every core wait for each other whenever one is interrupted.
+    private static readonly TimeSpan s_minPollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_maxPollInterval = TimeSpan.FromSeconds(2);
     private static readonly JsonSerializerOptions s_indented = new(StoredJson.Options) { WriteIndented = true };
 
     private readonly ExecOptions _options = new();
@@ -64,11 +66,12 @@ internal sealed class ExecCommand : Verb
         var (running, printed) = (JobRunner.WaitOrCancelAsync(quiet, app, id), new HashSet<string>());
         try
         {
-            for (var isOver = false; !isOver;)
+            for (var (isOver, interval) = (false, s_minPollInterval); !isOver;)
             {
-                var pause = Task.Delay(s_pollInterval, context.Time, CancellationToken.None);
+                var (pause, before) = (Task.Delay(interval, context.Time, CancellationToken.None), printed.Count);
                 isOver = await Task.WhenAny(running, pause) == running;
                 await PrintAsync(context, app.Client, id, printed);
+                interval = printed.Count > before ? s_minPollInterval : interval * 2 < s_maxPollInterval ? interval * 2 : s_maxPollInterval;
             }
         }
         catch (Exception e) when (e is CliException or OperationCanceledException)
