@@ -36,6 +36,7 @@ internal sealed partial class KafkaSettings
             ["enable.auto.offset.store"] = "false",
             ["enable.partition.eof"] = "true",
             ["auto.offset.reset"] = "error",
+            ["dotnet.consumer.consume.result.fields"] = "headers,timestamp",
             ["allow.auto.create.topics"] = "false",
         });
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Threading.Channels;
 using Confluent.Kafka;
 
@@ -7,7 +6,7 @@ namespace Pipeline.Streams.Kafka;
 /// <summary>The records of one partition, on their way from a <see cref="TopicConsumer"/>'s thread to one reader.</summary>
 internal sealed class PartitionSubscription(int partition, long first, TimeProvider time) : IDisposable
 {
-    private readonly Channel<LogBatch> _batches = Channel.CreateBounded<LogBatch>(4);
+    private readonly Channel<LogBatch> _batches = Channel.CreateBounded<LogBatch>(32);
     private List<StreamEvent> _pending = [];
     private long _delivered = first;
     private long _now;
@@ -39,8 +38,9 @@ internal sealed class PartitionSubscription(int partition, long first, TimeProvi
             _now = time.GetUtcNow().ToUnixTimeMilliseconds();
         var (record, timestamp) = (result.Message, result.Message.Timestamp.UnixTimestampMs);
         var enqueued = 1_000 * (timestamp >= 0 ? Math.Min(timestamp, _now) : _now);
-        _pending.Add(new StreamEvent(record.Value, offset, enqueued, offset.ToString(CultureInfo.InvariantCulture))
+        _pending.Add(new StreamEvent(record.Value, offset, enqueued, null)
         {
+            NumericOffset = offset,
             Carrier = new RecordProperties(record),
             Timestamp = timestamp,
         });

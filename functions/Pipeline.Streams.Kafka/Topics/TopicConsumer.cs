@@ -10,8 +10,9 @@ namespace Pipeline.Streams.Kafka;
 /// </summary>
 internal sealed class TopicConsumer
 {
-    private const int MaxRoundRecords = 10_000;
-    private const int MaxRoundBytes = 4 << 20;
+    // Small rounds let the client's objects die young: the garbage collector copies all that are on their way.
+    private const int MaxRoundRecords = 1_000;
+    private const int MaxRoundBytes = 512 << 10;
 
     private static readonly TimeSpan s_pollTimeout = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan s_deliveryTimeout = TimeSpan.FromSeconds(1);

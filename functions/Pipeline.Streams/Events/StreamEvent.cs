@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Pipeline.Streams;
 
 /// <summary>An event as a hub delivers it.</summary>
@@ -8,7 +10,14 @@ namespace Pipeline.Streams;
 public readonly record struct StreamEvent(ReadOnlyMemory<byte> Body, long SequenceNumber, long Enqueued, string? Offset)
 {
     /// <summary>The hub's own name of its place, for people.</summary>
-    public string? Offset { get => field ?? (Carrier as IEventOffset)?.OffsetString; init; } = Offset;
+    public string? Offset
+    {
+        get => field ?? NumericOffset?.ToString(CultureInfo.InvariantCulture) ?? (Carrier as IEventOffset)?.OffsetString;
+        init;
+    } = Offset;
+
+    /// <summary>The offset as a number. A string for each buffered event would survive garbage collections.</summary>
+    internal long? NumericOffset { get; init; }
 
     /// <summary>What knows the properties beside the body: an AMQP message, or <see cref="IEventProperties"/>.</summary>
     internal object? Carrier { get; init; }

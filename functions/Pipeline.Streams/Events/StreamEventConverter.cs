@@ -33,6 +33,8 @@ public sealed class StreamEventConverter : IInputConverter
     internal static StreamEvent Read(AmqpAnnotatedMessage message)
     {
         var annotations = message.MessageAnnotations;
+        var offset = Convert.ToString(annotations["x-opt-offset"], CultureInfo.InvariantCulture);
+        var isNumber = long.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && offset[0] != '0';
         return new StreamEvent(
             BodyOf(message.Body),
             Convert.ToInt64(annotations["x-opt-sequence-number"], CultureInfo.InvariantCulture),
@@ -42,8 +44,9 @@ public sealed class StreamEventConverter : IInputConverter
                 DateTime time => Micros.Of(new DateTimeOffset(DateTime.SpecifyKind(time, DateTimeKind.Utc))),
                 var other => throw new InvalidOperationException($"An event's enqueued time is {other ?? "missing"}."),
             },
-            Convert.ToString(annotations["x-opt-offset"], CultureInfo.InvariantCulture))
+            isNumber ? null : offset)
         {
+            NumericOffset = isNumber ? number : null,
             Carrier = message,
         };
     }
