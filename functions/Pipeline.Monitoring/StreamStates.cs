@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Pipeline.Streams;
 
@@ -6,22 +7,26 @@ namespace Pipeline.Monitoring;
 /// <summary>Reads the state of all streams.</summary>
 internal sealed partial class StreamStates(StreamService streams, ILogger<StreamStates> logger)
 {
+    // Each stream of a hub that is down waits for a timeout.
+    private const int MaxParallel = 16;
+
     /// <summary>The states by stream name; null for a stream whose state cannot be read now.</summary>
     public async Task<IReadOnlyDictionary<string, StreamStateView?>> ReadAsync(CancellationToken cancellationToken)
     {
-        var states = new Dictionary<string, StreamStateView?>(StringComparer.Ordinal);
-        foreach (var stream in (await streams.ListAsync(cancellationToken)).Streams)
+        var states = new ConcurrentDictionary<string, StreamStateView?>(StringComparer.Ordinal);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallel, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync((await streams.ListAsync(cancellationToken)).Streams, options, async (stream, token) =>
         {
             try
             {
-                states[stream.Name] = await streams.StateAsync(stream.Name, cancellationToken);
+                states[stream.Name] = await streams.StateAsync(stream.Name, token);
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {
                 states[stream.Name] = null;
                 LogUnreadable(e, stream.Name);
             }
-        }
+        });
         return states;
     }
 

@@ -54,13 +54,16 @@ internal static class StreamEngineServices
             .AddSingleton(provider => new StreamRuntime(
                 provider.GetRequiredService<StreamCatalog>(), provider.GetRequiredService<WorkerServices>(),
                 provider.GetRequiredService<IPartitionOwnership>(), provider.GetRequiredService<StreamGenerations>()))
+            .AddSingleton<HubProbe>()
+            .AddSingleton<StreamStatusReader>()
             .AddSingleton(provider => new StreamService(
                 provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<StreamCompiler>(), provider.GetRequiredService<StreamCatalog>(),
                 provider.GetRequiredService<StateStore>(), provider.GetRequiredService<SinkStates>(), provider.GetRequiredService<IPartitionLog>(),
                 provider.GetRequiredService<StreamGenerations>(), provider.GetRequiredService<GenerationEnd>(),
                 provider.GetRequiredService<StreamChanges>(), provider.GetRequiredService<StreamRuntime>(),
                 provider.GetRequiredService<Quarantine>(), provider.GetRequiredService<TimeProvider>(),
-                provider.GetRequiredService<SourceSetup>(), provider.GetRequiredService<LogMove>()))
+                provider.GetRequiredService<SourceSetup>(), provider.GetRequiredService<LogMove>(),
+                provider.GetRequiredService<StreamStatusReader>()))
             .AddSingleton(provider => new LiveQueries(
                 provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<IPartitionLog>(),
                 provider.GetRequiredService<PseudonymKeys>(), provider.GetRequiredService<TimeProvider>())

@@ -22,15 +22,16 @@ public sealed class StreamService
     private readonly Quarantine _quarantine;
     private readonly TimeProvider _time;
     private readonly SourceSetup _sources;
+    private readonly StreamStatusReader _status;
 
     internal StreamService(
         DefinitionStore definitions, StreamCompiler compiler, StreamCatalog catalog, StateStore states, SinkStates sinkStates,
         IPartitionLog log, StreamGenerations generations, GenerationEnd end, StreamChanges changes, StreamRuntime runtime,
-        Quarantine quarantine, TimeProvider time, SourceSetup sources, LogMove move)
+        Quarantine quarantine, TimeProvider time, SourceSetup sources, LogMove move, StreamStatusReader status)
     {
         (_definitions, _compiler, _catalog, _states, _sinkStates, _log) = (definitions, compiler, catalog, states, sinkStates, log);
         (_generations, _end, _changes, _runtime, _quarantine) = (generations, end, changes, runtime, quarantine);
-        (_time, _sources, _move) = (time, sources, move);
+        (_time, _sources, _move, _status) = (time, sources, move, status);
     }
 
     /// <summary>Makes a stream, or changes it: see <see cref="StreamChanges"/>.</summary>
@@ -215,45 +216,8 @@ public sealed class StreamService
     }
 
     /// <summary>How a stream stands; null where there is none.</summary>
-    public async Task<StreamStateView?> StateAsync(string name, CancellationToken cancellationToken)
-    {
-        if (await LoadAsync(name, cancellationToken) is not var (definition, _))
-            return null;
-        var now = _time.GetUtcNow();
-        var partitions = new List<StreamPartitionView>();
-        var alarms = new List<StreamAlarm>();
-        var samples = new List<(int, KeySample)>();
-        var places = await _states.PlacesAsync(name, definition.Generation, cancellationToken);
-        foreach (var place in places)
-        {
-            var (state, _) = await _states.LoadAsync(place, cancellationToken);
-            partitions.Add(View(definition, place, state, place.Stage == StreamStage.Input ? await LagAsync(definition, place.Partition, state, cancellationToken) : null, now));
-            alarms.AddRange(state.Alarms);
-            if (state.KeySample is { } sample) samples.Add((place.Partition, sample));
-        }
-        foreach (var partition in (await InputsAsync(definition, alarms, cancellationToken))
-            .Where(p => !places.Any(place => place.Stage == StreamStage.Input && place.Partition == p)))
-        {
-            // It has not begun, but events may wait for it.
-            var state = new PartitionState();
-            if (await LagAsync(definition, partition, state, cancellationToken) is { } lag and > 0)
-                partitions.Add(View(definition, new StreamPlace(name, definition.Generation, StreamStage.Input, partition), state, lag, now));
-        }
-        partitions.Sort((a, b) => (a.Stage, a.Partition).CompareTo((b.Stage, b.Partition)));
-        if (KeySample.Compare(samples, now) is { } split)
-            alarms.Add(split);
-        if (_catalog.FaultOf(name) is { } fault)
-            alarms.Add(new StreamAlarm(StreamAlarm.CannotRun, fault, now));
-        var inputs = partitions.Where(p => p.Stage == StreamStage.Input).ToList();
-        var closing = definition.ShufflePartitions > 0 ? partitions.Where(p => p.Stage == StreamStage.Shuffle).ToList() : inputs;
-        return new StreamStateView(
-            name, definition.Status, definition.Generation, closing.Min(p => p.Watermark), inputs.Exists(p => p.Lag is null) ? null : inputs.Sum(p => p.Lag),
-            inputs.Sum(p => p.EventsPerSecond), Total(partitions), partitions.Sum(p => p.Keys), partitions.Sum(p => p.Bytes), alarms, partitions);
-    }
-
-    // Messages of the shuffle are no events, but what is late or dropped there was one.
-    private static StreamCounters Total(List<StreamPartitionView> partitions) => partitions.Aggregate(
-        new StreamCounters(), (sum, p) => sum + (p.Stage == StreamStage.Input ? p.Counters : p.Counters with { Events = 0 }));
+    public async Task<StreamStateView?> StateAsync(string name, CancellationToken cancellationToken) =>
+        await LoadAsync(name, cancellationToken) is var (definition, _) ? await _status.ReadAsync(definition, cancellationToken) : null;
 
     private async Task<(StreamDefinition Definition, string ETag)?> LoadAsync(string name, CancellationToken cancellationToken) =>
         StreamName.Fault(name) is null ? await _definitions.FindAsync(name, cancellationToken) : null;
@@ -273,43 +237,6 @@ public sealed class StreamService
     // The stream as it runs, to end it; null where it cannot run.
     private async Task<ActiveStream?> ActiveAsync(StreamDefinition definition, CancellationToken cancellationToken) =>
         (await _catalog.StreamsAsync(cancellationToken)).FirstOrDefault(s => s.Name == definition.Name && s.Definition.Generation == definition.Generation);
-
-    private static StreamPartitionView View(StreamDefinition definition, StreamPlace place, PartitionState state, long? lag, DateTimeOffset now) => new(
-        place.Stage, place.Partition, Micros.ToTime(state.Watermark), Micros.ToTime(state.MaxEventTime), state.LastSequence, lag, Math.Round(state.Rate.Shown(now), 1),
-        state.Counters, state.Keys, state.Bytes, state.Outbox.Count, state.Commit, state.CommittedAt, state.TimeUnit,
-        place.Stage == StreamStage.Input && HubPartition.Of(place.Partition).Source is > 0 and var source ? definition.Hubs[source] : null);
-
-    private async Task<IEnumerable<int>> InputsAsync(StreamDefinition definition, List<StreamAlarm> alarms,
-        CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await HubPartition.AllAsync(_log, definition.Hubs, cancellationToken);
-        }
-        catch (EventHubException e)
-        {
-            // Without its partitions, the stream has no worker that could raise this.
-            if (!alarms.Exists(alarm => alarm.Kind == StreamAlarm.Failing))
-                alarms.Add(new StreamAlarm(StreamAlarm.Failing, e.Message, _time.GetUtcNow()));
-            return [];
-        }
-    }
-
-    private async Task<long?> LagAsync(StreamDefinition definition, int number, PartitionState state, CancellationToken cancellationToken)
-    {
-        var (source, partition) = HubPartition.Of(number);
-        var hub = definition.Hubs[source];
-        try
-        {
-            var range = await _log.RangeAsync(hub, partition, cancellationToken);
-            var next = state.LastSequence >= 0 ? state.LastSequence + 1 : await ReplayStart.FirstAsync(definition.From, hub, number, range, _log, cancellationToken);
-            return Math.Max(0, range.Last + 1 - Math.Max(next, range.First));
-        }
-        catch (EventHubException)
-        {
-            return null;
-        }
-    }
 
     private static StreamStart Start(StreamStart start, DateTimeOffset now) =>
         start is { Earliest: false, Time: null } ? start with { Time = now } : start;

@@ -28,6 +28,9 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
     /// <summary>A hub that cannot be asked; null for none.</summary>
     public string? Unreachable { get; set; }
 
+    /// <summary>What the question for a partition's range waits for, and fails with.</summary>
+    public Task RangeGate { get; set; } = Task.CompletedTask;
+
     public int Partitions => partitions;
 
     string IShuffleChannel.Hub => Shuffle;
@@ -61,10 +64,12 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
 
     public Task<int> CountPartitionsAsync(CancellationToken cancellationToken) => CountPartitionsAsync(Shuffle, cancellationToken);
 
-    public Task<LogRange> RangeAsync(string hub, int partition, CancellationToken cancellationToken)
+    public async Task<LogRange> RangeAsync(string hub, int partition, CancellationToken cancellationToken)
     {
+        await RangeGate;
         var log = Log(hub, partition);
-        return Task.FromResult(new LogRange(_removed.GetValueOrDefault((hub, partition)), log.Count - 1, log.Count == 0 ? default : Micros.ToTime(log[^1].Enqueued)));
+        return new LogRange(
+            _removed.GetValueOrDefault((hub, partition)), log.Count - 1, log.Count == 0 ? default : Micros.ToTime(log[^1].Enqueued));
     }
 
     public Task<long> FirstSinceAsync(string hub, int partition, DateTimeOffset since, CancellationToken cancellationToken) =>

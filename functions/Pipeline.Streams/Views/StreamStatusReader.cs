@@ -1,0 +1,70 @@
+namespace Pipeline.Streams;
+
+/// <summary>Reads a stream's progress and alarms from its checkpoints and its hubs. A lag that cannot be measured is null.</summary>
+internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalog, IPartitionLog log, HubProbe probe, TimeProvider time)
+{
+    public async Task<StreamStateView> ReadAsync(StreamDefinition stream, CancellationToken ct)
+    {
+        var now = time.GetUtcNow();
+        var stored = new Dictionary<StreamPlace, PartitionState>();
+        foreach (var place in await states.PlacesAsync(stream.Name, stream.Generation, ct))
+            stored[place] = (await states.LoadAsync(place, ct)).State;
+        var sources = await Task.WhenAll(stream.Hubs.Select((_, source) => LagsAsync(stream, source, stored, ct)));
+        var lags = sources.SelectMany(source => source.Lags).ToDictionary();
+
+        // Events may wait for a partition that has not begun.
+        var partitions = stored.Keys.Union(lags.Where(lag => lag.Value > 0).Select(lag => lag.Key))
+            .OrderBy(place => (place.Stage, place.Partition))
+            .Select(place => View(stream, place, stored.GetValueOrDefault(place) ?? new(), lags.GetValueOrDefault(place), now)).ToList();
+        var alarms = stored.Values.SelectMany(state => state.Alarms).ToList();
+        // An idle partition does not notice that its hub is gone, and without partitions the stream has no worker.
+        if (!alarms.Exists(alarm => alarm.Kind == StreamAlarm.Failing))
+            alarms.AddRange(sources.Select(source => source.Alarm).OfType<StreamAlarm>().DistinctBy(alarm => alarm.Message));
+        var samples = stored.Where(one => one.Value.KeySample is not null).Select(one => (one.Key.Partition, one.Value.KeySample!));
+        if (KeySample.Compare([.. samples], now) is { } split)
+            alarms.Add(split);
+        if (catalog.FaultOf(stream.Name) is { } fault)
+            alarms.Add(new StreamAlarm(StreamAlarm.CannotRun, fault, now));
+
+        var inputs = partitions.FindAll(p => p.Stage == StreamStage.Input);
+        var closing = stream.ShufflePartitions > 0 ? partitions.FindAll(p => p.Stage == StreamStage.Shuffle) : inputs;
+        return new StreamStateView(
+            stream.Name, stream.Status, stream.Generation, closing.Min(p => p.Watermark),
+            sources.All(source => source.IsComplete) ? lags.Values.Sum() : null, inputs.Sum(p => p.EventsPerSecond), Total(partitions),
+            partitions.Sum(p => p.Keys), partitions.Sum(p => p.Bytes), alarms, partitions);
+    }
+
+    private async Task<(Dictionary<StreamPlace, long?> Lags, bool IsComplete, StreamAlarm? Alarm)> LagsAsync(
+        StreamDefinition stream, int source, Dictionary<StreamPlace, PartitionState> stored, CancellationToken ct)
+    {
+        var (hub, lags) = (stream.Hubs[source], new Dictionary<StreamPlace, long?>());
+        var (count, alarm) = await probe.AskAsync(hub, null, async () => await log.CountPartitionsAsync(hub, CancellationToken.None), ct);
+        for (var partition = 0; partition < count; partition++)
+        {
+            var place = new StreamPlace(stream.Name, stream.Generation, StreamStage.Input, HubPartition.Number(source, partition));
+            var last = stored.GetValueOrDefault(place)?.LastSequence ?? -1;
+            (lags[place], alarm) = await probe.AskAsync(hub, partition, () => LagAsync(stream, hub, place.Partition, last), ct);
+            if (lags[place] is null)
+                return (lags, false, alarm);
+        }
+        return (lags, count is not null, alarm);
+    }
+
+    private async Task<long> LagAsync(StreamDefinition stream, string hub, int number, long last)
+    {
+        var range = await log.RangeAsync(hub, HubPartition.Of(number).Partition, CancellationToken.None);
+        var next = last >= 0 ? last + 1 : await ReplayStart.FirstAsync(stream.From, hub, number, range, log, CancellationToken.None);
+        return Math.Max(0, range.Last + 1 - Math.Max(next, range.First));
+    }
+
+    // Messages of the shuffle are no events, but what is late or dropped there was one.
+    private static StreamCounters Total(List<StreamPartitionView> partitions) => partitions.Aggregate(
+        new StreamCounters(), (sum, p) => sum + (p.Stage == StreamStage.Input ? p.Counters : p.Counters with { Events = 0 }));
+
+    private static StreamPartitionView View(
+        StreamDefinition stream, StreamPlace place, PartitionState state, long? lag, DateTimeOffset now) =>
+        new(place.Stage, place.Partition, Micros.ToTime(state.Watermark), Micros.ToTime(state.MaxEventTime), state.LastSequence, lag,
+            Math.Round(state.Rate.Shown(now), 1), state.Counters, state.Keys, state.Bytes, state.Outbox.Count, state.Commit,
+            state.CommittedAt, state.TimeUnit,
+            place.Stage == StreamStage.Input && HubPartition.Of(place.Partition).Source is > 0 and var source ? stream.Hubs[source] : null);
+}
