@@ -275,6 +275,8 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
         catch (Exception e) when (e is not (SinkFailedException or StreamFullException or PartitionInterruptedException
             or LogReplacedException))
         {
+            // Before the state is dropped: the scheduler would take it for an idle partition while the alarm is written.
+            (Behind, _failedAt) = (e, services.Time.GetTimestamp());
             Drop();
             if (e is not (StreamFencedException or TableTruncatedException) && !cancellationToken.IsCancellationRequested)
                 await BestEffortAsync(() => PartitionAlarms.RaiseAsync(place, e, services, cancellationToken));
