@@ -41,6 +41,9 @@ internal sealed partial class SqlTokens
     /// <summary>The offset after the last token that was consumed.</summary>
     public int Offset => _next == 0 ? 0 : _tokens[_next - 1].End;
 
+    /// <summary>Where the tokens of SQL are.</summary>
+    public static List<(int Start, int End)> Spans(string sql) => new SqlTokens(sql)._tokens.ConvertAll(token => (token.Start, token.End));
+
     /// <summary>Whether SQL has a keyword or parameter among its tokens.</summary>
     public static bool Contains(string sql, string token) => new SqlTokens(sql)._tokens.Exists(own => NameScope.Same(own.Keyword, token));
 

@@ -29,7 +29,9 @@ internal static partial class OtherDialects
             "Remove FOR SYSTEM_TIME AS OF. A plain JOIN looks up a dataset in \"tables\". For the "
             + $"version at an event's time, write FROM events e ASOF LEFT JOIN rates r ON r.k = e.k AND e.{time} >= r.{time}"),
         (@"\bmatch_recognize\s*\(", (_, time) => Pattern.Replace("{0}", time, StringComparison.Ordinal)),
-        (@"\bproctime\s*\(\s*\)|\bEventEnqueuedUtcTime\b", (m, _) => $"Write enqueued_time instead of {m.Value}"),
+        (@"\bEventEnqueuedUtcTime\b", (m, _) => $"Write enqueued_time instead of {m.Value}"),
+        (@"\bdate_format\s*\(", (_, time) =>
+            $"DATE_FORMAT takes a constant pattern of common fields. Otherwise write strftime({time}, '%Y-%m-%d')"),
         (@"\bdatediff\s*\(\s*\w+\s*,\s*(?<a>\w+)\s*,\s*(?<b>\w+)\s*\)\s*between\b", (m, time) =>
             "Instead of DATEDIFF, bound a join's times: "
             + $"{m.Groups["b"].Value}.{time} BETWEEN {m.Groups["a"].Value}.{time} AND {m.Groups["a"].Value}.{time} + INTERVAL '5 minutes'"),

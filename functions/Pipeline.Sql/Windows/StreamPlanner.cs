@@ -44,6 +44,10 @@ internal sealed class StreamPlanner
         {
             return await new StreamPlanner(sql, events, references, binder).PlanAsync(cancellationToken);
         }
+        catch (SqlException e) when (e.Kind != SqlErrorKind.TooLarge && FlinkSyntax.Translate(sql, references) is var own && own != sql)
+        {
+            return await PlanAsync(own, events, references, cancellationToken);
+        }
         catch (SqlException e) when (OtherDialects.Explain(sql, events[0].TimeColumn, e) is { } explained)
         {
             throw explained;

@@ -115,6 +115,16 @@ internal sealed class StreamBed : IDisposable
         }
     }
 
+    /// <summary>Writes or replaces a dataset with the rows of a query.</summary>
+    public async Task WriteDatasetAsync(string name, string query)
+    {
+        using var folder = new TemporaryFolder();
+        using var duck = new DuckDb();
+        duck.Write(query, folder["rows.parquet"]);
+        await using var content = File.OpenRead(folder["rows.parquet"]);
+        await Store.WriteAsync("datasets", $"{name}/{name}.parquet", content, WriteCondition.None, default);
+    }
+
     public async Task<List<string>> ListAsync(string container) => await Store.ListAsync(container, "", default).Select(f => f.Path).ToListAsync();
 
     public async Task<string> ReadAsync(string container, string path) => Encoding.UTF8.GetString(await Store.ReadAllAsync(container, path, default));

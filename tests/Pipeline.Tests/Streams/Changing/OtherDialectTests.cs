@@ -35,7 +35,8 @@ public sealed class OtherDialectTests
     [InlineData("select count(*) from events group by SlidingWindow(minute, 2)", "sliding(t, '2 minutes')", Grouped)]
     [InlineData("select count(*) from events group by SessionWindow(minute, 2, 60)", "session(t, '2 minutes')", Grouped)]
     [InlineData("select k into output from events timestamp by t", "\"eventTime\": \"t\"", "select k from events")]
-    [InlineData("select k, proctime() from events", "enqueued_time", "select @ from events")]
+    [InlineData("select k, EventEnqueuedUtcTime from events", "enqueued_time", "select @ from events")]
+    [InlineData("select date_format(t, 'YYYY-ww') from events", "strftime(t, '%Y-%m-%d')", "select @ from events")]
     [InlineData("select lag(v) over (partition by k limit duration(hour, 1)) from events", "lag(v) OVER (PARTITION BY k ORDER BY t)",
         "select @ from events")]
     [InlineData("select a.k from events a join events b on a.k = b.k and datediff(minute, a, b) between 0 and 5",

@@ -277,14 +277,7 @@ public abstract class StreamRuntimeTests(bool hasLeases) : IDisposable
         Assert.Equal(_bed.Batch(StreamBed.BatchBars), (await host.WindowsAsync("bars", top: 1000))!.Windows.SelectMany(w => w.Rows).Select(r => r.GetRawText()).Order(StringComparer.Ordinal));
     }
 
-    private async Task WriteSymbolsAsync(string name)
-    {
-        using var folder = new TemporaryFolder();
-        using var duck = new DuckDb();
-        duck.Write($"SELECT 'S1' AS symbol, '{name}' AS name", folder["symbols.parquet"]);
-        await using var content = File.OpenRead(folder["symbols.parquet"]);
-        await _bed.Store.WriteAsync("datasets", "symbols/symbols.parquet", content, WriteCondition.None, default);
-    }
+    private Task WriteSymbolsAsync(string name) => _bed.WriteDatasetAsync("symbols", $"SELECT 'S1' AS symbol, '{name}' AS name");
 
     public sealed class InOneProcess() : StreamRuntimeTests(hasLeases: false);
 
