@@ -40,6 +40,7 @@ internal sealed class PostgresSinkKind(PostgresDatabases databases) : IStreamSin
             {
                 LastRowWins = true,
                 Deletes = output.Deleted,
+                DeletesNeedAnyOf = output.TimeColumns,
                 BeforeCommit = fence.EnsureOwnedAsync,
             }.RunAsync(new[] { output.File }.ToAsyncEnumerable(), cancellationToken);
 

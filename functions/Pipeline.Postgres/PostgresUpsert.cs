@@ -21,6 +21,9 @@ internal sealed class PostgresUpsert(PostgresServer server, DatabaseSink sink, I
     /// <summary>The number of rows, the first ones, that delete their keys.</summary>
     public long Deletes { get; init; }
 
+    /// <summary>If set, the deletes are ignored unless the key has one of these columns of the result.</summary>
+    public IReadOnlyList<string>? DeletesNeedAnyOf { get; init; }
+
     /// <summary>Runs while the rows are locked; throwing rolls the transaction back.</summary>
     public Func<CancellationToken, Task>? BeforeCommit { get; init; }
 
@@ -51,7 +54,8 @@ internal sealed class PostgresUpsert(PostgresServer server, DatabaseSink sink, I
                 + $"ORDER BY {Names(target.Key, "t.")} FOR NO KEY UPDATE OF t) locked", ct);
         }
 
-        if (Deletes > 0)
+        var keyNames = target.Columns.Zip(result).Where(pair => target.Key.Contains(pair.First)).Select(pair => pair.Second.Name);
+        if (Deletes > 0 && DeletesNeedAnyOf?.Intersect(keyNames).Any() != false)
         {
             await connection.ExecuteAsync(
                 $"DELETE FROM {target.Table} t USING {latest} s WHERE s.{Number} <= {Deletes} AND {target.Matches}", ct);

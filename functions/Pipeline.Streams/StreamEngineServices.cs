@@ -46,6 +46,7 @@ internal static class StreamEngineServices
             .AddSingleton<StreamChanges>()
             .AddSingleton<StreamGenerations>()
             .AddSingleton<LogMove>()
+            .AddSingleton<StaleRowGuard>()
             .AddSingleton<PartitionLeases>()
             .AddSingleton(new StreamOptions())
             .AddSingleton<IPartitionOwnership>(provider => provider.GetService<Topology>() is { IsSingleProcess: false }
@@ -63,7 +64,7 @@ internal static class StreamEngineServices
                 provider.GetRequiredService<StreamChanges>(), provider.GetRequiredService<StreamRuntime>(),
                 provider.GetRequiredService<Quarantine>(), provider.GetRequiredService<TimeProvider>(),
                 provider.GetRequiredService<SourceSetup>(), provider.GetRequiredService<LogMove>(),
-                provider.GetRequiredService<StreamStatusReader>()))
+                provider.GetRequiredService<StreamStatusReader>(), provider.GetRequiredService<StaleRowGuard>()))
             .AddSingleton(provider => new LiveQueries(
                 provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<IPartitionLog>(),
                 provider.GetRequiredService<PseudonymKeys>(), provider.GetRequiredService<TimeProvider>())

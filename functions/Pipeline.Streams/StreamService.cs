@@ -23,15 +23,16 @@ public sealed class StreamService
     private readonly TimeProvider _time;
     private readonly SourceSetup _sources;
     private readonly StreamStatusReader _status;
+    private readonly StaleRowGuard _staleRows;
 
     internal StreamService(
         DefinitionStore definitions, StreamCompiler compiler, StreamCatalog catalog, StateStore states, SinkStates sinkStates,
         IPartitionLog log, StreamGenerations generations, GenerationEnd end, StreamChanges changes, StreamRuntime runtime,
-        Quarantine quarantine, TimeProvider time, SourceSetup sources, LogMove move, StreamStatusReader status)
+        Quarantine quarantine, TimeProvider time, SourceSetup sources, LogMove move, StreamStatusReader status, StaleRowGuard staleRows)
     {
         (_definitions, _compiler, _catalog, _states, _sinkStates, _log) = (definitions, compiler, catalog, states, sinkStates, log);
         (_generations, _end, _changes, _runtime, _quarantine) = (generations, end, changes, runtime, quarantine);
-        (_time, _sources, _move, _status) = (time, sources, move, status);
+        (_time, _sources, _move, _status, _staleRows) = (time, sources, move, status, staleRows);
     }
 
     /// <summary>Makes a stream, or changes it: see <see cref="StreamChanges"/>.</summary>
@@ -69,7 +70,7 @@ public sealed class StreamService
             change = await _changes.DecideAsync(old, active, document, compiled, now, cancellationToken);
             definition = Updated(old, change, document) with { UpdatedAt = now };
         }
-        definition = definition with { Model = compiled.Model };
+        definition = await _staleRows.UpdateAsync(active, definition with { Model = compiled.Model }, compiled, cancellationToken);
         if (found is null || change.From is not null)
             definition = await _generations.LayOutAsync(definition, compiled, cancellationToken);
         // States that were compared with those of a new generation have its layout.
@@ -187,16 +188,12 @@ public sealed class StreamService
             IsReplay = true,
             Truncations = null,
         };
+        if (active is not null)
+            definition = await _staleRows.RewindAsync(active, definition, cancellationToken);
         definition = await _sources.PinStartAsync(definition, now, cancellationToken);
         definition = await _generations.BeginAsync(active, etag, definition, retained, cancellationToken);
         await _quarantine.ForgetReadAgainAsync(definition, _log, cancellationToken);
-        var keepsRows = active is { Query.IsTotal: false } && active.Compiled.Sinks.Any(sink => sink.Key is not null);
-        return View(definition, null) with
-        {
-            Change = keepsRows
-                ? "Sinks with a key keep the rows that it no longer emits. If the query has changed, delete them there."
-                : null,
-        };
+        return View(definition, null);
     }
 
     private async Task EnsureIsThereAsync(StreamDefinition definition, StreamStart to, DateTimeOffset now, CancellationToken cancellationToken)

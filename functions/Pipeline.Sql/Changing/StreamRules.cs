@@ -18,6 +18,9 @@ internal sealed record StreamRules
     /// <summary>Whether windows without events are emitted.</summary>
     public bool EmptyWindows { get; init; }
 
+    /// <summary>Whether an update or a rewind may leave rows in a keyed sink that the query no longer has.</summary>
+    public bool KeepsStaleRows { get; init; }
+
     /// <summary>Whether the stream's state was laid out and partitioned by an earlier version, and must stay so.</summary>
     public bool HasFormerLayout { get; init; }
 

@@ -27,4 +27,7 @@ internal sealed record StreamPlan(
 
     /// <summary>Of running totals: the result columns that identify a row; null if only the whole row does.</summary>
     public IReadOnlyList<int>? ResultKey { get; init; }
+
+    /// <summary>What the result's columns depend on; null in the plan of a subquery.</summary>
+    public ResultLineage? Lineage { get; init; }
 }

@@ -64,11 +64,13 @@ internal sealed class StreamPlanner
         var hasHubName = !_events.Skip(1).Any(e => Same(e.Schema.Name, _hub));
         new SqlChecker(_sql, [.. written, .. hasHubName ? new[] { written[0] with { Name = _hub } } : [], .. _references]).Check(query);
         if (hasHubName) UseOneName(query);
+        var whole = query.Copy();
         try
         {
             var plan = _rules.PrimaryKey.Count > 0 || (_events.Count > 1 && _events.Any(e => e.Rules.HasDeletes))
                 ? (await StepsAsync(query, cancellationToken))!
                 : await OneStepOrMoreAsync(query, cancellationToken);
+            plan = plan with { Lineage = new ResultLineage(whole, plan.Result, _events.Select(e => e.TimeColumn), _references) };
             return plan.Windowed is { } windowed ? plan with { Windowed = windowed with { Ttl = _rules.Ttl } } : plan;
         }
         catch (CannotSplitException e)

@@ -30,7 +30,11 @@ internal sealed class TotalsOutput(PartitionSession session, StateStore states)
     public async Task<TotalsBase?> BaseAsync(WindowResults closed, CancellationToken cancellationToken)
     {
         if (!Stream.Query.IsTotal)
-            return Stream.Compiled.Sinks.Any(sink => sink.Key is not null) ? await FormerAsync(closed, cancellationToken) : null;
+        {
+            return Stream.Compiled.Sinks.Any(sink => WindowRetractions.AreFor(sink, Stream.Query))
+                ? await FormerAsync(closed, cancellationToken) : null;
+        }
+
         if (!Stream.Compiled.Sinks.Any(sink => sink.TakesChanges))
             return null;
         if (Last is not { } last)

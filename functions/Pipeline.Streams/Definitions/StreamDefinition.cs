@@ -61,6 +61,10 @@ public sealed record StreamDefinition(
     [JsonInclude]
     internal int FirstGeneration { get; init; }
 
+    /// <summary>What the keyed sinks of closed windows or plain rows hold, by their targets; null if there are none.</summary>
+    [JsonInclude]
+    internal IReadOnlyDictionary<string, SinkHistory>? KeyedSinks { get; init; }
+
     /// <summary>The model that scores its rows; null where none does.</summary>
     public ModelPin? Model { get; init; }
 

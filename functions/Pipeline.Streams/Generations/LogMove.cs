@@ -42,6 +42,7 @@ internal sealed class LogMove(StreamGenerations generations, WorkerServices serv
             Origin = stream.Origin is { } origin ? InNewLogs(origin) : null,
             LogStarts = starts,
             Truncations = null,
+            KeyedSinks = stream.KeyedSinks?.ToDictionary(sink => sink.Key, sink => sink.Value.Without(moved.ContainsKey)),
             CatchUpTo = stream.CatchUpTo?.Where(end => !moved.ContainsKey(end.Key)).ToDictionary(),
             UpdatedAt = services.Time.GetUtcNow(),
         };

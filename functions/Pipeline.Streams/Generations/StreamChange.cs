@@ -65,6 +65,10 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
         active?.Query is { HasHistory: true, IsWindowed: false } && changed.Query.GoesOnWithEventsOf(active.Query) && active.Compiled.Result.SequenceEqual(changed.Result)
         && Same("from", active.Definition.Spec, document) && Array.TrueForAll(s_events, field => Same(field, active.Definition.Spec, document)) && KeepsColumns(active.Definition.Spec, document);
 
+    /// <summary>Whether two specs give a query the same events, in the same windows.</summary>
+    public static bool HaveSameInput(JsonElement old, JsonElement document) => KeepsColumns(old, document)
+        && s_events.Concat(["pseudonyms", "watermark", "late", "emptyWindows"]).All(field => Same(field, old, document));
+
     /// <summary>Whether a hub has taken the place of another one, whose events are numbered otherwise.</summary>
     public static bool ReadsOtherHub(StreamDefinition old, JsonElement document) => old.Hubs.Zip(StreamDefinition.HubsOf(document)).Any(hubs => !SameHub(hubs.First, hubs.Second));
 
@@ -183,7 +187,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
         return old.From with { Time = old.From.Earliest ? null : old.From.Time ?? now, After = after, Since = since };
     }
 
-    private async Task<Dictionary<StreamPlace, PartitionState>> LoadAsync(StreamDefinition stream, CancellationToken cancellationToken)
+    /// <summary>The last commits of a stream's partitions.</summary>
+    public async Task<Dictionary<StreamPlace, PartitionState>> LoadAsync(StreamDefinition stream, CancellationToken cancellationToken)
     {
         var places = new Dictionary<StreamPlace, PartitionState>();
         foreach (var place in await states.PlacesAsync(stream.Name, stream.Generation, cancellationToken))
@@ -234,7 +239,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
     private static bool KeepsColumns(JsonElement old, JsonElement changed) =>
         old.GetProperty("columns").EnumerateObject().All(column => changed.GetProperty("columns").TryGetProperty(column.Name, out var other) && JsonElement.DeepEquals(column.Value, other));
 
-    private static bool Same(string field, JsonElement a, JsonElement b)
+    /// <summary>Whether two specs have the same value in a field.</summary>
+    public static bool Same(string field, JsonElement a, JsonElement b)
     {
         var (left, right) = (a.TryGetProperty(field, out var x) ? x : default, b.TryGetProperty(field, out var y) ? y : default);
         return left.ValueKind == JsonValueKind.Undefined || right.ValueKind == JsonValueKind.Undefined

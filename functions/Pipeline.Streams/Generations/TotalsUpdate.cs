@@ -58,7 +58,7 @@ internal sealed class TotalsUpdate(ActiveStream old, JsonElement document, Compi
     {
         foreach (var (index, sink) in changed.Sinks.Index().Where(sink => sink.Item.Key is { Count: > 0 }))
         {
-            if (old.Compiled.Sinks.FirstOrDefault(former => former.Key is { Count: > 0 } && TargetOf(former) == TargetOf(sink)) is { } same
+            if (StaleRowGuard.FindSame(old.Compiled, sink) is { Key.Count: > 0 } same
                 && !same.Key!.ToHashSet(StringComparer.OrdinalIgnoreCase).SetEquals(sink.Key!))
             {
                 throw new SpecException($"/sinks/{index}", $"The rows in this sink have the key ({string.Join(", ", same.Key!)}), so "
@@ -66,8 +66,6 @@ internal sealed class TotalsUpdate(ActiveStream old, JsonElement document, Compi
                     + "or remove the sink, empty it, and add it again.");
             }
         }
-
-        static string? TargetOf(IStreamSink sink) => sink.Dataset ?? sink.LeavesBy;
     }
 
     private static bool Same(JsonElement before, JsonElement after, string field) =>

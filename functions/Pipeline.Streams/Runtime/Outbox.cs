@@ -141,13 +141,15 @@ internal sealed class Outbox(
 
     // Null unless the sink must delete rows of corrected windows.
     private TaskFolder? ScratchFor(List<OutboxEntry> entries, SinkReceiver receiver) =>
-        !stream.Query.IsTotal && receiver.Sink.Key is not null && entries.Exists(e => e.Base is not null) ? TaskFolder.Create() : null;
+        !stream.Query.IsTotal && entries.Exists(e => e.Base is not null) && WindowRetractions.AreFor(receiver.Sink, stream.Query)
+            ? TaskFolder.Create() : null;
 
     private async Task<StreamOutput> OutputAsync(OutboxEntry entry, SinkReceiver receiver, TaskFolder? scratch, CancellationToken ct)
     {
         var output = await OutputAsync(entry, ct);
         return scratch is null || entry.Base is null ? output : await WindowRetractions.PrependAsync(
-            receiver.Sink.Key!, output, await services.States.FetchAsync(entry.Base.Blob, scratch, ct), scratch, ct);
+            receiver.Sink.Key!, output with { TimeColumns = stream.Query.Plan.Lineage!.TimeColumns },
+            await services.States.FetchAsync(entry.Base.Blob, scratch, ct), scratch, ct);
     }
 
     private async Task<StreamOutput> OutputAsync(OutboxEntry entry, CancellationToken cancellationToken)

@@ -49,7 +49,8 @@ internal sealed class ReferenceTables(IObjectStore store, DatasetListing listing
     /// <inheritdoc/>
     public void Dispose() => _folder.Dispose();
 
-    private async Task<string> VersionAsync(string dataset, CancellationToken cancellationToken)
+    /// <summary>A string that differs for each version of a dataset.</summary>
+    public async Task<string> VersionAsync(string dataset, CancellationToken cancellationToken)
     {
         var files = new List<string>();
         foreach (var file in await listing.ReadAsync(dataset, null, cancellationToken))

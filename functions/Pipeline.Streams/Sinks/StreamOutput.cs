@@ -25,6 +25,9 @@ public sealed record StreamOutput(
     /// <summary>Of the changes of running totals: the columns that identify a row; null if only the whole row does.</summary>
     public IReadOnlyList<int>? Key { get; init; }
 
+    /// <summary>Of a correction with deletes: they apply only to a key that has one of these columns.</summary>
+    internal IReadOnlyList<string>? TimeColumns { get; init; }
+
     /// <summary>Where a sink reports what it cannot do with the rows; null if it must fail instead.</summary>
     internal SinkReport? Report { get; init; }
 }

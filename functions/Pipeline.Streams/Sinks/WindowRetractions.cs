@@ -6,6 +6,12 @@ namespace Pipeline.Streams;
 /// <summary>Turns the rows that corrected windows no longer have into deletes, for a sink with a key.</summary>
 internal static class WindowRetractions
 {
+    /// <summary>
+    /// Whether a sink may take them. Under a key that several windows share, a delete could remove the row of a later window.
+    /// </summary>
+    public static bool AreFor(IStreamSink sink, StreamQuery query) => sink.Key is { } key
+        && (key is [] || key.Intersect(query.Plan.Lineage!.TimeColumns, StringComparer.OrdinalIgnoreCase).Any());
+
     /// <summary>An output that starts with the deletes, and then has the rows of its windows.</summary>
     /// <param name="key">The sink's key; empty if only its target knows it, where a later row replaces the delete of its key.</param>
     /// <param name="output">The output.</param>

@@ -2,7 +2,7 @@ using Pipeline.Sql;
 
 namespace Pipeline.Streams;
 
-/// <summary>The spec fields <c>primaryKey</c> and <c>emptyWindows</c>.</summary>
+/// <summary>The spec fields <c>primaryKey</c>, <c>emptyWindows</c> and <c>keepStaleRows</c>.</summary>
 internal sealed class RuleFields(SpecTable table, bool isJoined = false)
 {
     private readonly SpecField<IReadOnlyList<string>> _primaryKey = table.Texts(
@@ -11,12 +11,20 @@ internal sealed class RuleFields(SpecTable table, bool isJoined = false)
     private readonly SpecField<bool>? _emptyWindows = isJoined ? null : table.Flag(
         "emptyWindows", false, "Whether windows without events are emitted too. The query must group by the window alone.");
 
+    private readonly SpecField<bool>? _keepStaleRows = isJoined ? null : table.Flag(
+        "keepStaleRows", false, "Allows updates and rewinds that may leave rows of an earlier query in a sink with a key.");
+
     /// <summary>Reads the fields.</summary>
     public StreamRules Read(SpecReader reader, IReadOnlyList<string> columns)
     {
         var key = reader.Read(_primaryKey);
         foreach (var name in key.Where(name => !columns.Contains(name, StringComparer.OrdinalIgnoreCase)))
             reader.Fault("primaryKey", $"There is no column '{name}'.{NearestName.Hint(name, columns)}");
-        return new StreamRules { PrimaryKey = key, EmptyWindows = _emptyWindows is not null && reader.Read(_emptyWindows) };
+        return new StreamRules
+        {
+            PrimaryKey = key,
+            EmptyWindows = _emptyWindows is not null && reader.Read(_emptyWindows),
+            KeepsStaleRows = _keepStaleRows is not null && reader.Read(_keepStaleRows),
+        };
     }
 }

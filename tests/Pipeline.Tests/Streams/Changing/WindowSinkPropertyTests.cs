@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Postgres;
 using Pipeline.Tests.Postgres;
 using Pipeline.Tests.Storage;
@@ -70,12 +71,35 @@ public sealed class WindowSinkPropertyTests(TestDatabase database) : IClassFixtu
         Assert.Equal(expected, database.Run($"SELECT {Row} FROM {table}").Order(StringComparer.Ordinal));
         Assert.Equal(expected, _kafka.Compacted("results")
             .Select(json => string.Join(' ', JsonNode.Parse(json)!.AsObject().Select(field => field.Value))).Order(StringComparer.Ordinal));
-        Assert.Contains("keep the rows", (await host.RewindAsync("s", "\"earliest\""))!.Change, StringComparison.Ordinal);
         await host.DisposeAsync();
 
-        StreamHost Host() => _bed.Host(gathers: seed % 3 != 0, configure: services => PostgresDatabases.Register(
-            _kafka.Configure(services, _bed.Hubs), new ConfigurationBuilder().AddInMemoryCollection(database.Settings).Build()));
+        StreamHost Host() => _bed.Host(gathers: seed % 3 != 0, configure: Configure);
     }
+
+    [SkippableFact]
+    public async Task Sinks_WhoseKeyLacksTheWindow_KeepTheRowOfALaterWindow()
+    {
+        database.Run("CREATE TABLE latest (name text PRIMARY KEY, since bigint, till bigint, n bigint)");
+        await using var host = _bed.Host(configure: Configure);
+        await host.PutAsync("s", $$"""
+            { "hub": "trades", {{StreamBed.Columns}}, {{StreamBed.Local}}, "from": "earliest", "late": { "allowed": "90s" },
+              "query": ["select symbol as name, second(window_start) as since, second(window_end) as till, count(*) as n",
+                "from trades group by symbol, tumble(time, '10 seconds') {{Odd}}"],
+              "sinks": [{ "dataset": "keyed", "key": ["name"] }, { "postgres": "db", "table": "latest" }] }
+            """);
+
+        foreach (var (id, second) in new[] { 1, 11, 21, 2 }.Index())
+        {
+            _bed.Trade(0, id, "S", 1, second);
+            await host.DeliverAsync(0, id, 1);
+        }
+
+        Assert.Equal(["S 10 20 1"], await DatasetAsync("keyed"));
+        Assert.Equal(["S 10 20 1"], database.Run($"SELECT {Row} FROM latest"));
+    }
+
+    private void Configure(IServiceCollection services) => PostgresDatabases.Register(
+        _kafka.Configure(services, _bed.Hubs), new ConfigurationBuilder().AddInMemoryCollection(database.Settings).Build());
 
     private async Task<List<string>> DatasetAsync(string name) =>
         [.. (await DatasetFetcher.ReadAsync(_bed.Store, name, Row)).Order(StringComparer.Ordinal)];
