@@ -10,9 +10,28 @@ internal sealed partial class FlinkSyntax
 
     private static readonly Dictionary<string, string> s_dateFields = new()
     {
-        ["yyyy"] = "%Y", ["yy"] = "%y", ["MMMM"] = "%B", ["MMM"] = "%b", ["MM"] = "%m", ["M"] = "%-m", ["dd"] = "%d", ["d"] = "%-d",
-        ["DDD"] = "%j", ["EEEE"] = "%A", ["EEE"] = "%a", ["HH"] = "%H", ["H"] = "%-H", ["hh"] = "%I", ["h"] = "%-I", ["a"] = "%p",
-        ["mm"] = "%M", ["m"] = "%-M", ["ss"] = "%S", ["s"] = "%-S", ["SSS"] = "%g", ["SSSSSS"] = "%f",
+        ["yyyy"] = "%Y",
+        ["yy"] = "%y",
+        ["MMMM"] = "%B",
+        ["MMM"] = "%b",
+        ["MM"] = "%m",
+        ["M"] = "%-m",
+        ["dd"] = "%d",
+        ["d"] = "%-d",
+        ["DDD"] = "%j",
+        ["EEEE"] = "%A",
+        ["EEE"] = "%a",
+        ["HH"] = "%H",
+        ["H"] = "%-H",
+        ["hh"] = "%I",
+        ["h"] = "%-I",
+        ["a"] = "%p",
+        ["mm"] = "%M",
+        ["m"] = "%-M",
+        ["ss"] = "%S",
+        ["s"] = "%-S",
+        ["SSS"] = "%g",
+        ["SSSSSS"] = "%f",
     };
 
     private readonly List<string> _tokens;
