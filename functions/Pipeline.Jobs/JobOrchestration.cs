@@ -47,10 +47,17 @@ internal static class JobOrchestration
     public static JobError Truncate(JobError error) =>
         error.Message.Length <= LongestMessage ? error : error with { Message = error.Message[..LongestMessage] + " …" };
 
+    /// <summary>The error type of a task that is not run again, because the processes that ran it have died.</summary>
+    internal const string CrashError = "Pipeline.TaskCrashed";
+
+    private const string CrashAdvice = "See that member's log and memory. If machines are often preempted, raise "
+        + "Pipeline__Cluster__MaxTaskCrashes.";
+
     /// <summary>Why a task failed each time that it was tried.</summary>
     /// <param name="failure">The last failure.</param>
     /// <param name="task">The task.</param>
     /// <param name="advice">What to do.</param>
     public static JobError ErrorOf(TaskFailedException failure, string task, string advice = "Failed after five attempts. Fix the cause, then submit the job again.") =>
-        new(failure.FailureDetails?.ErrorMessage is { Length: > 0 } message ? message : failure.Message, task, Advice: advice);
+        new(failure.FailureDetails?.ErrorMessage is { Length: > 0 } message ? message : failure.Message, task,
+            Advice: failure.FailureDetails?.ErrorType == CrashError ? CrashAdvice : advice);
 }

@@ -7,8 +7,9 @@ using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
 
-/// <summary>Looks at the task hub every five minutes, and tells how many orchestrations run, which have not moved for long and which jobs
-/// have failed since the last look: in logs by their ids, in figures for alerts (see <see cref="PipelineMeter"/>).</summary>
+/// <summary>Looks at the task hub, and tells how many orchestrations run, which have not moved for long and which jobs
+/// have failed since the last look: in logs by their ids, in figures for alerts (see <see cref="PipelineMeter"/>).
+/// The timer <c>SampleMetrics</c> does so every five minutes.</summary>
 public sealed partial class JobWatch(IEnumerable<IJobKind> kinds, IConfiguration configuration, TimeProvider time, ILogger<JobWatch> logger)
 {
     /// <summary>The setting that says after how long without a step an orchestration counts as stuck; 26 hours unless set: a task may take 24.</summary>
@@ -26,31 +27,33 @@ public sealed partial class JobWatch(IEnumerable<IJobKind> kinds, IConfiguration
     private static readonly TimeSpan OldestJob = TimeSpan.FromDays(30);
 
     /// <summary>Looks.</summary>
-    [Function(nameof(JobWatch))]
-    public async Task RunAsync([TimerTrigger("0 */5 * * * *")] TimerInfo timer, [DurableClient] DurableTaskClient client, CancellationToken cancellationToken)
+    public async Task RunAsync(TimerInfo timer, DurableTaskClient client, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
-        await LookAtRunningAsync(client, now - StuckAfter(), cancellationToken);
+        var query = new OrchestrationQuery(
+            Statuses: [OrchestrationRuntimeStatus.Running, OrchestrationRuntimeStatus.Pending], PageSize: 1000);
+        Report(await FirstAsync(client, query, cancellationToken).ToListAsync(cancellationToken), []);
         await LookForFailuresAsync(client, timer?.ScheduleStatus?.Last is { Year: > 2000 } last ? new DateTimeOffset(last.ToUniversalTime()) : now - Interval, now, cancellationToken);
     }
 
-    private async Task LookAtRunningAsync(DurableTaskClient client, DateTimeOffset stuckBefore, CancellationToken cancellationToken)
+    /// <summary>Tells of orchestrations and new failures that were read already.</summary>
+    internal void Report(IReadOnlyList<OrchestrationMetadata> running, IEnumerable<JobView> failed)
     {
-        var running = 0;
+        var stuckBefore = time.GetUtcNow() - StuckAfter();
         var stuck = new Dictionary<string, int>(StringComparer.Ordinal);
-        var query = new OrchestrationQuery(Statuses: [OrchestrationRuntimeStatus.Running, OrchestrationRuntimeStatus.Pending], PageSize: 1000);
-        await foreach (var instance in FirstAsync(client, query, cancellationToken))
+        foreach (var instance in running)
         {
-            running++;
             if (instance.LastUpdatedAt >= stuckBefore)
                 continue;
             stuck[instance.Name] = stuck.GetValueOrDefault(instance.Name) + 1;
             LogStuck(instance.Name, instance.InstanceId, instance.LastUpdatedAt);
         }
 
-        PipelineMeter.OrchestrationsRunning.Record(running);
+        PipelineMeter.OrchestrationsRunning.Record(running.Count);
         foreach (var (orchestrator, count) in stuck)
             PipelineMeter.OrchestrationsStuck.Record(count, new KeyValuePair<string, object?>("orchestrator", orchestrator));
+        foreach (var job in failed)
+            ReportFailed(job.Kind, job.Id, job.UpdatedAt);
     }
 
     private async Task LookForFailuresAsync(DurableTaskClient client, DateTimeOffset since, DateTimeOffset now, CancellationToken cancellationToken)
@@ -64,9 +67,14 @@ public sealed partial class JobWatch(IEnumerable<IJobKind> kinds, IConfiguration
             {
                 continue;
             }
-            PipelineMeter.JobsFailed.Add(1, new KeyValuePair<string, object?>("kind", kind.Kind));
-            LogFailed(kind.Kind, instance.InstanceId, instance.LastUpdatedAt);
+            ReportFailed(kind.Kind, instance.InstanceId, instance.LastUpdatedAt);
         }
+    }
+
+    private void ReportFailed(string kind, string id, DateTimeOffset at)
+    {
+        PipelineMeter.JobsFailed.Add(1, new KeyValuePair<string, object?>("kind", kind));
+        LogFailed(kind, id, at);
     }
 
     private async IAsyncEnumerable<OrchestrationMetadata> FirstAsync(DurableTaskClient client, OrchestrationQuery query, [EnumeratorCancellation] CancellationToken cancellationToken)

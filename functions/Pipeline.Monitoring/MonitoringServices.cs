@@ -11,7 +11,7 @@ namespace Pipeline.Monitoring;
 /// <summary>Registers monitoring.</summary>
 internal static class MonitoringServices
 {
-    /// <summary>The container of stream histories, the notification cursor and the health probe.</summary>
+    /// <summary>The container of stream histories, cursors and the health probe.</summary>
     public const string Container = "monitoring";
 
     /// <summary>Adds the services, and the middleware that observes tasks.</summary>
@@ -31,6 +31,8 @@ internal static class MonitoringServices
             .AddSingleton<PrometheusEndpoint>()
             .AddSingleton<StreamHistoryStore>()
             .AddSingleton<Notifier>()
+            .AddSingleton<Sampler>()
+            .AddHostedService<StandbyNotifier>()
             .AddSingleton<JobTraces>()
             .AddSingleton<JobLogStore>()
             .AddSingleton<JobLogWriter>()

@@ -1,6 +1,6 @@
 namespace Pipeline.Monitoring;
 
-/// <summary>Shares a computation among concurrent callers, and its result for a while after it has ended.</summary>
+/// <summary>Shares a computation among concurrent callers, and its result for a while, unless it has failed.</summary>
 internal sealed class SharedResult<T>(TimeProvider time, TimeSpan maxAge)
 {
     private readonly Lock _lock = new();
@@ -12,7 +12,8 @@ internal sealed class SharedResult<T>(TimeProvider time, TimeSpan maxAge)
     {
         lock (_lock)
         {
-            if (_result is null || (_result.IsCompleted && time.GetElapsedTime(_endedAt) >= maxAge))
+            if (_result is null
+                || (_result.IsCompleted && (!_result.IsCompletedSuccessfully || time.GetElapsedTime(_endedAt) >= maxAge)))
                 _result = Task.Run(() => ComputeAsync(compute));
             return _result;
         }

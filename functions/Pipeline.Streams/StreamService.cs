@@ -196,6 +196,15 @@ public sealed class StreamService
         return View(definition, null);
     }
 
+    /// <summary>Lets a stream continue in event hubs that replace lost ones; null if it has no position in those.</summary>
+    internal async Task<ResumedStream?> FollowHubsAsync(string name, CancellationToken cancellationToken)
+    {
+        if (await LoadAsync(name, cancellationToken) is not var (definition, etag))
+            return null;
+        await using var suspension = await _runtime.SuspendAsync(await CurrentAsync(definition, cancellationToken), cancellationToken);
+        return await _move.FollowHubsAsync(definition, etag, cancellationToken);
+    }
+
     private async Task EnsureIsThereAsync(StreamDefinition definition, StreamStart to, DateTimeOffset now, CancellationToken cancellationToken)
     {
         if (to.Time > now)

@@ -3,13 +3,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Pipeline.Streams;
 
-/// <summary>Tells once a minute how far streams are behind their hubs, what went to quarantine and what raises alarms (see
-/// <see cref="PipelineMeter"/>).</summary>
+/// <summary>Tells how far streams are behind their hubs, what went to quarantine and what raises alarms (see
+/// <see cref="PipelineMeter"/>). The timer <c>SampleMetrics</c> does so once a minute.</summary>
 public sealed partial class StreamWatchFunctions(StreamService streams, ILogger<StreamWatchFunctions> logger)
 {
     /// <summary>Looks at every stream that runs.</summary>
-    [Function("StreamWatch")]
-    public async Task RunAsync([TimerTrigger("20 * * * * *", UseMonitor = false)] TimerInfo timer, CancellationToken cancellationToken)
+    public async Task RunAsync(TimerInfo timer, CancellationToken cancellationToken)
     {
         foreach (var stream in (await streams.ListAsync(cancellationToken)).Streams.Where(s => s.Status == StreamStatus.Running))
         {
@@ -26,6 +25,18 @@ public sealed partial class StreamWatchFunctions(StreamService streams, ILogger<
         }
     }
 
+    /// <summary>Tells of states that were read already; null stands for one that could not be.</summary>
+    internal void Report(IReadOnlyDictionary<string, StreamStateView?> states)
+    {
+        foreach (var (name, state) in states)
+        {
+            if (state is null)
+                LogUnseen(null, name);
+            else if (state.Status == StreamStatus.Running)
+                Tell(state);
+        }
+    }
+
     private static void Tell(StreamStateView state)
     {
         var tag = new KeyValuePair<string, object?>("stream", state.Name);
@@ -36,5 +47,5 @@ public sealed partial class StreamWatchFunctions(StreamService streams, ILogger<
     }
 
     [LoggerMessage(1, LogLevel.Warning, "Could not read the status of stream '{Stream}'")]
-    private partial void LogUnseen(Exception error, string stream);
+    private partial void LogUnseen(Exception? error, string stream);
 }

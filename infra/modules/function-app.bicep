@@ -286,7 +286,6 @@ module settings 'app-settings.bicep' = {
         : {
             'AzureWebJobs.StreamShuffle.Disabled': 'true'
             'AzureWebJobs.StreamTick.Disabled': 'true'
-            'AzureWebJobs.StreamWatch.Disabled': 'true'
           },
       // In a private network uploads are told through a hub; else by a webhook for each of the blob triggers.
       vnetEnabled

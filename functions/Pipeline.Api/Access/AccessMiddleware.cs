@@ -27,7 +27,7 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
                 $"Function {context.FunctionDefinition.Name} does not declare a role. Add [RequiresRole(…)] or [OpenToAll] to its method.");
             return;
         }
-        if (await TryFindAsync(http, role, rule.HostChecksKeys) is not { } found)
+        if (await TryFindAsync(http, role, rule) is not { } found)
             return;
         var caller = found.Caller;
         if (caller is null)
@@ -44,16 +44,16 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
         else
         {
             caller.SetOn(http);
-            if (role == Role.Volunteer || await TryRecordAsync(caller, rule.Audit, http))
+            if (role == Role.Volunteer || rule.AnswersInOutage || await TryRecordAsync(caller, rule.Audit, http))
                 await next(context);
         }
     }
 
-    private async Task<KeyFinding?> TryFindAsync(HttpContext http, Role role, bool hostHasChecked)
+    private async Task<KeyFinding?> TryFindAsync(HttpContext http, Role role, AccessRule rule)
     {
         try
         {
-            return await callers.FindAsync(http, role, hostHasChecked);
+            return await callers.FindAsync(http, role, rule.HostChecksKeys, rule.AnswersInOutage);
         }
         catch (StorageException e)
         {

@@ -17,6 +17,9 @@ internal sealed record AccessRule(Role? Role, bool IsOpen, bool HostChecksKeys, 
     /// <summary>Whether its requests pass the <see cref="UploadGate"/>.</summary>
     public bool BuffersBody { get; private init; }
 
+    /// <inheritdoc cref="AnswersInOutageAttribute"/>
+    public bool AnswersInOutage { get; private init; }
+
     /// <summary>Whether the function is one that requests set off.</summary>
     public static bool Concerns(FunctionContext context)
     {
@@ -42,6 +45,7 @@ internal sealed record AccessRule(Role? Role, bool IsOpen, bool HostChecksKeys, 
             AuditOf(method, role, trigger))
         {
             BuffersBody = method?.IsDefined(typeof(BuffersBodyAttribute)) == true,
+            AnswersInOutage = role == Api.Role.Reader && method?.IsDefined(typeof(AnswersInOutageAttribute)) == true,
         };
     }
 

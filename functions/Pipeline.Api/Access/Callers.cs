@@ -22,13 +22,16 @@ internal sealed class Callers
     /// <param name="http">The request.</param>
     /// <param name="role">The role that it needs.</param>
     /// <param name="hostHasChecked">Whether the Functions host lets only requests with a valid key come as far as this, if it checks them at all.</param>
-    public async Task<KeyFinding> FindAsync(HttpContext http, Role role, bool hostHasChecked)
+    /// <param name="avoidsStore">Whether the caller need only be let in, and not be told from others with a valid key.</param>
+    public async Task<KeyFinding> FindAsync(HttpContext http, Role role, bool hostHasChecked, bool avoidsStore = false)
     {
         if (role == Role.Volunteer)
             return new KeyFinding(VolunteerToken.Of(http.Request) is { } token && await _volunteers.FindAsync(token, http.RequestAborted) is { } id ? Caller.Volunteer(id) : null, "Send the volunteer's token as Authorization: Bearer TOKEN.");
 
         var key = KeyOf(http.Request);
-        var byKey = await _keys.FindAsync(key, hostHasChecked && !_settings.AppSignsIn, http.RequestAborted);
+        var isValid = hostHasChecked && !_settings.AppSignsIn;
+        var byKey = avoidsStore && RoleKeys.Find(_settings, key, isValid) is { } known ? new KeyFinding(known, null)
+            : await _keys.FindAsync(key, isValid, http.RequestAborted);
         if (!_settings.EntraIsOn)
             return byKey.Caller is null ? byKey with { Why = byKey.Why ?? Advice(key) } : byKey;
         var header = http.Request.Headers[ClientPrincipal.Header].ToString();

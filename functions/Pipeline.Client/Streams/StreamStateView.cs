@@ -14,4 +14,11 @@ namespace Pipeline.Streams;
 /// <param name="Partitions">Details for each partition.</param>
 public sealed record StreamStateView(
     string Name, StreamStatus Status, int Generation, DateTimeOffset? Watermark, long? Lag, double EventsPerSecond, StreamCounters Counters,
-    long Keys, long Bytes, IReadOnlyList<StreamAlarm> Alarms, IReadOnlyList<StreamPartitionView> Partitions);
+    long Keys, long Bytes, IReadOnlyList<StreamAlarm> Alarms, IReadOnlyList<StreamPartitionView> Partitions)
+{
+    /// <summary>The last alarm of each kind and partition that has ended.</summary>
+    internal IReadOnlyList<EndedAlarm> EndedAlarms { get; init; } = [];
+}
+
+/// <summary>An alarm that is no longer raised.</summary>
+internal sealed record EndedAlarm(StreamAlarm Alarm, DateTimeOffset EndedAt);

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
+using Pipeline.Api;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.Embedded.Cluster;
 
 /// <summary>
-/// What members report: a heartbeat each in <c>members/</c>, and batches of finished tasks in <c>tasks/JOB/</c>. It is for display only;
-/// no scheduling depends on it.
+/// What members report: a heartbeat each in <c>members/</c>, and batches of finished tasks in <c>tasks/JOB/</c>. No scheduling depends
+/// on it.
 /// </summary>
 /// <param name="store">The shared documents.</param>
 /// <param name="timeout">A member without a heartbeat for this long is down.</param>
@@ -20,10 +21,24 @@ internal sealed class ClusterDirectory(ClusterStore store, TimeSpan timeout, boo
     // A member that is down stays in the list for this long.
     private static readonly TimeSpan s_retention = TimeSpan.FromHours(1);
 
+    private static readonly TimeSpan s_moveTimeout = TimeSpan.FromMinutes(1);
+
     public async Task<ClusterView> GetAsync(CancellationToken cancellationToken)
     {
         var members = await ListMembersAsync(cancellationToken);
-        return new ClusterView(members, [.. Warnings([.. members.Where(member => member.Status != MemberStatus.Down)])]);
+        var live = members.FindAll(member => member.Status != MemberStatus.Down);
+        List<ClusterRole> roles =
+        [
+            RoleOf(MemberRoles.Tasks, "jobs wait", live),
+            RoleOf(MemberRoles.Streams, "streams read no new events", live),
+            RoleOf(MemberRoles.Timers, "schedules and blob triggers do not fire", live),
+        ];
+        if (hasEmbeddedHubs)
+            roles.Add(await HubsAsync(live, cancellationToken));
+        var warnings = roles.Select(role => role.Warning).OfType<string>().ToList();
+        if (live.Select(member => member.Version).Distinct().Order(StringComparer.Ordinal).ToList() is { Count: > 1 } versions)
+            warnings.Add($"Members run different versions ({string.Join(", ", versions)}). Upgrade the remaining ones.");
+        return new ClusterView(members, warnings) { Roles = roles };
     }
 
     public async Task<MemberTaskList> ListTasksAsync(string jobId, int top, CancellationToken cancellationToken)
@@ -53,6 +68,38 @@ internal sealed class ClusterDirectory(ClusterStore store, TimeSpan timeout, boo
             finished.AddRange(read.SelectMany(batch => batch ?? []));
             batches.Clear();
         }
+    }
+
+    public async Task MoveHubsAsync(string member, CancellationToken cancellationToken)
+    {
+        if (!hasEmbeddedHubs)
+            throw new ConflictException("This cluster uses the event hubs in EventHubsConnection, so no member hosts any.");
+        var (role, began) = (MemberRoles.Hubs.Name(), time.GetTimestamp());
+        for (var isAsked = false; time.GetElapsedTime(began) < s_moveTimeout; isAsked = true)
+        {
+            var live = (await ListMembersAsync(cancellationToken)).FindAll(one => one.Status != MemberStatus.Down);
+            var able = live.Where(one => one.Roles.Contains(role)).Select(one => one.Name).ToList();
+            var host = live.Find(one => one.Leases.Contains(role))?.Name;
+            if (host == member)
+                return;
+            if (host is not null)
+            {
+                throw new ConflictException($"Member {host} hosts the event hubs, and a move does not copy their events. Stop the senders, "
+                    + "wait until no stream lags, and stop that member. If it has just died, wait until it is shown as down.");
+            }
+
+            if (!able.Contains(member))
+            {
+                throw new ConflictException($"No member '{member}' is up and has the role hubs. "
+                    + (able.Count > 0 ? $"Choose one of: {string.Join(", ", able)}." : "Start one with --role worker or --role hubs."));
+            }
+
+            if (!isAsked)
+                await store.WriteAsync(EventHubsLocation.Path, new EventHubsLocation("", member, "", "", 0), cancellationToken);
+            await Task.Delay(TimeSpan.FromSeconds(0.5), time, cancellationToken);
+        }
+
+        throw new ConflictException($"Member {member} has not started the event hubs within a minute. See its log, and try again.");
     }
 
     public Task ReportAsync(ClusterMember member, CancellationToken cancellationToken) =>
@@ -94,19 +141,21 @@ internal sealed class ClusterDirectory(ClusterStore store, TimeSpan timeout, boo
         return [.. members.OrderBy(member => member.Name, StringComparer.Ordinal)];
     }
 
-    private IEnumerable<string> Warnings(List<ClusterMember> live)
+    private static ClusterRole RoleOf(MemberRoles role, string effect, List<ClusterMember> live) =>
+        live.Count(member => member.Roles.Contains(role.Name())) is > 0 and var members ? new(role.Name(), members, null) : new(
+            role.Name(), 0, $"No member has the role '{role.Name()}', so {effect}. Start one with --role worker or --role {role.Name()}.");
+
+    private async Task<ClusterRole> HubsAsync(List<ClusterMember> live, CancellationToken cancellationToken)
     {
-        (MemberRoles Role, string Effect)[] needed =
-        [
-            (MemberRoles.Tasks, "jobs wait"),
-            (MemberRoles.Streams, "streams read no new events"),
-            (MemberRoles.Timers, "schedules and blob triggers do not fire"),
-        ];
-        foreach (var (role, effect) in needed.Where(need => !live.Exists(member => member.Roles.Contains(need.Role.Name()))))
-            yield return $"No member has the role '{role.Name()}', so {effect}. Start one with --role worker or --role {role.Name()}.";
-        if (hasEmbeddedHubs && !live.Exists(member => member.Leases.Contains(MemberRoles.Hubs.Name())))
-            yield return "No member hosts the event hubs, so streams wait. Start their member, or a first one with --role hubs.";
-        if (live.Select(member => member.Version).Distinct().Order(StringComparer.Ordinal).ToList() is { Count: > 1 } versions)
-            yield return $"Members run different versions ({string.Join(", ", versions)}). Upgrade the remaining ones.";
+        var name = MemberRoles.Hubs.Name();
+        if (live.Exists(member => member.Leases.Contains(name)))
+            return new ClusterRole(name, 1, null);
+        var host = (await store.ReadAsync<EventHubsLocation>(EventHubsLocation.Path, cancellationToken))?.Member;
+        var advice = host is null ? "Start a member with --role worker or --role hubs."
+            : live.Exists(member => member.Name == host && member.Roles.Contains(name))
+                ? $"Member {host} is back without their folder. Restart it with that folder; if it is lost, run "
+                    + $"'pipeline cluster --move-hubs {host}'."
+            : $"Start member {host} with its folder; if that is lost, run 'pipeline cluster --move-hubs MEMBER'.";
+        return new ClusterRole(name, 0, $"No member hosts the event hubs, so streams wait. {advice}");
     }
 }

@@ -3,20 +3,23 @@ using Azure;
 using Azure.Core;
 using Azure.Identity;
 using Azure.Storage.Blobs;
+using Azure.Storage.Queues;
 using DurableTask.AzureStorage;
 using Microsoft.Extensions.Configuration;
+using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.Embedded.Cluster;
 
 /// <summary>The storage account <c>AzureWebJobsStorage</c>, whose blobs, queues and tables the members share.</summary>
-internal sealed class ClusterAccount
+internal sealed class ClusterAccount : IQueueProbe
 {
     private const string Setting = ObjectStoreFactory.HostAccount;
 
     private static readonly TimeSpan s_checkTimeout = TimeSpan.FromSeconds(20);
 
     private readonly Func<StorageAccountClientProvider> _clients;
+    private QueueServiceClient? _queues;
 
     private ClusterAccount(BlobServiceClient blobs, Func<StorageAccountClientProvider> clients) => (Blobs, _clients) = (blobs, clients);
 
@@ -67,6 +70,13 @@ internal sealed class ClusterAccount
         await CheckAsync("Blob", blobs.Uri, token => blobs.GetBlobContainersAsync(cancellationToken: token), cancellationToken);
         await CheckAsync("Queue", queues.Uri, token => queues.GetQueuesAsync(cancellationToken: token), cancellationToken);
         await CheckAsync("Table", tables.Uri, token => tables.QueryAsync(filter: (string?)null, 1, token), cancellationToken);
+    }
+
+    public Task CheckQueuesAsync(CancellationToken cancellationToken)
+    {
+        if (_queues is null && CreateClients().Queue is var provider)
+            _queues = provider.CreateClient(WithOneRetry(provider.CreateOptions()));
+        return CheckAsync("Queue", _queues.Uri, token => _queues.GetQueuesAsync(cancellationToken: token), cancellationToken);
     }
 
     private static T WithOneRetry<T>(T options)

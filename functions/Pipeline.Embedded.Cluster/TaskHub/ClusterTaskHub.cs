@@ -24,10 +24,12 @@ internal sealed class ClusterTaskHub : ITaskHub, IDisposable
     private readonly CancellationTokenSource _abort = new();
 
     public ClusterTaskHub(
-        ClusterTaskHubOptions options, IDurableFunctions functions, TaskJournal journal, ClusterDirectory directory, ILoggerFactory loggers)
+        ClusterTaskHubOptions options, IDurableFunctions functions, TaskJournal journal, ClusterDirectory directory,
+        ClusterStore store, ILoggerFactory loggers)
     {
         (_options, _journal) = (options, journal);
-        _service = new AzureStorageOrchestrationService(EngineSettings(options, loggers));
+        var counts = new DequeueCounts();
+        _service = new AzureStorageOrchestrationService(EngineSettings(options, counts, loggers));
         _client = new ClusterClient(_service, options.Local, directory);
         var declined = new DeclinedTasks([.. options.Labels, TaskPlacement.LabelOf(options.Member)], options.Settings.PollingInterval);
         var shims = new FunctionShims(functions, options.Local, declined, loggers, _abort.Token);
@@ -38,7 +40,8 @@ internal sealed class ClusterTaskHub : ITaskHub, IDisposable
                 ? VersioningSettings.VersionMatchStrategy.CurrentOrOlder
                 : VersioningSettings.VersionMatchStrategy.None,
         };
-        var journaled = new JournaledService(_service, journal, declined, loggers.CreateLogger("Pipeline.Durable"));
+        var crashes = new TaskCrashes(store, directory, options.Member, options.Settings.MaxTaskCrashes);
+        var journaled = new JournaledService(_service, journal, declined, counts, crashes, loggers.CreateLogger("Pipeline.Durable"));
         _worker = new TaskHubWorker(journaled, shims, shims, versioning, loggers)
         {
             ErrorPropagationMode = ErrorPropagationMode.UseFailureDetails,
@@ -91,27 +94,28 @@ internal sealed class ClusterTaskHub : ITaskHub, IDisposable
         return _journal.IsIdle;
     }
 
-    private static AzureStorageOrchestrationServiceSettings EngineSettings(ClusterTaskHubOptions options, ILoggerFactory loggers) => new()
-    {
-        StorageAccountClientProvider = options.Account.CreateClients(),
-        TaskHubName = options.Local.Name,
-        // Unique per process: two that share an id would both process its partitions.
-        WorkerId = $"{options.Member}-{Guid.NewGuid().ToString("n")[..8]}",
-        PartitionCount = options.Settings.Partitions,
-        MaxConcurrentTaskActivityWorkItems = options.Local.MaxConcurrentActivities,
-        MaxQueuePollingInterval = options.Settings.PollingInterval,
-        ControlQueueVisibilityTimeout = options.Settings.FailoverTimeout,
-        WorkItemQueueVisibilityTimeout = options.Settings.FailoverTimeout,
-        // A free partition is claimed within one interval, so that it moves within the timeout too.
-        LeaseInterval = options.Settings.FailoverTimeout - ClusterSettings.RenewInterval,
-        LeaseAcquireInterval = ClusterSettings.RenewInterval,
-        PartitionTableOperationTimeout = ClusterSettings.RenewInterval,
-        UseTablePartitionManagement = true,
-        // The app lease elects one of several Function Apps. Members are all one app.
-        UseAppLease = false,
-        ThrowExceptionOnInvalidDedupeStatus = true,
-        LoggerFactory = loggers,
-    };
+    private static AzureStorageOrchestrationServiceSettings EngineSettings(
+        ClusterTaskHubOptions options, DequeueCounts counts, ILoggerFactory loggers) => new()
+        {
+            StorageAccountClientProvider = counts.Observe(options.Account.CreateClients()),
+            TaskHubName = options.Local.Name,
+            // Unique per process: two that share an id would both process its partitions.
+            WorkerId = $"{options.Member}-{Guid.NewGuid().ToString("n")[..8]}",
+            PartitionCount = options.Settings.Partitions,
+            MaxConcurrentTaskActivityWorkItems = options.Local.MaxConcurrentActivities,
+            MaxQueuePollingInterval = options.Settings.PollingInterval,
+            ControlQueueVisibilityTimeout = options.Settings.FailoverTimeout,
+            WorkItemQueueVisibilityTimeout = options.Settings.FailoverTimeout,
+            // A free partition is claimed within one interval, so that it moves within the timeout too.
+            LeaseInterval = options.Settings.FailoverTimeout - ClusterSettings.RenewInterval,
+            LeaseAcquireInterval = ClusterSettings.RenewInterval,
+            PartitionTableOperationTimeout = ClusterSettings.RenewInterval,
+            UseTablePartitionManagement = true,
+            // The app lease elects one of several Function Apps. Members are all one app.
+            UseAppLease = false,
+            ThrowExceptionOnInvalidDedupeStatus = true,
+            LoggerFactory = loggers,
+        };
 }
 
 /// <summary>How a member uses the task hub.</summary>

@@ -8,9 +8,12 @@ namespace Pipeline.Embedded.Cluster;
 /// <summary>
 /// The engine's storage provider, with each activity in the journal from when its message is received until its result is sent.
 /// </summary>
-internal sealed class JournaledService(IOrchestrationService inner, TaskJournal journal, DeclinedTasks declined, ILogger logger)
+internal sealed class JournaledService(
+    IOrchestrationService inner, TaskJournal journal, DeclinedTasks declined, DequeueCounts counts, TaskCrashes crashes, ILogger logger)
     : IOrchestrationService
 {
+    private static readonly TimeSpan s_recordTimeout = TimeSpan.FromSeconds(2);
+
     public int TaskOrchestrationDispatcherCount => inner.TaskOrchestrationDispatcherCount;
 
     public int MaxConcurrentTaskOrchestrationWorkItems => inner.MaxConcurrentTaskOrchestrationWorkItems;
@@ -27,10 +30,24 @@ internal sealed class JournaledService(IOrchestrationService inner, TaskJournal 
         var item = await inner.LockNextTaskActivityWorkItem(receiveTimeout, cancellationToken);
         if (item?.TaskMessage is not { Event: TaskScheduledEvent task } message)
             return item;
-        if (cancellationToken.IsCancellationRequested)
+        var verdict = await crashes.AdmitAsync(item.Id, counts.Take(item.Id), CancellationToken.None);
+        if (verdict.Error is { } error)
+        {
+            logger.LogError(
+                "Activity '{Name}' of '{Id}' is not run again. {Error}", task.Name, message.OrchestrationInstance.InstanceId, error);
+            var failure = new FailureDetails(JobOrchestration.CrashError, error, null, null, isNonRetriable: true);
+            await CompleteTaskActivityWorkItemAsync(item, new TaskMessage
+            {
+                Event = new TaskFailedEvent(-1, task.EventId, error, null, failure),
+                OrchestrationInstance = message.OrchestrationInstance,
+            });
+            return null;
+        }
+
+        if (!verdict.MayRun || cancellationToken.IsCancellationRequested)
         {
             // The dispatcher would drop it, and it would stay hidden until its visibility timeout.
-            await inner.AbandonTaskActivityWorkItemAsync(item);
+            await (verdict.MayRun ? AbandonTaskActivityWorkItemAsync(item) : inner.AbandonTaskActivityWorkItemAsync(item));
             return null;
         }
 
@@ -47,12 +64,14 @@ internal sealed class JournaledService(IOrchestrationService inner, TaskJournal 
         // If this fails, the dispatcher abandons the work item.
         await inner.CompleteTaskActivityWorkItemAsync(workItem, responseMessage);
         journal.Finish(workItem.Id, responseMessage.Event is TaskCompletedEvent ? MemberTaskStatus.Completed : MemberTaskStatus.Failed);
+        await BestEffortAsync(crashes.CompleteAsync(workItem.Id));
     }
 
     public async Task AbandonTaskActivityWorkItemAsync(TaskActivityWorkItem workItem)
     {
         try
         {
+            await BestEffortAsync(crashes.ReturnAsync(workItem.Id, CancellationToken.None));
             await inner.AbandonTaskActivityWorkItemAsync(workItem);
         }
         finally
@@ -110,4 +129,7 @@ internal sealed class JournaledService(IOrchestrationService inner, TaskJournal 
     public Task DeleteAsync() => inner.DeleteAsync();
 
     public Task DeleteAsync(bool deleteInstanceStore) => inner.DeleteAsync(deleteInstanceStore);
+
+    private static async Task BestEffortAsync(Task record) =>
+        await record.WaitAsync(s_recordTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

@@ -26,8 +26,8 @@ internal sealed class JsonInputContext(TaskOrchestrationContext inner, string? i
 
     public override Task<TResult> CallActivityAsync<TResult>(TaskName name, object? input = null, TaskOptions? options = null) =>
         input is IPlacedTask { Requires.Count: > 0 } placed
-            ? DeclinedTasks.CallAsync<TResult>(inner, name, placed, options)
-            : inner.CallActivityAsync<TResult>(name, input, options);
+            ? DeclinedTasks.CallAsync<TResult>(inner, name, placed, WithoutRetryOfCrashes(options))
+            : inner.CallActivityAsync<TResult>(name, input, WithoutRetryOfCrashes(options));
 
     public override Task<TResult> CallSubOrchestratorAsync<TResult>(
         TaskName orchestratorName, object? input = null, TaskOptions? options = null) =>
@@ -48,4 +48,24 @@ internal sealed class JsonInputContext(TaskOrchestrationContext inner, string? i
     public override void ContinueAsNew(ContinueAsNewOptions options) => inner.ContinueAsNew(options);
 
     public override Guid NewGuid() => inner.NewGuid();
+
+    // A retry is a new message, which would kill members again.
+    private static TaskOptions? WithoutRetryOfCrashes(TaskOptions? options) => options?.Retry?.Policy is not { } policy ? options
+        : options with
+        {
+            Retry = new RetryPolicy(
+                policy.MaxNumberOfAttempts, policy.FirstRetryInterval, policy.BackoffCoefficient, policy.MaxRetryInterval,
+                policy.RetryTimeout)
+            {
+                HandleFailure = failure => failure.ErrorType != JobOrchestration.CrashError && Handles(policy, failure),
+            },
+        };
+
+#pragma warning disable CS0618 // Only this obsolete property reads the handler that HandleFailure sets.
+    private static bool Handles(RetryPolicy policy, TaskFailureDetails failure) =>
+        policy.Handle(new DurableTask.Core.Exceptions.TaskFailedException { FailureDetails = ToEngine(failure) });
+#pragma warning restore CS0618
+
+    private static DurableTask.Core.FailureDetails? ToEngine(TaskFailureDetails? failure) => failure is null ? null
+        : new(failure.ErrorType, failure.ErrorMessage, failure.StackTrace, ToEngine(failure.InnerFailure), isNonRetriable: false);
 }

@@ -24,7 +24,9 @@ internal sealed class MemberRuntime : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private EventHubsRelay? _relay;
     private Heartbeat? _heartbeat;
+    private HubsTakeover? _hubs;
     private Task _election = Task.CompletedTask;
+    private Task _watch = Task.CompletedTask;
     private volatile bool _runsTimers;
 
     public MemberRuntime(Membership membership, TaskHubOptions options, IDurableFunctions functions, ILoggerFactory loggers)
@@ -35,7 +37,7 @@ internal sealed class MemberRuntime : IAsyncDisposable
         _slots = Has(MemberRoles.Tasks) ? options.MaxConcurrentActivities : 0;
         var hub = new ClusterTaskHubOptions(
             membership.Account, membership.Settings, options, membership.Name, Has(MemberRoles.Tasks), membership.Labels);
-        _hub = new ClusterTaskHub(hub, functions, _journal, membership.Directory, loggers);
+        _hub = new ClusterTaskHub(hub, functions, _journal, membership.Directory, membership.Store, loggers);
     }
 
     /// <summary>One slot per core, so that a member takes no tasks that an idle one could run.</summary>
@@ -54,6 +56,9 @@ internal sealed class MemberRuntime : IAsyncDisposable
 
     public string? RelayConnectionString { get; private set; }
 
+    /// <inheritdoc cref="HubsTakeover.Superseded"/>
+    public Task<string>? Superseded => _hubs?.Superseded;
+
     public bool Has(MemberRoles role) => Roles.HasFlag(role);
 
     /// <summary>Starts to forward a loopback port to the event hubs, and returns its connection string.</summary>
@@ -61,6 +66,16 @@ internal sealed class MemberRuntime : IAsyncDisposable
     {
         _relay = new EventHubsRelay(_membership.Store, _logger);
         return RelayConnectionString = EventHubsKey.ConnectionString(_relay.Port, key);
+    }
+
+    /// <summary>Lets this member follow a move of the event hubs, if it may host them.</summary>
+    /// <param name="root">Its folder.</param>
+    /// <param name="start">Starts hubs there.</param>
+    public void WatchHubs(string root, Func<CancellationToken, Task<EventHubsEndpoint?>> start)
+    {
+        if (!_membership.HasEmbeddedHubs || !Has(MemberRoles.Hubs)) return;
+        _hubs = new HubsTakeover(_membership, root, start, _logger);
+        _watch = _hubs.RunAsync(_stopping.Token);
     }
 
     /// <summary>Starts the heartbeat and the election, and tells the others where this member's event hubs are.</summary>
@@ -90,15 +105,16 @@ internal sealed class MemberRuntime : IAsyncDisposable
     public async Task StopAsync()
     {
         await _stopping.CancelAsync();
-        await _election;
+        await Task.WhenAll(_election, _watch);
     }
 
     public async ValueTask DisposeAsync()
     {
         if (_heartbeat is not null) await _heartbeat.DisposeAsync();
         if (_relay is not null) await _relay.DisposeAsync();
+        if (_hubs is not null) await _hubs.DisposeAsync();
         _hub.Dispose();
-        if (_election.IsCompleted) _stopping.Dispose();
+        if (_election.IsCompleted && _watch.IsCompleted) _stopping.Dispose();
     }
 
     private async Task RunTimersAsync(Func<CancellationToken, TriggerListeners> createListeners, CancellationToken lost)
@@ -120,7 +136,7 @@ internal sealed class MemberRuntime : IAsyncDisposable
 
     private ClusterMember Describe(Uri url)
     {
-        var leases = (_runsTimers ? MemberRoles.Timers : default) | (_membership.HostedHubs is null ? default : MemberRoles.Hubs);
+        var leases = (_runsTimers ? MemberRoles.Timers : default) | (_hubs?.IsHost == true ? MemberRoles.Hubs : default);
         return new ClusterMember(
             Name,
             _stopping.IsCancellationRequested ? MemberStatus.Draining : MemberStatus.Up,

@@ -65,7 +65,8 @@ public sealed class EmbeddedHost : IAsyncDisposable
         HostLogging.Add(builder.Logging, options, _settings);
         builder.Services.AddSingleton(options.TimeProvider);
         builder.Services.AddSingleton(membership is null ? Topology.SingleProcess : Topology.Distributed);
-        if (membership is not null) builder.Services.AddSingleton<IClusterDirectory>(membership.Directory);
+        if (membership is not null)
+            builder.Services.AddSingleton<IClusterDirectory>(membership.Directory).AddSingleton<IQueueProbe>(membership.Account);
         else builder.Services.AddSingleton<IHubNamespace>(_namespace);
         builder.Services.AddSingleton<IConfiguration>(builder.Configuration);
         builder.Services.AddSingleton<ILocalHubs>(new LocalHubs(() => _eventHubs, builder.Configuration));
@@ -265,6 +266,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         _triggers = new TriggerListeners(_catalog, _invoker, Services, abort);
         if (_member is not null)
         {
+            _member.WatchHubs(Root, token => StartEndpointAsync(_catalog.EventHubs, token));
             await _member.StartAsync(
                 _tlsAddress ?? BaseAddress, _eventHubs, lost => new(_catalog, _invoker, Services, abort, lost), cancellationToken);
         }
@@ -300,10 +302,18 @@ public sealed class EmbeddedHost : IAsyncDisposable
         }
 
         var usesOwn = !EventHubsSettings.HasConnection(configuration, EventHubServices.ConnectionName);
-        if (EventHubsSettings.Read(configuration, usesOwn ? _catalog.EventHubs : []) is not { } declared) return;
+        _eventHubs = await StartEndpointAsync(usesOwn ? _catalog.EventHubs : [], cancellationToken);
+        if (_eventHubs is null || !usesOwn) return;
+        configuration[EventHubServices.ConnectionName] = _eventHubs.ConnectionString;
+        _namespace.Store = _eventHubs.Store;
+    }
+
+    private async Task<EventHubsEndpoint?> StartEndpointAsync(IEnumerable<HubDeclaration> used, CancellationToken cancellationToken)
+    {
+        if (EventHubsSettings.Read(Services.GetRequiredService<IConfiguration>(), used) is not { } declared) return null;
         try
         {
-            _eventHubs = await EventHubsEndpoint.StartAsync(
+            return await EventHubsEndpoint.StartAsync(
                 declared with
                 {
                     Root = Root,
@@ -314,8 +324,6 @@ public sealed class EmbeddedHost : IAsyncDisposable
                     Logger = _loggers.CreateLogger<EventHubsEndpoint>(),
                 },
                 cancellationToken);
-            if (usesOwn) configuration[EventHubServices.ConnectionName] = _eventHubs.ConnectionString;
-            if (usesOwn) _namespace.Store = _eventHubs.Store;
         }
         catch (BrokerException e)
         {

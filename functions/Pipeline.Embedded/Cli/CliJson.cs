@@ -28,6 +28,7 @@ namespace Pipeline.Embedded.Cli;
 [JsonSerializable(typeof(WorkflowSteps))]
 [JsonSerializable(typeof(ClusterView))]
 [JsonSerializable(typeof(MemberTaskList))]
+[JsonSerializable(typeof(HubMove))]
 [JsonSerializable(typeof(JobLog))]
 [JsonSerializable(typeof(AuditPage))]
 [JsonSerializable(typeof(UserList))]

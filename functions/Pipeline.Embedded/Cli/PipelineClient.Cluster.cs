@@ -1,5 +1,6 @@
 using System.Globalization;
 using Pipeline.Jobs;
+using Pipeline.Streams;
 
 namespace Pipeline.Embedded.Cli;
 
@@ -8,6 +9,10 @@ internal sealed partial class PipelineClient
     /// <summary>The members of the cluster.</summary>
     public Task<ClusterView> GetClusterAsync(CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Get, "api/cluster", null, CliJson.Default.ClusterView, cancellationToken);
+
+    /// <summary>Starts empty event hubs on a member, and resumes the streams there.</summary>
+    public Task<HubMove> MoveHubsAsync(string member, CancellationToken cancellationToken) => SendAsync(
+        HttpMethod.Put, $"api/cluster/members/{Segment(member, "member's name")}/hubs", null, CliJson.Default.HubMove, cancellationToken);
 
     /// <summary>A job's newest tasks, with the members that ran them.</summary>
     public Task<MemberTaskList> ListJobTasksAsync(string id, int? top, CancellationToken cancellationToken) => SendAsync(

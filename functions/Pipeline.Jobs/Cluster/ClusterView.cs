@@ -5,7 +5,17 @@ namespace Pipeline.Jobs;
 /// <summary>The members of a cluster.</summary>
 /// <param name="Members">The members by name; empty if the app is not a cluster.</param>
 /// <param name="Warnings">Conditions that need attention, such as a role that no member has.</param>
-internal sealed record ClusterView(IReadOnlyList<ClusterMember> Members, IReadOnlyList<string> Warnings);
+internal sealed record ClusterView(IReadOnlyList<ClusterMember> Members, IReadOnlyList<string> Warnings)
+{
+    /// <summary>The roles that the cluster needs.</summary>
+    public IReadOnlyList<ClusterRole> Roles { get; init; } = [];
+}
+
+/// <summary>A role that a cluster needs.</summary>
+/// <param name="Name">tasks, streams, timers or hubs.</param>
+/// <param name="Members">How many members that are up have it; of hubs, whether one hosts them.</param>
+/// <param name="Warning">If there is none, what that means and what to do.</param>
+internal sealed record ClusterRole(string Name, int Members, string? Warning);
 
 /// <summary>One process of a cluster, as of its last heartbeat.</summary>
 /// <param name="Name">The member's name.</param>

@@ -31,7 +31,7 @@ internal static class OtlpExport
                 .AddAspNetCoreInstrumentation(options => options.Filter = http => !HttpMethods.IsGet(http.Request.Method)));
         }
         if (settings.Metrics)
-            telemetry.WithMetrics(metrics => metrics.AddMeter(AppMetrics.Meters));
+            telemetry.WithMetrics(metrics => metrics.AddMeter(AppMetrics.ExportedMeters));
         // Rules for a provider win over all others.
         if (!settings.Logs)
             services.AddLogging(logging => logging.AddFilter<OpenTelemetryLoggerProvider>(null, LogLevel.None));

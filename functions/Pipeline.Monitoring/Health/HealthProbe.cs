@@ -5,8 +5,11 @@ using Pipeline.Storage;
 
 namespace Pipeline.Monitoring;
 
-/// <summary>Checks that the store and the task hub answer. Anybody may ask, so results are shared: load does not reach the store.</summary>
-internal sealed partial class HealthProbe(IObjectStore store, TimeProvider time, ILogger<HealthProbe> logger)
+/// <summary>
+/// Checks that the store, the task hub and its queues answer. Anybody may ask, so results are shared: load does not reach the store.
+/// </summary>
+/// <remarks>So that it does not flap, a check fails only if two attempts do, and a failure lasts for <see cref="Recovery"/>.</remarks>
+internal sealed partial class HealthProbe(IObjectStore store, TimeProvider time, ILogger<HealthProbe> logger, IQueueProbe? queues = null)
 {
     /// <summary>How long a result is reused.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(2);
@@ -14,10 +17,14 @@ internal sealed partial class HealthProbe(IObjectStore store, TimeProvider time,
     /// <summary>How long the store and the task hub may take.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long after a failed check the app is healthy again.</summary>
+    public static readonly TimeSpan Recovery = TimeSpan.FromSeconds(10);
+
     // No job can have this id.
     private const string Probe = "health.probe";
 
     private readonly SharedResult<bool> _result = new(time, MaxAge);
+    private long? _failedAt;
 
     public Task<bool> IsHealthyAsync(DurableTaskClient client) => _result.GetAsync(async () =>
     {
@@ -28,24 +35,45 @@ internal sealed partial class HealthProbe(IObjectStore store, TimeProvider time,
             CheckAsync("store", () => store.FindAsync(JobFiles.Container, Probe, token), token),
             CheckAsync("store", () => store.WriteAsync(
                 MonitoringServices.Container, Probe, new MemoryStream([1]), WriteCondition.None, token), token),
-            CheckAsync("task hub", () => client.GetInstanceAsync(Probe, token), token));
-        return !results.Contains(false);
+            CheckAsync("task hub", () => client.GetInstanceAsync(Probe, token), token),
+            CheckAsync("task hub's queue", () => queues?.CheckQueuesAsync(token) ?? Task.CompletedTask, token));
+        if (results.Contains(false))
+            _failedAt = time.GetTimestamp();
+        return _failedAt is not { } failed || time.GetElapsedTime(failed) >= Recovery;
     });
 
+    // The second attempt starts when the first has failed, or has used half the time.
     private async Task<bool> CheckAsync(string part, Func<Task> check, CancellationToken timeout)
+    {
+        var first = AttemptAsync(check, timeout);
+        await ((Task)first.WaitAsync(Timeout / 2, time, timeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (first.IsCompleted && await first is null)
+            return true;
+        string? reason = null;
+        await foreach (var attempt in Task.WhenEach(first, AttemptAsync(check, timeout)))
+        {
+            if ((reason = await attempt) is null)
+                return true;
+        }
+
+        LogUnavailable(part, reason);
+        return false;
+    }
+
+    // Returns why it failed; null if it did not.
+    private static async Task<string?> AttemptAsync(Func<Task> check, CancellationToken timeout)
     {
         try
         {
             await check().WaitAsync(timeout);
-            return true;
+            return null;
         }
         catch (Exception e)
         {
-            LogUnavailable(part, e is OperationCanceledException ? "It did not answer in time." : e.Message);
-            return false;
+            return e is OperationCanceledException ? "It did not answer in time." : e.Message;
         }
     }
 
     [LoggerMessage(1, LogLevel.Warning, "Health check: the {Part} is unavailable. {Reason}")]
-    private partial void LogUnavailable(string part, string reason);
+    private partial void LogUnavailable(string part, string? reason);
 }

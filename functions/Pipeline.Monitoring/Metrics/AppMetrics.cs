@@ -1,94 +1,98 @@
 using System.Diagnostics.Metrics;
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.Logging;
-using Pipeline.Streams;
+using Pipeline.Jobs;
 
 namespace Pipeline.Monitoring;
 
 /// <summary>The metrics of the whole app. They are read from the store and the task hub, so every instance reports the same.</summary>
 internal sealed partial class AppMetrics
 {
-    /// <summary>The meter of these metrics and of <see cref="TaskMetrics"/>.</summary>
+    /// <summary>The meter of <see cref="TaskMetrics"/>.</summary>
     public const string MeterName = "Pipeline.Monitoring";
 
-    /// <summary>The meters that are exported: ours, the runtime's and the web server's.</summary>
-    public static readonly string[] Meters = [MeterName, "System.Runtime", "Microsoft.AspNetCore.Hosting"];
+    private const string ScrapeMeter = $"{MeterName}.Scrape";
+    private const string ExportMeter = $"{MeterName}.Export";
 
+    private static readonly string[] s_instanceMeters = [MeterName, "System.Runtime", "Microsoft.AspNetCore.Hosting"];
     private static readonly TimeSpan s_reuse = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan s_failureWindow = TimeSpan.FromHours(1);
+
+    // A scrape is answered within 2 seconds if storage is down, and otherwise within Prometheus' default timeout.
+    private static readonly TimeSpan s_maxHealthWait = TimeSpan.FromSeconds(1.2);
+    private static readonly TimeSpan s_maxSampleWait = TimeSpan.FromSeconds(7);
 
     // An instance that no longer runs the timer must stop exporting what it last saw.
     private static readonly TimeSpan s_staleAfter = TimeSpan.FromSeconds(150);
 
     private readonly JobQueries _jobs;
     private readonly StreamStates _streams;
+    private readonly HealthProbe _health;
+    private readonly IClusterDirectory? _cluster;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly SharedResult<Snapshot?> _refresh;
-    private Snapshot? _snapshot;
+    private readonly SharedResult<Snapshot> _refresh;
+    private readonly SharedResult<JobSample> _jobSample;
+    private Snapshot? _scraped;
+    private Snapshot? _exported;
+    private volatile bool _isAvailable;
 
-    public AppMetrics(IMeterFactory meters, JobQueries jobs, StreamStates streams, TimeProvider time, ILogger<AppMetrics> logger)
+    public AppMetrics(
+        IMeterFactory meters, JobQueries jobs, StreamStates streams, HealthProbe health, TimeProvider time, ILogger<AppMetrics> logger,
+        Topology? topology = null, IClusterDirectory? cluster = null)
     {
-        (_jobs, _streams, _time, _logger, _refresh) = (jobs, streams, time, logger, new(time, s_reuse));
-        var meter = meters.Create(MeterName);
-        meter.CreateObservableGauge(
-            "pipeline.up", () => Current is null ? 0 : 1, description: "1 if this instance has current job and stream metrics.");
-        meter.CreateObservableGauge("pipeline.jobs.active", () => ByKind(Current?.Active), "{job}", "Pending and running jobs.");
-        meter.CreateObservableGauge(
-            "pipeline.jobs.recent_failures", () => ByKind(Current?.Failed), "{job}", "Jobs that failed in the last hour.");
-        Gauge("running", null, "1 if the stream runs, 0 if it is paused.", s => s.Status == StreamStatus.Running ? 1 : 0);
-        Gauge("lag", "{event}", "Events in the hub that are not processed yet.", s => s.Lag);
-        Gauge("alarms", "{alarm}", "Problems that need attention.", s => s.Alarms.Count);
-        Gauge("state.size", "By", "The memory of open keys and windows.", s => s.Bytes);
-        Gauge("watermark", "s", "The watermark, in Unix time.", s => s.Watermark?.ToUnixTimeSeconds());
-        Counter("events", "Events processed in this generation.", s => s.Counters.Events);
-        Counter("late_events", "Late events in this generation.", s => s.Counters.Late);
-        Counter("dead_letters", "Unreadable events in this generation.", s => s.Counters.DeadLettered);
-
-        void Gauge(string name, string? unit, string description, Func<StreamStateView, long?> value) =>
-            meter.CreateObservableGauge($"pipeline.stream.{name}", () => ByStream(value), unit, description);
-
-        void Counter(string name, string description, Func<StreamStateView, long?> value) =>
-            meter.CreateObservableCounter($"pipeline.stream.{name}", () => ByStream(value), "{event}", description);
+        (_jobs, _streams, _health, _cluster, _time, _logger) = (jobs, streams, health, cluster, time, logger);
+        _refresh = new(time, s_reuse);
+        _jobSample = new(time, topology is { IsSingleProcess: true } ? TimeSpan.Zero : TimeSpan.FromMinutes(1));
+        AppInstruments.Create(
+            meters.Create(ScrapeMeter), () => (_isAvailable ? Current(_scraped) : null) ?? new(null, null, null),
+            jobs.Kinds, isPushed: false);
+        AppInstruments.Create(meters.Create(ExportMeter), () => Current(_exported), jobs.Kinds, isPushed: true);
     }
 
-    private Snapshot? Current => _snapshot is { } snapshot && _time.GetUtcNow() - snapshot.At < s_staleAfter ? snapshot : null;
+    /// <summary>The meters that Prometheus scrapes: the app's, and those of this instance.</summary>
+    public static string[] ScrapedMeters => [ScrapeMeter, .. s_instanceMeters];
 
-    /// <summary>Reads the metrics again, unless that was just done. If it fails, there are none until the next time.</summary>
-    public Task RefreshAsync(DurableTaskClient client) => _refresh.GetAsync(async () => _snapshot = await ReadAsync(client));
+    /// <summary>The meters that are exported by OTLP.</summary>
+    public static string[] ExportedMeters => [ExportMeter, .. s_instanceMeters];
 
-    private async Task<Snapshot?> ReadAsync(DurableTaskClient client)
+    /// <summary>Brings the metrics of a scrape up to date. While a dependency is down or silent, there are none.</summary>
+    public async Task RefreshAsync(DurableTaskClient client, CancellationToken cancellationToken)
+    {
+        var health = _health.IsHealthyAsync(client);
+        await WaitAsync(health, s_maxHealthWait);
+        _isAvailable = health.IsCompleted && await health;
+        if (_isAvailable)
+            await WaitAsync(_refresh.GetAsync(async () => _scraped = await ReadAsync(client)), s_maxSampleWait);
+
+        async Task WaitAsync(Task work, TimeSpan max) =>
+            await work.WaitAsync(max, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Sets what this instance exports, until the next sample is overdue.</summary>
+    public void Export(AppSample sample) => _exported = new Snapshot(_time.GetUtcNow(), sample);
+
+    private AppSample? Current(Snapshot? snapshot) => _time.GetUtcNow() - snapshot?.At < s_staleAfter ? snapshot!.Sample : null;
+
+    private async Task<Snapshot> ReadAsync(DurableTaskClient client)
     {
         using var timeout = new CancellationTokenSource(s_timeout, _time);
         var (now, token) = (_time.GetUtcNow(), timeout.Token);
         try
         {
-            return new Snapshot(
-                now,
-                await _jobs.ActiveKindsAsync(client).ToListAsync(token),
-                await _jobs.FailedAsync(client, now - s_failureWindow, token).Select(job => job.Kind).ToListAsync(token),
-                [.. (await _streams.ReadAsync(token)).Values.OfType<StreamStateView>()]);
+            return new Snapshot(now, new AppSample(
+                await _jobSample.GetAsync(() => _jobs.ReadAsync(client, null, token)), await _streams.ReadAsync(token),
+                _cluster is null ? null : await _cluster.GetAsync(token)));
         }
         catch (Exception e)
         {
             LogUnreadable(e.Message);
-            return null;
+            return new Snapshot(now, new AppSample(null, null, null));
         }
     }
-
-    private IEnumerable<Measurement<long>> ByKind(List<string>? kinds) =>
-        kinds is null ? [] : _jobs.Kinds.Select(kind => Measure(kinds.Count(k => k == kind), "kind", kind));
-
-    private IEnumerable<Measurement<long>> ByStream(Func<StreamStateView, long?> value) =>
-        (Current?.Streams ?? []).Where(state => value(state) is not null)
-            .Select(state => Measure(value(state)!.Value, "stream", state.Name));
-
-    private static Measurement<long> Measure(long value, string tag, string name) =>
-        new(value, new KeyValuePair<string, object?>(tag, name));
 
     [LoggerMessage(1, LogLevel.Warning, "Could not read job and stream metrics. {Reason}")]
     private partial void LogUnreadable(string reason);
 
-    private sealed record Snapshot(DateTimeOffset At, List<string> Active, List<string> Failed, List<StreamStateView> Streams);
+    private sealed record Snapshot(DateTimeOffset At, AppSample Sample);
 }

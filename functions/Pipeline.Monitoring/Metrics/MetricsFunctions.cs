@@ -10,20 +10,17 @@ namespace Pipeline.Monitoring;
 /// <summary>Metrics for Prometheus, for OTLP and for the dashboard.</summary>
 public sealed class MetricsFunctions(StreamService streams, IServiceProvider services)
 {
-    // Below Prometheus' default scrape timeout.
-    private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(8);
-
     /// <summary>Returns the app's metrics in Prometheus' text format.</summary>
     [Function("GetMetrics")]
     [RequiresRole(Role.Reader)]
+    [AnswersInOutage]
     [Answers(200, "text/plain")]
     public async Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/metrics")] HttpRequest request,
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
-        await services.GetRequiredService<AppMetrics>().RefreshAsync(client).WaitAsync(s_maxWait, cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await services.GetRequiredService<AppMetrics>().RefreshAsync(client, cancellationToken);
         return services.GetRequiredService<PrometheusEndpoint>();
     }
 
@@ -38,16 +35,10 @@ public sealed class MetricsFunctions(StreamService streams, IServiceProvider ser
             ? throw new NotFoundException("stream", name, "/api/streams")
             : Responses.Ok(await services.GetRequiredService<StreamHistoryStore>().ReadAsync(name, cancellationToken));
 
-    /// <summary>Samples the streams' histories, and the metrics that OTLP exports.</summary>
+    /// <summary>Samples jobs, streams and members, for histories, exported metrics and notifications.</summary>
     [Function("SampleMetrics")]
-    public async Task SampleAsync(
+    public Task SampleAsync(
         [TimerTrigger("50 * * * * *", UseMonitor = false)] TimerInfo timer,
         [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken)
-    {
-        if (services.GetRequiredService<OtlpSettings>().Metrics)
-            await services.GetRequiredService<AppMetrics>().RefreshAsync(client).WaitAsync(cancellationToken);
-        var states = await services.GetRequiredService<StreamStates>().ReadAsync(cancellationToken);
-        await services.GetRequiredService<StreamHistoryStore>().AppendAsync(states, cancellationToken);
-    }
+        CancellationToken cancellationToken) => services.GetRequiredService<Sampler>().RunAsync(client, cancellationToken);
 }

@@ -16,7 +16,7 @@ internal sealed class PrometheusEndpoint : IActionResult, IDisposable
     public PrometheusEndpoint(IServiceProvider services, IMeterFactory meters)
     {
         _provider = Sdk.CreateMeterProviderBuilder()
-            .AddMeter(AppMetrics.Meters)
+            .AddMeter(AppMetrics.ScrapedMeters)
             // Listeners see the meters of every app in the process.
             .AddView(instrument =>
                 instrument.Meter.Scope is null || instrument.Meter.Scope == meters ? null : MetricStreamConfiguration.Drop)

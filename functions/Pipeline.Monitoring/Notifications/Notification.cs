@@ -5,16 +5,27 @@ namespace Pipeline.Monitoring;
 
 /// <summary>The body of a webhook call.</summary>
 /// <param name="Id">Identifies the event; also the call's idempotency key.</param>
-/// <param name="Type"><c>job.failed</c>, <c>schedule.failed</c> or <c>stream.alarm</c>.</param>
+/// <param name="Type"><c>job.failed</c>, <c>schedule.failed</c>, <c>stream.alarm</c>, <c>member.down</c> or <c>role.unheld</c>.</param>
 /// <param name="Time">When it happened.</param>
 /// <param name="Text">One line for a chat. It has only validated names, as chats interpret markup.</param>
-/// <param name="Subject">The job's id, or the name of the schedule or stream.</param>
+/// <param name="Subject">The job's id, or the name of the schedule, stream, member or role.</param>
 /// <param name="Kind">The kind of the job or alarm.</param>
 /// <param name="Message">The error.</param>
 /// <param name="Name">The job's name.</param>
 internal sealed record Notification(
     string Id, string Type, DateTimeOffset Time, string Text, string Subject, string Kind, string? Message, string? Name = null)
 {
+    /// <summary>When the alarm ended, if it did before it was sent.</summary>
+    public DateTimeOffset? EndedAt { get; init; }
+
+    public static Notification Of(ClusterMember member) => new(
+        Fingerprint.Of($"member/{member.Name}/{member.SeenAt.UtcTicks}"), "member.down", member.SeenAt,
+        $"Pipeline member {member.Name} is down.", member.Name, "cluster", $"Its last heartbeat was at {member.SeenAt:u}.");
+
+    public static Notification Of(ClusterRole role, DateTimeOffset now) => new(
+        Fingerprint.Of($"role/{role.Name}/{now.UtcTicks}"), "role.unheld", now,
+        $"No Pipeline member holds the role {role.Name}.", role.Name, "cluster", role.Warning);
+
     public static Notification Of(JobView job) => new(
         Fingerprint.Of($"job/{job.Id}/{job.UpdatedAt.UtcTicks}"), "job.failed", job.UpdatedAt, $"Pipeline job {job.Id} failed.",
         job.Id, job.Kind, job.Error?.Message, job.Name);

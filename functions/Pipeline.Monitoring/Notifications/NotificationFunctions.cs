@@ -4,17 +4,14 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Pipeline.Monitoring;
 
-/// <summary>The timer of notifications.</summary>
+/// <summary>Sends notifications on request. The timer <c>SampleMetrics</c> does so once a minute.</summary>
 public sealed class NotificationFunctions(IServiceProvider services)
 {
     /// <summary>Reports failures to the webhook, if there is one.</summary>
-    [Function("SendNotifications")]
-    public Task SendAsync(
-        [TimerTrigger("10 * * * * *", UseMonitor = false)] TimerInfo timer,
-        [DurableClient] DurableTaskClient client,
-        CancellationToken cancellationToken) => services.GetRequiredService<NotificationSettings>() switch
+    public Task SendAsync(TimerInfo timer, DurableTaskClient client, CancellationToken cancellationToken) =>
+        services.GetRequiredService<NotificationSettings>() switch
         {
-            { Target: { } target } => services.GetRequiredService<Notifier>().NotifyAsync(client, target, cancellationToken),
+            { Target: not null } => services.GetRequiredService<Sampler>().RunAsync(client, cancellationToken),
             { Error: { } error } => throw new InvalidOperationException(error),
             _ => Task.CompletedTask,
         };

@@ -8,28 +8,41 @@ using Pipeline.Streams;
 namespace Pipeline.Monitoring;
 
 /// <summary>
-/// Calls a webhook, at least once, for each failed job, each schedule that could not start its job, and each stream alarm.
+/// Calls a webhook, at least once, for each failed job, schedule that could not start its job, stream alarm, member that is down and role
+/// that nobody holds.
 /// </summary>
 /// <remarks>It polls, so a failure is reported even if the instance that saw it has died. A stored cursor says what was sent.</remarks>
 internal sealed partial class Notifier(
-    JobQueries jobs, ScheduleService schedules, StreamStates streams, WebhookClient webhooks, IObjectStore store, TimeProvider time,
-    ILogger<Notifier> logger)
+    ScheduleService schedules, WebhookClient webhooks, IObjectStore store, TimeProvider time, ILogger<Notifier> logger)
 {
-    private const string CursorPath = "notifications.json";
+    /// <summary>The cursor, which every call writes.</summary>
+    public const string CursorPath = "notifications.json";
+
+    private const string Streams = "stream/";
+    private const string Cluster = "cluster/";
 
     // Covers clock skew, and failures that the task hub lists late.
     private static readonly TimeSpan s_overlap = TimeSpan.FromMinutes(10);
 
-    /// <summary>Sends what is new, oldest first. If the receiver is down, the rest waits for the next call.</summary>
-    public async Task NotifyAsync(DurableTaskClient client, WebhookTarget target, CancellationToken cancellationToken)
+    /// <summary>The time until which failed jobs were reported.</summary>
+    public async Task<DateTimeOffset> ReportedUntilAsync(CancellationToken cancellationToken) => (await LoadAsync(cancellationToken)).After;
+
+    /// <summary>Sends what is new in a sample, oldest first. If the receiver is down, the rest waits for the next call.</summary>
+    public async Task NotifyAsync(DurableTaskClient? client, AppSample sample, WebhookTarget target, CancellationToken cancellationToken)
     {
-        var horizon = time.GetUtcNow() - s_overlap;
-        var cursor = await store.ReadOrDefaultAsync<Cursor>(CursorPath, cancellationToken) ?? new Cursor(horizon, []);
-        var states = await streams.ReadAsync(cancellationToken);
-        var current = await FindAsync(client, cursor.After, states, cancellationToken);
+        var cursor = await LoadAsync(cancellationToken);
+        var current = new Dictionary<string, Notification>(StringComparer.Ordinal);
+        if (sample.Jobs is not null && client is not null)
+            await AddJobsAsync(current, client, sample.Jobs.Failed.Where(job => job.UpdatedAt > cursor.After), cancellationToken);
+        foreach (var (name, state) in sample.Streams ?? new Dictionary<string, StreamStateView?>())
+            AddAlarms(current, name, state, cursor);
+        foreach (var member in sample.Cluster?.Members.Where(member => member.Status == MemberStatus.Down) ?? [])
+            current[$"{Cluster}member/{member.Name}"] = Notification.Of(member);
+        foreach (var role in sample.Cluster?.Roles.Where(role => role.Members == 0) ?? [])
+            current[$"{Cluster}role/{role.Name}"] = Notification.Of(role, time.GetUtcNow());
+
         // What has passed is forgotten, so an alarm that returns is sent again.
-        var unreadable = states.Where(stream => stream.Value is null).Select(stream => AlarmKey(stream.Key, "")).ToList();
-        cursor.Sent.RemoveWhere(key => !current.ContainsKey(key) && !unreadable.Exists(p => key.StartsWith(p, StringComparison.Ordinal)));
+        cursor.Sent.RemoveWhere(key => !current.ContainsKey(key) && Covers(sample, key));
         try
         {
             foreach (var (key, notification) in current.Where(item => !cursor.Sent.Contains(item.Key)).OrderBy(item => item.Value.Time))
@@ -38,7 +51,9 @@ internal sealed partial class Notifier(
                 await webhooks.SendAsync(target, new WebhookCall(notification.Id, body), cancellationToken);
                 cursor.Sent.Add(key);
             }
-            cursor = cursor with { After = horizon > cursor.After ? horizon : cursor.After };
+
+            if (sample is { Jobs: { } jobs, Streams: not null } && jobs.At - s_overlap > cursor.After)
+                cursor = cursor with { After = jobs.At - s_overlap };
         }
         catch (WebhookException e)
         {
@@ -50,32 +65,47 @@ internal sealed partial class Notifier(
         }
     }
 
-    private static string AlarmKey(string stream, string kind) => $"stream/{stream}/{kind}";
+    // Whether a sample would show the event with a key.
+    private static bool Covers(AppSample sample, string key) =>
+        key.StartsWith(Cluster, StringComparison.Ordinal) ? sample.Cluster is not null
+        : !key.StartsWith(Streams, StringComparison.Ordinal) ? sample.Jobs is not null
+        : sample.Streams is { } streams && (!streams.TryGetValue(key.Split('/')[1], out var state) || state is not null);
 
-    private async Task<Dictionary<string, Notification>> FindAsync(
-        DurableTaskClient client, DateTimeOffset after, IReadOnlyDictionary<string, StreamStateView?> states, CancellationToken token)
+    private void AddAlarms(Dictionary<string, Notification> found, string stream, StreamStateView? state, Cursor cursor)
     {
-        var found = new Dictionary<string, Notification>(StringComparer.Ordinal);
-        await foreach (var failure in jobs.FailedAsync(client, after, token).Select(Notification.Of))
+        var alarms = state?.Alarms ?? [new StreamAlarm("unreadable", "Its state cannot be read. See the app's log.", time.GetUtcNow())];
+        // Several partitions may raise the same alarm.
+        foreach (var alarm in alarms.OrderBy(alarm => alarm.Since))
+            found.TryAdd($"{Streams}{stream}/{alarm.Kind}", Notification.Of(stream, alarm));
+        var ended = state?.EndedAlarms.Where(one => one.EndedAt > cursor.After) ?? [];
+        foreach (var (alarm, endedAt) in ended.GroupBy(one => one.Alarm.Kind).Select(kind => kind.MaxBy(one => one.EndedAt)!))
+        {
+            var (raised, key) = ($"{Streams}{stream}/{alarm.Kind}", $"{Streams}{stream}/{alarm.Kind}/{endedAt.UtcTicks}");
+            found[key] = Notification.Of(stream, alarm) with { EndedAt = endedAt };
+            if (cursor.Sent.Contains(raised) || found.ContainsKey(raised))
+                cursor.Sent.Add(key);
+        }
+    }
+
+    private async Task AddJobsAsync(
+        Dictionary<string, Notification> found, DurableTaskClient client, IEnumerable<JobView> failed, CancellationToken cancellationToken)
+    {
+        foreach (var failure in failed.Select(Notification.Of))
             found[failure.Id] = failure;
-        foreach (var schedule in (await schedules.ListAsync(client, token)).Schedules)
+        foreach (var schedule in (await schedules.ListAsync(client, cancellationToken)).Schedules)
         {
             if (schedule.Last is { JobId: null, Status: JobStatus.Failed } run && Notification.Of(schedule, run) is var failure)
                 found[failure.Id] = failure;
         }
-        // Several partitions may raise the same alarm.
-        foreach (var state in states.Values.OfType<StreamStateView>())
-        {
-            foreach (var alarm in state.Alarms.OrderBy(alarm => alarm.Since))
-                found.TryAdd(AlarmKey(state.Name, alarm.Kind), Notification.Of(state.Name, alarm));
-        }
-        return found;
     }
+
+    private async Task<Cursor> LoadAsync(CancellationToken cancellationToken) =>
+        await store.ReadOrDefaultAsync<Cursor>(CursorPath, cancellationToken) ?? new Cursor(time.GetUtcNow() - s_overlap, []);
 
     [LoggerMessage(1, LogLevel.Warning, "Could not send a notification; retrying in a minute. {Reason}")]
     private partial void LogNotSent(string reason);
 
-    /// <param name="After">Jobs that failed until then were reported.</param>
-    /// <param name="Sent">The keys of the later failures and the current alarms that were reported.</param>
+    /// <param name="After">Jobs that failed and alarms that ended until then were reported.</param>
+    /// <param name="Sent">The keys of the later ones, and of the current conditions, that were reported.</param>
     private sealed record Cursor(DateTimeOffset After, HashSet<string> Sent);
 }

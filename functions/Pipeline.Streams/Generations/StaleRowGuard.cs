@@ -1,4 +1,3 @@
-using Pipeline.Jobs;
 using Pipeline.Sql;
 
 namespace Pipeline.Streams;

@@ -23,6 +23,18 @@ internal static class PartitionAlarms
         await services.States.SaveAsync(place, state with { Alarms = [.. state.Alarms, alarm] }, etag, cancellationToken);
     }
 
+    /// <summary>A state that follows another, and remembers the alarms that end with it. Their messages may quote data.</summary>
+    public static PartitionState NoteEnded(PartitionState last, PartitionState next, DateTimeOffset now)
+    {
+        List<EndedAlarm> ended =
+        [
+            .. last.Alarms.ExceptBy(next.Alarms.Select(alarm => alarm.Kind), alarm => alarm.Kind)
+                .Select(alarm => new EndedAlarm(alarm with { Message = "It has ended." }, now))
+                .UnionBy(last.EndedAlarms ?? [], one => one.Alarm.Kind).Where(one => now - one.EndedAt < TimeSpan.FromDays(1)),
+        ];
+        return next with { EndedAlarms = ended.Count > 0 ? ended : null };
+    }
+
     /// <summary>The alarm for stored rows that lack a value; null if there are none.</summary>
     public static StreamAlarm? OfMissingValues(StreamTask task, PartitionState last, DateTimeOffset now)
     {

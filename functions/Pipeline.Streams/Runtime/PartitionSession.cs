@@ -304,12 +304,12 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     {
         if (!State.Outbox.SequenceEqual(_outbox.Unsent))
         {
-            var next = State with
+            var next = PartitionAlarms.NoteEnded(State, State with
             {
                 Outbox = [.. _outbox.Unsent],
                 Alarms = [.. State.Alarms.Where(a => a.Kind != StreamAlarm.SinkFailing || _sinkAlarm is not null)
                     .Concat(_outbox.Report.Alarms).DistinctBy(a => a.Kind)],
-            };
+            }, _services.Time.GetUtcNow());
             _etag = await _services.States.SaveAsync(Place, next, _etag, cancellationToken);
             _garbage.AddRange(State.Files().Except(next.Files()));
             State = next;
@@ -415,6 +415,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         var raised = new[] { _sinkAlarm, _references.Alarm, HubAlarm, PartitionAlarms.OfMissingValues(Task, State, now) }
             .OfType<StreamAlarm>().Concat(_outbox.Report.Alarms);
         next = next with { Alarms = [.. PartitionAlarms.Of(Place, Stream.Spec.State, State, next), .. raised] };
+        next = PartitionAlarms.NoteEnded(State, next, now);
         _etag = await _services.States.SaveAsync(Place, next, _etag, cancellationToken);
         _garbage.AddRange(State.Files().Except(next.Files()).Concat(_abandoned));
         (State, _abandoned) = (next, []);

@@ -90,6 +90,9 @@ internal sealed record PartitionState
     /// <summary>What somebody should look at; empty where all is well.</summary>
     public IReadOnlyList<StreamAlarm> Alarms { get; init; } = [];
 
+    /// <summary>The last alarm of each kind that has ended within a day, for those who poll; null if there is none.</summary>
+    public IReadOnlyList<EndedAlarm>? EndedAlarms { get; init; }
+
     /// <summary>Whether the generation has ended: who changed the stream sends what is left in the outbox, and nobody commits any more.</summary>
     public bool HasEnded { get; init; }
 

@@ -31,7 +31,10 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         return new StreamStateView(
             stream.Name, stream.Status, stream.Generation, closing.Min(p => p.Watermark),
             sources.All(source => source.IsComplete) ? lags.Values.Sum() : null, inputs.Sum(p => p.EventsPerSecond), Total(partitions),
-            partitions.Sum(p => p.Keys), partitions.Sum(p => p.Bytes), alarms, partitions);
+            partitions.Sum(p => p.Keys), partitions.Sum(p => p.Bytes), alarms, partitions)
+        {
+            EndedAlarms = [.. stored.Values.SelectMany(state => state.EndedAlarms ?? [])],
+        };
     }
 
     private async Task<(Dictionary<StreamPlace, long?> Lags, bool IsComplete, StreamAlarm? Alarm)> LagsAsync(

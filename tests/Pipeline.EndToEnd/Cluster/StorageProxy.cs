@@ -1,11 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Pipeline.EndToEnd.Cluster;
 
-/// <summary>Stands between a member and its storage account, to count, delay or hold its requests.</summary>
+/// <summary>Stands between a member and its storage account, to count, delay, hold or fail its requests.</summary>
 internal sealed partial class StorageProxy : IDisposable
 {
     private readonly TcpListener[] _listeners;
@@ -32,6 +33,12 @@ internal sealed partial class StorageProxy : IDisposable
     /// <summary>Gets the bytes that the member sends, as they arrive. If it returns true, they never reach the account.</summary>
     public Func<string, bool>? Holds { get; set; }
 
+    /// <summary>Whether each request ends its connection, without reaching the account.</summary>
+    public bool IsDown { get; set; }
+
+    /// <summary>Gets the first line of each request. If it returns true, the account's reply ends the connection instead.</summary>
+    public Func<string, bool>? LosesReply { get; set; }
+
     public void Dispose()
     {
         _stop.Cancel();
@@ -56,18 +63,27 @@ internal sealed partial class StorageProxy : IDisposable
         member.NoDelay = true;
         await account.ConnectAsync(IPAddress.Loopback, target, stop);
         var (from, to) = (member.GetStream(), account.GetStream());
-        await Task.WhenAny(SendAsync(from, to, service, stop), to.CopyToAsync(from, stop));
+        var losesReply = new StrongBox<bool>();
+        await Task.WhenAny(SendAsync(from, to, service, losesReply, stop), ReplyAsync(to, from, losesReply, stop));
+    }
+
+    private static async Task ReplyAsync(Stream from, Stream to, StrongBox<bool> losesReply, CancellationToken stop)
+    {
+        var buffer = new byte[64 * 1024];
+        while (await from.ReadAsync(buffer, stop) is var length and > 0 && !losesReply.Value)
+            await to.WriteAsync(buffer.AsMemory(0, length), stop);
     }
 
     // A client waits for each response, so a request always starts a read.
-    private async Task SendAsync(Stream from, Stream to, int service, CancellationToken stop)
+    private async Task SendAsync(Stream from, Stream to, int service, StrongBox<bool> losesReply, CancellationToken stop)
     {
         var buffer = new byte[64 * 1024];
-        while (await from.ReadAsync(buffer, stop) is var length and > 0)
+        while (await from.ReadAsync(buffer, stop) is var length and > 0 && !IsDown)
         {
             if (RequestLine().Match(Encoding.Latin1.GetString(buffer, 0, Math.Min(length, 2048))) is { Success: true } line)
             {
                 OnRequest?.Invoke(service, line.Value);
+                losesReply.Value = LosesReply?.Invoke(line.Value) == true;
                 await Task.Delay(Latency, stop);
             }
 

@@ -64,6 +64,18 @@ public sealed class HealthAndMetricsTests
             $"api/v1/query?query={Uri.EscapeDataString(query)}"))!["data"]!["result"]!.AsArray().SingleOrDefault()?["value"]![1];
     }
 
+    [SkippableFact]
+    public async Task AlertRules_FireForEachFault_AndNotForAHealthyApp()
+    {
+        var program = Environment.GetEnvironmentVariable("PIPELINE_TEST_PROMTOOL");
+        Requires.That(File.Exists(program), "Set PIPELINE_TEST_PROMTOOL to the promtool program.");
+
+        await using var promtool = HostProcess.Start(
+            [program!, "test", "rules", "alerts.test.yml"], Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", "Operations"));
+
+        Assert.True(await promtool.Ended == 0, promtool.Said);
+    }
+
     [Fact]
     public async Task StreamHistory_IsSampled_AndGoesWithTheStream()
     {

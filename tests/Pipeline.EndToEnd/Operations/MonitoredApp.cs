@@ -12,7 +12,7 @@ using Pipeline.Tests.Hosting;
 
 namespace Pipeline.EndToEnd.Operations;
 
-/// <summary>The whole app in this process, with a route that does what the timers of monitoring do once a minute.</summary>
+/// <summary>The whole app in this process, with a route that does what the timer of monitoring does once a minute.</summary>
 internal sealed class MonitoredApp(TestHost test) : IAsyncDisposable
 {
     public const string Failing = """{ "kind": "batch", "name": "<b>nightly</b>", "query": "select error('boom') from range(3)" }""";
@@ -28,7 +28,7 @@ internal sealed class MonitoredApp(TestHost test) : IAsyncDisposable
     {
         var all = settings.ToDictionary(setting => setting.Name, string? (setting) => setting.Value);
         all["PipelineStreamCommitInterval"] = "1s";
-        all["AzureWebJobs.SendNotifications.Disabled"] = all["AzureWebJobs.SampleMetrics.Disabled"] = "true";
+        all["AzureWebJobs.SampleMetrics.Disabled"] = "true";
         var test = await TestHost.StartAsync(
             [typeof(PipelineApp), typeof(MonitoringTimers)], PipelineApp.Configure, HostJson, root,
             options => options with { Settings = all });
@@ -69,15 +69,12 @@ internal sealed class MonitoredApp(TestHost test) : IAsyncDisposable
     public ValueTask DisposeAsync() => test.DisposeAsync();
 }
 
-/// <summary>Runs the timers of monitoring on request.</summary>
+/// <summary>Runs the timer of monitoring on request.</summary>
 public sealed class MonitoringTimers(IServiceProvider services)
 {
     [Function("Tick")]
     [RequiresRole(Role.Operator)]
     public async Task TickAsync(
-        [HttpTrigger(AuthorizationLevel.Function, "post", Route = "tick")] HttpRequest request, [DurableClient] DurableTaskClient client)
-    {
+        [HttpTrigger(AuthorizationLevel.Function, "post", Route = "tick")] HttpRequest request, [DurableClient] DurableTaskClient client) =>
         await ActivatorUtilities.CreateInstance<MetricsFunctions>(services).SampleAsync(new TimerInfo(), client, default);
-        await new NotificationFunctions(services).SendAsync(new TimerInfo(), client, default);
-    }
 }

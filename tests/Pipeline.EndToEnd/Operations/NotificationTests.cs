@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Pipeline.Jobs;
 using Pipeline.Monitoring;
 using Pipeline.Streams;
@@ -74,9 +75,54 @@ public sealed class NotificationTests
         Assert.Equal([("schedule.failed", "yearly"), ("stream.alarm", "numbers")], Sent(receiver).Select(n => (n.Type, n.Subject)).Order());
     }
 
+    [Fact]
+    public async Task StreamAlarm_ThatEndsBetweenTwoPolls_IsSentOnce()
+    {
+        await using var receiver = await Receiver.StartAsync();
+        await using var app = await StartAsync(receiver);
+        await app.SendAsync(HttpMethod.Put, "api/datasets/numbers/files/a.json", """{"n":{"a":1}}""");
+        await app.SendAsync(HttpMethod.Post, "api/datasets/numbers/complete");
+        await app.StreamAsync(state => state.Alarms.Count > 0, "1");
+        await app.SendAsync(HttpMethod.Delete, "api/datasets/numbers");
+        await Poll.UntilAsync(() => app.GetAsync<StreamStateView>("api/streams/numbers/state"), state => state.Alarms.Count == 0);
+
+        await app.TickAsync();
+        await app.TickAsync();
+
+        var sent = Assert.Single(Sent(receiver));
+        Assert.Equal((StreamAlarm.SinkFailing, true), (sent.Kind, sent.EndedAt > sent.Time));
+    }
+
+    [Fact]
+    public async Task MemberThatIsDown_AndRoleThatNobodyHolds_AreSentOnce_WhileNoTimerRuns()
+    {
+        await using var receiver = await Receiver.StartAsync();
+        await using var app = await StartAsync(receiver);
+        var member = new ClusterMember("a", MemberStatus.Down, ["timers"], [], "1", "", 0, default, DateTimeOffset.UnixEpoch, []);
+        var cluster = new FixedCluster(new ClusterView([member], []) { Roles = [new("timers", 0, "Start one."), new("tasks", 1, null)] });
+        var later = new FakeTimeProvider(DateTimeOffset.UtcNow + (2 * StandbyNotifier.MaxSilence));
+        await app.TickAsync();
+
+        await ActivatorUtilities.CreateInstance<StandbyNotifier>(app.Test.Host.Services).CheckAsync(cluster, default);
+        Assert.Empty(receiver.Calls);
+        for (var check = 0; check < 2; check++)
+            await ActivatorUtilities.CreateInstance<StandbyNotifier>(app.Test.Host.Services, later).CheckAsync(cluster, default);
+
+        Assert.Equal([("member.down", "a"), ("role.unheld", "timers")], Sent(receiver).Select(n => (n.Type, n.Subject)));
+    }
+
     private static Task<MonitoredApp> StartAsync(Receiver receiver, string? root = null) => MonitoredApp.StartAsync(
         root, ("PipelineWebhookHosts", "127.0.0.1"), ("PipelineNotifyWebhook", receiver.Url.AbsoluteUri), ("PipelineNotifySecret", Secret));
 
     private static IEnumerable<Notification> Sent(Receiver receiver) =>
         receiver.Taken.Select(call => JsonSerializer.Deserialize<Notification>(call.Body, Responses.Json)!);
+
+    private sealed class FixedCluster(ClusterView view) : IClusterDirectory
+    {
+        public Task<ClusterView> GetAsync(CancellationToken cancellationToken) => Task.FromResult(view);
+
+        public Task<MemberTaskList> ListTasksAsync(string jobId, int top, CancellationToken ct) => throw new NotSupportedException();
+
+        public Task MoveHubsAsync(string member, CancellationToken cancellationToken) => throw new NotSupportedException();
+    }
 }

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Pipeline.Batch;
-using Pipeline.Jobs;
 using Pipeline.Tests.Architecture;
 using Pipeline.Tests.Hosting;
 
@@ -71,7 +70,7 @@ public class HostJsonTests
     [Theory]
     [InlineData("Function.StreamTick", false)]
     [InlineData("Function.StreamTick.User", true)]
-    [InlineData("Function.JobWatch", true)]
+    [InlineData("Function.SampleMetrics", true)]
     public void Logging_EverySecondsTick_IsHeardOfOnlyWhenItFails(string category, bool told)
     {
         using var loggers = LoggerFactory.Create(logging =>
@@ -105,7 +104,7 @@ public class HostJsonTests
     {
         await using var test = await TestHost.StartAsync(typeof(PipelineApp).Assembly.GetTypes(), PipelineApp.Configure, Repository.Read("host.json"));
 
-        Assert.Contains(test.Host.Functions, function => function.Name == nameof(JobWatch));
+        Assert.Contains(test.Host.Functions, function => function.Name == "SampleMetrics");
     }
 
     [SkippableTheory]

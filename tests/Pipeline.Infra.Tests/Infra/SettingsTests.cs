@@ -157,7 +157,7 @@ public partial class SettingsTests
     {
         var deployment = Deployment.Of(Scenario.All.SingleOrDefault(one => one.Name == name) ?? new(name, ("PIPELINE_STREAMS", "false")));
 
-        Assert.All(["StreamTick", "StreamShuffle", "StreamWatch"], function => Assert.Equal(runsStreams, !IsOff(deployment, function)));
+        Assert.All(["StreamTick", "StreamShuffle"], function => Assert.Equal(runsStreams, !IsOff(deployment, function)));
         Assert.Equal(readsHubs, !IsOff(deployment, "StreamHub1"));
         Assert.Equal(readsHubs, deployment.Settings.ContainsKey("PipelineHub1"));
     }

@@ -23,7 +23,7 @@ public sealed class MonitoringTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Health_TaskHubThatFails_IsUnhealthy_AndIsAskedOnceForManyCallers()
+    public async Task Health_TaskHubThatFails_IsUnhealthy_AndIsProbedOnceForManyCallers()
     {
         var client = new Mock<DurableTaskClient>("hub");
         client.Setup(c => c.GetInstanceAsync(It.IsAny<string>(), It.IsAny<CancellationToken>())).ThrowsAsync(new IOException());
@@ -31,10 +31,26 @@ public sealed class MonitoringTests : IDisposable
 
         Assert.DoesNotContain(true, await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => probe.IsHealthyAsync(client.Object))));
 
-        Assert.Single(client.Invocations);
+        // A probe makes two attempts.
+        Assert.Equal(2, client.Invocations.Count);
         client.Reset();
         _time.Advance(HealthProbe.MaxAge);
+        Assert.False(await probe.IsHealthyAsync(client.Object));
+        _time.Advance(HealthProbe.Recovery);
         Assert.True(await probe.IsHealthyAsync(client.Object));
+    }
+
+    [Fact]
+    public async Task Health_QueuesThatFail_AreUnhealthyOnlyAtTheSecondAttempt()
+    {
+        var (client, queues) = (new Mock<DurableTaskClient>("hub").Object, new Mock<IQueueProbe>());
+        queues.SetupSequence(probe => probe.CheckQueuesAsync(It.IsAny<CancellationToken>()))
+            .ThrowsAsync(new IOException()).Returns(Task.CompletedTask).ThrowsAsync(new IOException()).ThrowsAsync(new IOException());
+        var health = new HealthProbe(_store, _time, NullLogger<HealthProbe>.Instance, queues.Object);
+
+        Assert.True(await health.IsHealthyAsync(client));
+        _time.Advance(HealthProbe.MaxAge);
+        Assert.False(await health.IsHealthyAsync(client));
     }
 
     [Fact]

@@ -81,7 +81,15 @@ internal sealed class ServeCommand : Verb
                 context.Out.WriteLine($"Joined the cluster as {joined.Name}, with roles {string.Join(", ", joined.Roles.Names())}.");
             context.Out.WriteLine($"Serving {context.Settings.Root} at {app.Host.PublicAddress} (keys in {Path.Combine(context.Settings.Root, HostKeys.FileName)}; Ctrl-C stops)");
         }
-        await Task.WhenAll(UntilInterruptedAsync(context.Interrupted), Uploads.QueryCopies.ExpireHourlyAsync(context, app.Host));
+        var serving = Task.WhenAll(UntilInterruptedAsync(context.Interrupted), Uploads.QueryCopies.ExpireHourlyAsync(context, app.Host));
+        if (app.Host.Member?.Superseded is { } moved && await Task.WhenAny(serving, moved) == moved)
+        {
+            throw new CliException(CliFault.Conflict(
+                $"The event hubs were moved to member {await moved} while this member hosted them.",
+                "Start it again to use the new ones."));
+        }
+
+        await serving;
         context.Note("Stopping; running activities may finish (Ctrl-C again quits immediately)");
         await app.Host.StopAsync();
     }

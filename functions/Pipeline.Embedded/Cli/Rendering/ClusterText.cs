@@ -1,5 +1,6 @@
 using System.Globalization;
 using Pipeline.Jobs;
+using Pipeline.Streams;
 
 namespace Pipeline.Embedded.Cli.Rendering;
 
@@ -30,6 +31,27 @@ internal static class ClusterText
             none: "No cluster member has run a task of this job.");
         if (list.Truncated)
             context.Note("Older tasks are not shown; --top N shows more.");
+    }
+
+    public static void Answer(CliContext context, HubMove move)
+    {
+        List<string?[]> rows = [.. move.Streams.SelectMany(stream => stream.Partitions.Select(last => new[]
+            { stream.Name, last.Hub, CsvText.Number(last.Partition), CsvText.Number(last.SequenceNumber), Utc(last.EnqueuedAt) }))];
+        string[] columns = ["stream", "hub", "partition", "sequenceNumber", "enqueuedAt"];
+        context.Answer(move, CliJson.Readable.HubMove, (writer, _) => CsvText.Write(writer, columns, rows, row => row), _ =>
+        {
+            context.Out.WriteLine($"Member {move.Member} hosts the event hubs. Resumed {Shown.Count(move.Streams.Count, "stream")}.");
+            if (rows.Count == 0)
+                return;
+            context.Out.WriteLine("These are the last events that were processed. Later ones in the old hubs are lost; send them again:");
+            context.WriteTable(TextTable.Of(
+                [new("stream"), new("hub"), new("partition"), new("event"), new("enqueued")], rows, row => [.. row.OfType<string>()]));
+        });
+        foreach (var stream in move.Streams.Where(stream => stream.LostShuffleMessages > 0))
+        {
+            context.Note($"Stream {stream.Name} has lost up to {Shown.Count(stream.LostShuffleMessages, "message")} of its shuffle, so its "
+                + "results may also lack some events before these.");
+        }
     }
 
     private static TextTable Table(IReadOnlyList<ClusterMember> members) => TextTable.Of(

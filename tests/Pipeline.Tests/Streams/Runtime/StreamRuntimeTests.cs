@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Pipeline.Storage;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Streams.Runtime;

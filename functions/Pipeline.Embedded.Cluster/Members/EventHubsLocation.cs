@@ -2,8 +2,8 @@ using System.Net;
 
 namespace Pipeline.Embedded.Cluster;
 
-/// <summary>Which member hosts the embedded event hubs. It does not move, as the events are in that member's folder.</summary>
-/// <param name="Id">The id of the hubs' folder.</param>
+/// <summary>Which member hosts the embedded event hubs. The events are in that member's folder.</summary>
+/// <param name="Id">The id of the hubs' folder; empty while the member is asked to start new ones.</param>
 /// <param name="Member">The member's name.</param>
 /// <param name="Machine">Its machine.</param>
 /// <param name="Host">Its host name or IP address.</param>

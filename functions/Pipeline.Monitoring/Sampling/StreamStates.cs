@@ -15,11 +15,15 @@ internal sealed partial class StreamStates(StreamService streams, ILogger<Stream
     {
         var states = new ConcurrentDictionary<string, StreamStateView?>(StringComparer.Ordinal);
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallel, CancellationToken = cancellationToken };
-        await Parallel.ForEachAsync((await streams.ListAsync(cancellationToken)).Streams, options, async (stream, token) =>
+        var list = await streams.ListAsync(cancellationToken);
+        foreach (var unreadable in list.Unreadable ?? [])
+            states[unreadable.Name] = null;
+        await Parallel.ForEachAsync(list.Streams, options, async (stream, token) =>
         {
             try
             {
-                states[stream.Name] = await streams.StateAsync(stream.Name, token);
+                if (await streams.StateAsync(stream.Name, token) is { } state)
+                    states[stream.Name] = state;
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {
@@ -30,7 +34,7 @@ internal sealed partial class StreamStates(StreamService streams, ILogger<Stream
         return states;
     }
 
-    // StreamWatch warns of it once a minute.
+    // The sampler warns of it once a minute.
     [LoggerMessage(1, LogLevel.Debug, "Could not read the state of stream '{Stream}'")]
     private partial void LogUnreadable(Exception error, string stream);
 }
