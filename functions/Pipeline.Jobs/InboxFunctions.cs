@@ -19,6 +19,9 @@ public sealed class InboxFunctions(JobService jobs, ScheduleService schedules, J
         var source = $"inbox/{name}";
         if (await store.FindAsync(JobFiles.Container, source, cancellationToken) is not { } blob)
             return; // It was taken back before we came.
+        // Its job may have been deleted, or its schedule changed.
+        if (blob.IsRestored && await receipts.WrittenAtAsync(source, cancellationToken) >= blob.LastModified)
+            return;
         var json = await ReadAsync(content, cancellationToken);
         // The same upload gives the same id, so a trigger that fires twice starts one job; a changed spec is another upload.
         var id = $"inbox-{Fingerprint.Of(source, blob.ETag)}";

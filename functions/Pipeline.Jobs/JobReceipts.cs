@@ -17,6 +17,10 @@ public sealed class JobReceipts(IObjectStore store, TimeProvider time)
         var receipt = new JobReceipt(source, (jobId ?? schedule) is not null, jobId, faults, time.GetUtcNow(), schedule);
         return store.WriteAsync(JobFiles.Container, $"receipts/{source}", new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(receipt, StoredJson.Options)), WriteCondition.None, cancellationToken);
     }
+
+    /// <summary>When a spec was answered; null if it was not.</summary>
+    internal async Task<DateTimeOffset?> WrittenAtAsync(string source, CancellationToken cancellationToken) =>
+        (await store.FindAsync(JobFiles.Container, $"receipts/{source}", cancellationToken))?.LastModified;
 }
 
 /// <summary>The answer to a spec that was uploaded.</summary>

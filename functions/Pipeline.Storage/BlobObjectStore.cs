@@ -21,6 +21,7 @@ public sealed class BlobObjectStore : IObjectStore
 
     private readonly BlobServiceClient _service;
     private readonly ConcurrentDictionary<string, bool> _containers = new(StringComparer.Ordinal);
+    private readonly RestoredBlobs _restored = new();
 
     /// <summary>Creates a store over an account.</summary>
     public BlobObjectStore(BlobServiceClient service)
@@ -31,6 +32,9 @@ public sealed class BlobObjectStore : IObjectStore
 
     /// <summary>The account's address.</summary>
     public Uri Account => _service.Uri;
+
+    /// <summary>Holds writes and deletions during a backup; null for a store that never waits.</summary>
+    internal WritePause? Pause { get; init; }
 
     /// <summary>The options that the store's client should have.</summary>
     internal static BlobClientOptions ClientOptions() => new()
@@ -45,9 +49,7 @@ public sealed class BlobObjectStore : IObjectStore
         try
         {
             BlobProperties found = await blob.GetPropertiesAsync(cancellationToken: ct);
-            return IsFolder(found.Metadata)
-                ? null
-                : new ObjectInfo(container, path, found.ContentLength, Name(found.ETag), found.LastModified);
+            return IsFolder(found.Metadata) ? null : Version(container, path, found);
         }
         catch (RequestFailedException e) when (e.Status == 404)
         {
@@ -93,11 +95,12 @@ public sealed class BlobObjectStore : IObjectStore
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
         var blob = Blob(container, path);
+        var actual = _restored.Actual(container, path, ifMatch);
         var options = new BlobDownloadOptions
         {
             // A range of no bytes cannot be asked for; one byte shows as well whether the object is there and the same.
             Range = new HttpRange(offset, Math.Max(1, buffer.Length)),
-            Conditions = ifMatch is null ? null : new BlobRequestConditions { IfMatch = new ETag(ifMatch) },
+            Conditions = actual is null ? null : new BlobRequestConditions { IfMatch = new ETag(actual) },
         };
         try
         {
@@ -114,7 +117,10 @@ public sealed class BlobObjectStore : IObjectStore
         }
         catch (RequestFailedException e) when (e.Status == 412)
         {
-            throw ConditionFailedException.Changed(container, path, e);
+            // A restored blob that this process has not seen yet.
+            return await FindAsync(container, path, ct) is { IsRestored: true } && _restored.Actual(container, path, ifMatch) != actual
+                ? await ReadRangeAsync(container, path, offset, buffer, ifMatch, ct)
+                : throw ConditionFailedException.Changed(container, path, e);
         }
         catch (Exception e) when (IsOfService(e))
         {
@@ -123,16 +129,31 @@ public sealed class BlobObjectStore : IObjectStore
     }
 
     /// <inheritdoc/>
-    public async Task<ObjectInfo> WriteAsync(
-        string container, string path, Stream content, WriteCondition condition, CancellationToken ct)
+    public Task<ObjectInfo> WriteAsync(string container, string path, Stream content, WriteCondition condition, CancellationToken ct) =>
+        WriteAsync(container, path, content, condition, UploadOptions(condition), ct);
+
+    /// <summary>Writes an object that keeps the ETag and the time that it had in another store.</summary>
+    internal Task RestoreAsync(ObjectInfo version, Stream content, CancellationToken ct)
+    {
+        var options = UploadOptions(WriteCondition.None);
+        options.Metadata = RestoredBlobs.MetadataOf(version);
+        return WriteAsync(version.Container, version.Path, content, WriteCondition.None, options, ct);
+    }
+
+    private async Task<ObjectInfo> WriteAsync(
+        string container, string path, Stream content, WriteCondition condition, BlobUploadOptions options, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(content);
         var blob = Blob(container, path);
-        var options = UploadOptions(condition);
+        if (Pause is not null) await Pause.WaitAsync(container, ct);
+        // Such content cannot be sent again if the blob turns out to be a restored one.
+        if (condition.ETag is not null && !content.CanSeek) await FindAsync(container, path, ct);
         var start = content.CanSeek ? content.Position : 0;
         var counted = content.CanSeek ? null : new CountingStream(content);
         for (var attempt = 1; ; attempt++)
         {
+            var actual = _restored.Actual(container, path, condition.ETag);
+            if (actual is not null) options.Conditions.IfMatch = new ETag(actual);
             try
             {
                 await MakeContainerAsync(container, ct);
@@ -142,7 +163,10 @@ public sealed class BlobObjectStore : IObjectStore
             }
             catch (RequestFailedException e) when (e.Status == 412 || e.ErrorCode == BlobErrorCode.BlobAlreadyExists)
             {
-                return await WrittenByAsync(options, blob, container, path, ct) ?? throw ConditionFailedException.Of(condition, container, path, e);
+                if (await WrittenByAsync(options, blob, container, path, ct) is { } own) return own;
+                if (!content.CanSeek || _restored.Actual(container, path, condition.ETag) == actual)
+                    throw ConditionFailedException.Of(condition, container, path, e);
+                content.Position = start;
             }
             catch (RequestFailedException e) when (
                 e.ErrorCode == BlobErrorCode.ContainerNotFound || e.ErrorCode == BlobErrorCode.InvalidBlockList)
@@ -163,6 +187,7 @@ public sealed class BlobObjectStore : IObjectStore
     public async Task<bool> DeleteAsync(string container, string path, CancellationToken ct)
     {
         var blob = Blob(container, path);
+        if (Pause is not null) await Pause.WaitAsync(container, ct);
         try
         {
             return await blob.DeleteIfExistsAsync(DeleteSnapshotsOption.IncludeSnapshots, cancellationToken: ct);
@@ -229,7 +254,6 @@ public sealed class BlobObjectStore : IObjectStore
         Conditions = condition == WriteCondition.None ? null : new BlobRequestConditions
         {
             IfNoneMatch = condition.MustBeAbsent ? ETag.All : null,
-            IfMatch = condition.ETag is { } etag ? new ETag(etag) : null,
         },
         Metadata = condition == WriteCondition.None ? null : new Dictionary<string, string> { [WriteMark] = Guid.NewGuid().ToString("N") },
         TransferOptions = new StorageTransferOptions
@@ -242,20 +266,23 @@ public sealed class BlobObjectStore : IObjectStore
 
     // Where the answer to a write is lost on the way, the library sends it again, and then its own first write is what stands
     // against the condition. The mark tells whose the blob is.
-    private static async Task<ObjectInfo?> WrittenByAsync(BlobUploadOptions options, BlobClient blob, string container, string path, CancellationToken ct)
+    private async Task<ObjectInfo?> WrittenByAsync(
+        BlobUploadOptions options, BlobClient blob, string container, string path, CancellationToken ct)
     {
         try
         {
             BlobProperties found = await blob.GetPropertiesAsync(cancellationToken: ct);
-            return found.Metadata.TryGetValue(WriteMark, out var mark) && mark == options.Metadata?[WriteMark]
-                ? new ObjectInfo(container, path, found.ContentLength, Name(found.ETag), found.LastModified)
-                : null;
+            var version = Version(container, path, found);
+            return found.Metadata.TryGetValue(WriteMark, out var mark) && mark == options.Metadata?[WriteMark] ? version : null;
         }
         catch (RequestFailedException)
         {
             return null;
         }
     }
+
+    private ObjectInfo Version(string container, string path, BlobProperties found) =>
+        _restored.Apply(new ObjectInfo(container, path, found.ContentLength, Name(found.ETag), found.LastModified), found.Metadata);
 
     private async Task MakeContainerAsync(string container, CancellationToken ct)
     {
@@ -286,9 +313,10 @@ public sealed class BlobObjectStore : IObjectStore
 
             var blob = blobs.Current;
             if (IsFolder(blob.Metadata)) continue;
-            yield return new ObjectInfo(
+            var listed = new ObjectInfo(
                 container.Name, blob.Name, blob.Properties.ContentLength ?? 0,
                 Name(blob.Properties.ETag ?? default), blob.Properties.LastModified ?? default);
+            yield return _restored.Apply(listed, blob.Metadata);
         }
     }
 

@@ -20,6 +20,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     private readonly TimeProvider _time;
     private readonly TemporaryFiles _temporary;
     private readonly FileLocks _locks;
+    private readonly RestoredFiles _restored;
     private volatile bool _wasThere;
 
     /// <summary>Creates a store over a directory, which need not exist yet.</summary>
@@ -32,6 +33,7 @@ public sealed class DirectoryObjectStore : IObjectStore
         _time = timeProvider ?? TimeProvider.System;
         _temporary = new TemporaryFiles(Path.Combine(Root, Private, "temp"), _time);
         _locks = new FileLocks(Path.Combine(Root, Private, "locks"));
+        _restored = new RestoredFiles(Root);
     }
 
     /// <summary>The directory, as a full path.</summary>
@@ -84,7 +86,8 @@ public sealed class DirectoryObjectStore : IObjectStore
             f, share: FileShare.ReadWrite | FileShare.Delete, options: FileOptions.Asynchronous));
 
         // The handle stays on one version whatever is renamed over the path, so this check holds for what is read below.
-        if (ifMatch is not null && ETagOf(File.GetLastWriteTimeUtc(handle), RandomAccess.GetLength(handle)) != ifMatch)
+        if (ifMatch is not null
+            && Version(container, path, File.GetLastWriteTimeUtc(handle), RandomAccess.GetLength(handle)).ETag != ifMatch)
             throw ConditionFailedException.Changed(container, path);
 
         var done = 0;
@@ -315,16 +318,14 @@ public sealed class DirectoryObjectStore : IObjectStore
         if (!holds) throw ConditionFailedException.Of(condition, container, path);
     }
 
-    private static ObjectInfo? Find(string container, string path, string file) => InfoOf(container, path, new FileInfo(file));
+    private ObjectInfo? Find(string container, string path, string file) => InfoOf(container, path, new FileInfo(file));
 
-    private static ObjectInfo? InfoOf(string container, string path, FileInfo file)
+    private ObjectInfo? InfoOf(string container, string path, FileInfo file)
     {
         try
         {
             if (file.LinkTarget is not null) file = file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file;
-            if (!file.Exists) return null;
-            var modified = file.LastWriteTimeUtc;
-            return new ObjectInfo(container, path, file.Length, ETagOf(modified, file.Length), modified);
+            return file.Exists ? Version(container, path, file.LastWriteTimeUtc, file.Length) : null;
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -332,8 +333,8 @@ public sealed class DirectoryObjectStore : IObjectStore
         }
     }
 
-    private static string ETagOf(DateTime modified, long length) =>
-        string.Create(CultureInfo.InvariantCulture, $"{modified.Ticks:x}-{length:x}");
+    private ObjectInfo Version(string container, string path, DateTime modified, long length) => _restored.Apply(
+        new ObjectInfo(container, path, length, string.Create(CultureInfo.InvariantCulture, $"{modified.Ticks:x}-{length:x}"), modified));
 
     private T Open<T>(string container, string path, string file, Func<string, T> open)
     {

@@ -28,10 +28,8 @@ public static class ObjectStoreFactory
     {
         ArgumentNullException.ThrowIfNull(configuration);
         var (data, host) = (StorageAccountSettings.Read(configuration, DataAccount), StorageAccountSettings.Read(configuration, HostAccount));
-        if (data is not null && host is not null)
-            return new TwoAccountObjectStore(CreateBlobStore(data), CreateBlobStore(host));
-        if ((data ?? host) is { } account)
-            return CreateBlobStore(account);
+        if ((host ?? data) is { } working)
+            return CreateBlobStore(working, host is null ? null : data);
         var root = configuration[StoreRootKey] ?? configuration[StoreRootKey.Replace(":", "__", StringComparison.Ordinal)];
         return !string.IsNullOrWhiteSpace(root)
             ? new DirectoryObjectStore(root, timeProvider)
@@ -42,5 +40,11 @@ public static class ObjectStoreFactory
 
     // A method of its own: the Azure libraries load only where they are used.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static BlobObjectStore CreateBlobStore(StorageAccountSettings account) => new(account.CreateClient());
+    private static IObjectStore CreateBlobStore(StorageAccountSettings working, StorageAccountSettings? data)
+    {
+        var (dataClient, client) = (data?.CreateClient(), working.CreateClient());
+        var pause = new WritePause(new BlobObjectStore(client));
+        var store = new BlobObjectStore(client) { Pause = pause };
+        return dataClient is null ? store : new TwoAccountObjectStore(new BlobObjectStore(dataClient) { Pause = pause }, store);
+    }
 }

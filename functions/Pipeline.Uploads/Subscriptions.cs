@@ -21,17 +21,31 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
         var upload = JsonSerializer.Deserialize<UploadManifest>(content, StoredJson.Options)
             ?? throw new InvalidDataException($"The manifest jobs/uploads/{name} is empty. Upload the dataset's _SUCCESS marker again to have it rewritten.");
         var all = await new SubscriptionStore(jobs, store).ListAsync(cancellationToken);
+        var manifest = all.Count == 0 ? null : await store.FindAsync(JobFiles.Container, $"uploads/{name}", cancellationToken);
         foreach (var subscription in all)
-            await StartAsync(client, subscription, all, upload, cancellationToken);
+        {
+            if (manifest is not { IsRestored: true } || await IsDueAsync(subscription, upload, manifest, cancellationToken))
+                await StartAsync(client, subscription, all, upload, cancellationToken);
+        }
     }
+
+    // A subscription that is edited is another job for the same data.
+    private static (string Id, string Receipt) JobOf(Subscription subscription, UploadManifest upload)
+    {
+        var fingerprint = Fingerprint.Of(subscription.Path, subscription.ETag, upload.Fingerprint);
+        return ($"sub-{fingerprint}", $"{subscription.Path[..^".json".Length]}/{fingerprint}.json");
+    }
+
+    // After a restore, every upload of the past is reported again.
+    private async Task<bool> IsDueAsync(Subscription subscription, UploadManifest upload, ObjectInfo manifest, CancellationToken ct) =>
+        (await store.FindAsync(JobFiles.Container, subscription.Path, ct))?.LastModified <= manifest.LastModified
+        && await receipts.WrittenAtAsync(JobOf(subscription, upload).Receipt, ct) is null;
 
     private async Task StartAsync(
         DurableTaskClient client, Subscription subscription, List<Subscription> all, UploadManifest upload,
         CancellationToken cancellationToken)
     {
-        // A subscription that is edited is another job for the same data.
-        var fingerprint = Fingerprint.Of(subscription.Path, subscription.ETag, upload.Fingerprint);
-        var receipt = $"{subscription.Path[..^".json".Length]}/{fingerprint}.json";
+        var (id, receipt) = JobOf(subscription, upload);
         try
         {
             if (subscription.Faults.Count > 0)
@@ -40,7 +54,6 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
                 return;
             if (subscription.FaultAmong(all) is { } loop)
                 throw new SpecException([loop]);
-            var id = $"sub-{fingerprint}";
             await jobs.SubmitAsync(client, subscription.Json, id, cancellationToken);
             await receipts.WriteAsync(receipt, id, [], cancellationToken);
         }

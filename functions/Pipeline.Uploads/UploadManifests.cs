@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using Pipeline.Jobs;
 using Pipeline.Storage;
@@ -7,6 +8,8 @@ namespace Pipeline.Uploads;
 /// <summary>Tells of uploads that are whole, which starts the jobs that subscribe to their datasets.</summary>
 public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
 {
+    private readonly ConcurrentDictionary<string, DateTimeOffset?> _lastRestored = new(StringComparer.Ordinal);
+
     /// <summary>Writes the manifest, under a name derived from the data: telling the same twice changes nothing.</summary>
     public async Task WriteAsync(string dataset, CancellationToken cancellationToken)
     {
@@ -29,5 +32,19 @@ public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
         {
             // This very data was announced before.
         }
+    }
+
+    /// <summary>Whether a file was restored from a backup, before which its upload had ended.</summary>
+    internal async Task<bool> WasAnnouncedAsync(string dataset, string path, CancellationToken cancellationToken)
+    {
+        if (await store.FindAsync(DatasetFolders.Container, path, cancellationToken) is not { IsRestored: true } file)
+            return false;
+        if (!_lastRestored.TryGetValue(dataset, out var last))
+        {
+            _lastRestored[dataset] = last = await store.ListAsync(JobFiles.Container, $"uploads/{dataset}/", cancellationToken)
+                .Where(manifest => manifest.IsRestored).Select(manifest => (DateTimeOffset?)manifest.LastModified)
+                .MaxAsync(cancellationToken: cancellationToken);
+        }
+        return file.LastModified <= last;
     }
 }

@@ -36,6 +36,8 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
         var isTable = slash > 0 && TableFile.Is(path) && !DatasetFolders.IsHiddenFile(path);
         if (slash <= 0 || !(isTable || DatasetFolders.IsUploaded(path)))
             return; // A blob beside the datasets' folders belongs to none.
+        if (await manifests.WasAnnouncedAsync(path[..slash], path, cancellationToken))
+            return;
         if (isTable && !await receipts.NoteAsync(path, cancellationToken))
             return;
         var dataset = path[..slash];

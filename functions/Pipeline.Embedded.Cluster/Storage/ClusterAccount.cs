@@ -56,6 +56,19 @@ internal sealed class ClusterAccount : IQueueProbe
         }
     }
 
+    /// <summary>Whether the settings name queues and tables too, which a single app does not need.</summary>
+    public static bool HasAllServices(IConfiguration configuration)
+    {
+        try
+        {
+            return Read(configuration) is not null;
+        }
+        catch (ClusterException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>The clients for the engine.</summary>
     public StorageAccountClientProvider CreateClients() => _clients();
 

@@ -66,8 +66,8 @@ internal static class EngineModels
         OrchestrationStatus = e.OrchestrationStatus?.ToString(),
     };
 
-    // The table of instances keeps a failure as its output: "TYPE: message".
-    private static TaskFailureDetails? Failure(string? output) => output?.Split(": ", 2) switch
+    /// <summary>The table of instances keeps a failure as its output: "TYPE: message".</summary>
+    public static TaskFailureDetails? Failure(string? output) => output?.Split(": ", 2) switch
     {
         [var type, var message] when !type.Contains(' ') => new TaskFailureDetails(type, message, null, null, null),
         null => null,

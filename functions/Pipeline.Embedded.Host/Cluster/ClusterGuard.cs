@@ -29,9 +29,11 @@ internal static class ClusterGuard
         timeout.CancelAfter(s_timeout);
         var store = new ClusterStore(account.CreateClient(retries: 0), hubName);
         ClusterView cluster;
+        RestoreMarker? restore;
         try
         {
             cluster = await new ClusterDirectory(store, TimeSpan.FromSeconds(30), false, TimeProvider.System).GetAsync(timeout.Token);
+            restore = await store.ReadAsync<RestoreMarker>(RestoreMarker.Path, timeout.Token);
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -39,6 +41,8 @@ internal static class ClusterGuard
             return;
         }
 
+        if (restore is not null)
+            throw new EmbeddedHostException(RestoreMarker.Message);
         if (cluster.Members.FirstOrDefault(member => member.Status != MemberStatus.Down) is { } live)
         {
             throw new EmbeddedHostException(

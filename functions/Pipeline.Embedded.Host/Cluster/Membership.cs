@@ -52,6 +52,8 @@ internal sealed record Membership(
             var (settings, account) = (ClusterSettings.Read(configuration), ClusterAccount.Read(configuration));
             var store = new ClusterStore(account.Blobs, new HostSettings(configuration).HubName);
             await account.CheckAsync(cancellationToken);
+            if (await store.ReadAsync<RestoreMarker>(RestoreMarker.Path, cancellationToken) is not null)
+                throw new ClusterException(RestoreMarker.Message);
 
             var root = Path.GetFullPath(host.Root);
             var embedded = !EventHubsSettings.HasConnection(configuration, EventHubServices.ConnectionName);

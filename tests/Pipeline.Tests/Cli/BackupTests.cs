@@ -144,9 +144,9 @@ public sealed class BackupTests
         using (RootClaim.TryTake(app["busy"])) await RejectedAsync(8, "is running", "restore", "b.zip", "--root", "busy");
         Directory.CreateDirectory(app["killed/.restore"]);
         await RejectedAsync(7, "was interrupted", "jobs", "--root", "killed");
-        app.Settings["AzureWebJobsStorage"] = "UseDevelopmentStorage=true";
-        await RejectedAsync(2, "Blob storage or clusters", "backup", "c.zip");
-        await RejectedAsync(2, "Blob storage or clusters", "restore", "b.zip", "--root", "new");
+        app.Settings["AzureWebJobsStorage"] = "account";
+        await RejectedAsync(3, "not a storage connection string", "backup", "c.zip");
+        await RejectedAsync(3, "not a storage connection string", "restore", "b.zip", "--root", "new");
         Assert.False(Directory.Exists(app["new"]));
 
         async Task RejectedAsync(int exitCode, string reason, params string[] args)

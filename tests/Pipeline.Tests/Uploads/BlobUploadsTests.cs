@@ -28,7 +28,7 @@ public sealed class BlobUploadsTests : IDisposable
         var jobs = new JobService([], specs, _store, new NoDataPolicy(), TimeProvider.System);
         _uploads = new BlobUploads(
             new InboxFunctions(jobs, new ScheduleService(jobs, specs, new ScheduleStore(_store), TimeProvider.System, NullLogger<ScheduleService>.Instance), receipts, _store, NullLogger<InboxFunctions>.Instance),
-            new UploadWatch(null!, new ImportReceipts(_store), null!, null!, NullLogger<UploadWatch>.Instance),
+            new UploadWatch(null!, new ImportReceipts(_store), null!, new UploadManifests(_store, null!), NullLogger<UploadWatch>.Instance),
             new Subscriptions(jobs, receipts, _store, NullLogger<Subscriptions>.Instance), _store, NullLogger<BlobUploads>.Instance);
     }
 
@@ -69,6 +69,38 @@ public sealed class BlobUploadsTests : IDisposable
         await RunAsync(Created("jobs", "inbox/bad.json"));
 
         Assert.Contains(await ListAsync("jobs"), path => path.StartsWith("receipts/inbox/bad", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Run_RestoredBlobs_StartOnlyWhatWasPendingAtTheBackup()
+    {
+        var manifest = JsonSerializer.Serialize(new UploadManifest("sales", "f", 1, 1), StoredJson.Options);
+        // In the order in which they were written. The specs are not valid, so each start leaves a receipt.
+        string[] paths =
+        [
+            "jobs/subscriptions/due.json", "jobs/subscriptions/done.json", "jobs/inbox/done.json", "jobs/receipts/inbox/done.json",
+            "jobs/inbox/due.json", "datasets/sales/a.parquet", "jobs/uploads/sales/f.json", "datasets/new/a.parquet",
+            $"jobs/receipts/subscriptions/done/{Fingerprint.Of("subscriptions/done.json", "old", "f")}.json",
+            "jobs/subscriptions/later.json",
+        ];
+        var blobs = paths.Select((path, i) =>
+        {
+            var file = new FileInfo(_folder[path]);
+            file.Directory!.Create();
+            File.WriteAllText(file.FullName, path.StartsWith("jobs/uploads/", StringComparison.Ordinal) ? manifest : "{}");
+            file.LastWriteTimeUtc = DateTime.UnixEpoch.AddDays(i);
+            return new ObjectInfo(path.Split('/')[0], path.Split('/', 2)[1], file.Length, "old", file.LastWriteTimeUtc);
+        }).ToList();
+        Directory.CreateDirectory(_folder[".store"]);
+        RestoredFiles.Write(_folder[RestoredFiles.Path], blobs);
+
+        await RunAsync([.. blobs.Select(blob => Created(blob.Container, blob.Path))]);
+
+        Assert.Equal(
+            ["receipts/inbox/due.json", $"receipts/subscriptions/due/{Fingerprint.Of("subscriptions/due.json", "old", "f")}.json"],
+            await _store.ListAsync("jobs", "", default).Where(file => !file.IsRestored).Select(file => file.Path).ToListAsync());
+        _client.Verify(c => c.RaiseEventAsync("upload-new", "Uploaded", false, It.IsAny<CancellationToken>()));
+        _client.Verify(c => c.RaiseEventAsync("upload-sales", "Uploaded", false, It.IsAny<CancellationToken>()), Times.Never);
     }
 
     [Fact]

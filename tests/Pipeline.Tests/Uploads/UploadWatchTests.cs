@@ -92,8 +92,9 @@ public class UploadWatchTests
             return Task.CompletedTask;
         });
 
-        await new UploadWatch(null!, null!, null!, null!, null!).NoticeAsync(Stream.Null, $"{dataset}/part-0.parquet", client.Object, default);
-        await new UploadWatch(null!, null!, null!, null!, null!).NoticeAsync(Stream.Null, $"{dataset}/_SUCCESS", client.Object, default);
+        var uploads = new UploadWatch(null!, null!, null!, new UploadManifests(Mock.Of<IObjectStore>(), null!), null!);
+        await uploads.NoticeAsync(Stream.Null, $"{dataset}/part-0.parquet", client.Object, default);
+        await uploads.NoticeAsync(Stream.Null, $"{dataset}/_SUCCESS", client.Object, default);
 
         Assert.Equal([false, true], heard);
     }

@@ -139,6 +139,9 @@ internal static class BackupArchive
 /// <param name="Files">The files.</param>
 internal sealed record BackupManifest(int Format, DateTimeOffset CreatedAt, bool UsesPseudonyms, IReadOnlyList<BackupFile> Files)
 {
+    /// <summary>Whether it has embedded event hubs.</summary>
+    public bool HasEventHubs() => Files.Any(file => file.Path.Split('/') is [FolderSnapshot.EventHubs, _, _, ..]);
+
     /// <summary>What the commands report of it.</summary>
     public BackupSummary Summarize(string file, string root) => new(file, root, CreatedAt, Files.Count, Files.Sum(f => f.Length),
         Files.Any(f => f.Path.StartsWith($"{FolderSnapshot.Store}/{PseudonymKeys.Container}/", StringComparison.Ordinal))

@@ -22,12 +22,18 @@ internal sealed class FolderSnapshot : IDisposable
     /// <summary>The folder of event hubs, in the app's folder.</summary>
     public const string EventHubs = "eventhubs";
 
+    // That of an app whose store is in an account.
+    private const string AccountStaging = ".backup";
+
     private readonly string _root;
     private readonly FileStream _lock;
     private readonly List<SnapshotEntry> _entries = [];
     private readonly List<SqliteConnection> _databases = [];
 
-    private FolderSnapshot(string root, FileStream held) => (_root, _lock) = (root, held);
+    private FolderSnapshot(string root, string staging, FileStream held) => (_root, Staging, _lock) = (root, staging, held);
+
+    /// <summary>The folder of its links and copies.</summary>
+    public string Staging { get; }
 
     /// <summary>Its files.</summary>
     public IReadOnlyList<SnapshotEntry> Entries => _entries;
@@ -38,14 +44,9 @@ internal sealed class FolderSnapshot : IDisposable
     /// <param name="pseudonymKeys">Whether to include them.</param>
     /// <param name="ct">Cancels it.</param>
     /// <exception cref="CliException">Another backup is running.</exception>
-    public static async Task<FolderSnapshot> TakeAsync(string root, string shuffleHub, bool pseudonymKeys, CancellationToken ct)
-    {
-        var snapshot = new FolderSnapshot(root, TryLock(root) ?? throw new CliException(
-            CliFault.Conflict($"Another backup of {root} is running.", "Try again when it has finished.")));
-        try
+    public static Task<FolderSnapshot> TakeAsync(string root, string shuffleHub, bool pseudonymKeys, CancellationToken ct) =>
+        TakeAsync(root, StagingOf(root), async snapshot =>
         {
-            DeleteStaging(root);
-            OwnerOnly.Restrict(Directory.CreateDirectory(StagingOf(root)).FullName);
             await new DirectoryObjectStore(Path.Combine(root, Store)).FreezeAsync(() =>
             {
                 snapshot.AddObjects(pseudonymKeys, ct);
@@ -53,6 +54,36 @@ internal sealed class FolderSnapshot : IDisposable
                 snapshot.AddEventHubs(shuffleHub);
             }, ct);
             snapshot.CopyDatabases();
+            snapshot.Add($"{Store}/{RestoredFiles.Path}");
+        });
+
+    /// <summary>Takes a snapshot of an app whose store is not in its folder.</summary>
+    /// <param name="root">The app's folder, which need not exist.</param>
+    /// <param name="fill">Adds everything but the keys.</param>
+    /// <exception cref="CliException">Another backup is running.</exception>
+    public static Task<FolderSnapshot> TakeAsync(string root, Func<FolderSnapshot, Task> fill) =>
+        TakeAsync(root, Path.Combine(Directory.CreateDirectory(root).FullName, AccountStaging), fill);
+
+    /// <summary>Adds a file that lies in <see cref="Staging"/>.</summary>
+    public void AddStaged(string path, string file, DateTimeOffset modifiedAt) =>
+        _entries.Add(new SnapshotEntry(path, file, new FileInfo(file).Length, modifiedAt.UtcDateTime));
+
+    /// <summary>Removes what was added.</summary>
+    public void Clear()
+    {
+        _entries.ForEach(entry => File.Delete(entry.Source));
+        _entries.Clear();
+    }
+
+    private static async Task<FolderSnapshot> TakeAsync(string root, string staging, Func<FolderSnapshot, Task> fill)
+    {
+        var snapshot = new FolderSnapshot(root, staging, TryLock(root) ?? throw new CliException(
+            CliFault.Conflict($"Another backup of {root} is running.", "Try again when it has finished.")));
+        try
+        {
+            DeleteStaging(root);
+            OwnerOnly.Restrict(Directory.CreateDirectory(staging).FullName);
+            await fill(snapshot);
             snapshot.Add(HostKeys.FileName);
             snapshot.Add(EventHubsKey.FileName);
             return snapshot;
@@ -67,7 +98,7 @@ internal sealed class FolderSnapshot : IDisposable
     /// <summary>Deletes the links of a backup that was killed. They would keep deleted and erased data on the disk.</summary>
     public static void DeleteAbandoned(string root)
     {
-        if (!Directory.Exists(StagingOf(root))) return;
+        if (!StagingsOf(root).Any()) return;
         try
         {
             using var held = TryLock(root);
@@ -89,9 +120,12 @@ internal sealed class FolderSnapshot : IDisposable
     // Inside the store, which may be a mount of its own: links do not cross file systems.
     private static string StagingOf(string root) => Path.Combine(root, Store, ".store", "backup");
 
+    private static IEnumerable<string> StagingsOf(string root) =>
+        new[] { StagingOf(root), Path.Combine(root, AccountStaging) }.Where(Directory.Exists);
+
     private static void DeleteStaging(string root)
     {
-        if (Directory.Exists(StagingOf(root))) Directory.Delete(StagingOf(root), recursive: true);
+        foreach (var staging in StagingsOf(root)) Directory.Delete(staging, recursive: true);
     }
 
     private static FileStream? TryLock(string root)
@@ -135,7 +169,8 @@ internal sealed class FolderSnapshot : IDisposable
         }
     }
 
-    private void AddEventHubs(string shuffleHub)
+    /// <summary>Adds the embedded event hubs as they are now.</summary>
+    public void AddEventHubs(string shuffleHub)
     {
         if (new DirectoryInfo(Path.Combine(_root, EventHubs)) is not { Exists: true } folder) return;
         Add($"{EventHubs}/id");
@@ -174,13 +209,13 @@ internal sealed class FolderSnapshot : IDisposable
             _entries.Add(new SnapshotEntry(path, staged, new FileInfo(staged).Length, file.LastWriteTimeUtc));
             return true;
         }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException && Directory.Exists(StagingOf(_root)))
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException && Directory.Exists(Staging))
         {
             return false;
         }
     }
 
-    private string NextStagedPath() => Path.Combine(StagingOf(_root), $"{_entries.Count}");
+    private string NextStagedPath() => Path.Combine(Staging, $"{_entries.Count}");
 }
 
 /// <summary>A file of a snapshot.</summary>

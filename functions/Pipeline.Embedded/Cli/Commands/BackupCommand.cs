@@ -3,13 +3,14 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Configuration;
 using Pipeline.Embedded.Cli.Backups;
 using Pipeline.Embedded.Cli.Rendering;
+using Pipeline.Embedded.Durable;
 using Pipeline.Embedded.Hosting;
 using Pipeline.Storage;
 using Pipeline.Streams;
 
 namespace Pipeline.Embedded.Cli.Commands;
 
-/// <summary><c>backup FILE</c>: a consistent copy of the app's folder, also while it is served.</summary>
+/// <summary><c>backup FILE</c>: a consistent copy of the app's folder or storage account, also while it is served.</summary>
 internal sealed class BackupCommand : Verb
 {
     private readonly Argument<string> _file = new("FILE") { Description = "The zip archive to write" };
@@ -21,7 +22,7 @@ internal sealed class BackupCommand : Verb
     };
 
     public BackupCommand()
-        : base("backup", "Write a consistent copy of the local app's folder to an archive, also while it is running")
+        : base("backup", "Write a consistent copy of the app's folder or storage account to an archive, also while it is running")
     {
         Arguments.Add(_file);
         Options.Add(_pseudonymKeys);
@@ -33,13 +34,13 @@ internal sealed class BackupCommand : Verb
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
-        var shuffleHub = new HubSlots(ReadLocalSettings(context, Name)).ShuffleHub;
+        var settings = ReadLocalSettings(context, Name);
         var (root, file) = (context.Settings.Root, Path.GetFullPath(parsed.GetRequiredValue(_file), context.Environment.WorkingFolder));
         var store = Path.Combine(root, FolderSnapshot.Store);
-        if (!Directory.Exists(store))
+        if (!AppAccounts.AreIn(settings) && !Directory.Exists(store))
         {
             throw new CliException(CliFault.NotFound($"There is nothing to back up: {root} has no folder '{FolderSnapshot.Store}'.",
-                "Specify the app's folder with --root DIR. If its data is in Blob storage, use the account's backup features."));
+                "Specify the app's folder with --root DIR. If its data is in a storage account, set AzureWebJobsStorage."));
         }
 
         if (file.StartsWith(Path.TrimEndingDirectorySeparator(root) + Path.DirectorySeparatorChar, StringComparison.Ordinal))
@@ -50,13 +51,19 @@ internal sealed class BackupCommand : Verb
             throw new CliException(CliFault.Conflict($"{file} already exists.", "Choose another name, or overwrite it with --force."));
 
         var partial = $"{file}.{Guid.NewGuid():n}.partial";
+        var (source, shuffleHub, withKeys) = (root, new HubSlots(settings).ShuffleHub, parsed.GetValue(_pseudonymKeys));
         BackupManifest manifest;
+        AccountSnapshot? account = null;
         try
         {
+            if (AppAccounts.AreIn(settings) && new AppAccounts(settings) is var accounts)
+                (source, account) = (accounts.Name, new AccountSnapshot(accounts, root, context.Time));
             using (var target = OwnerOnly.CreateFile(partial))
-            using (var snapshot = await FolderSnapshot.TakeAsync(root, shuffleHub, parsed.GetValue(_pseudonymKeys), context.Interrupted))
+            using (var snapshot = await (account is null
+                ? FolderSnapshot.TakeAsync(root, shuffleHub, withKeys, context.Interrupted)
+                : FolderSnapshot.TakeAsync(root, empty => account.FillAsync(empty, shuffleHub, withKeys, context.Interrupted))))
             {
-                var usesPseudonyms = Directory.Exists(Path.Combine(store, PseudonymKeys.Container));
+                var usesPseudonyms = account?.UsesPseudonyms ?? Directory.Exists(Path.Combine(store, PseudonymKeys.Container));
                 manifest = BackupArchive.Write(snapshot, context.Time.GetUtcNow(), usesPseudonyms, target, context.Interrupted);
                 target.Flush(flushToDisk: true);
             }
@@ -64,9 +71,13 @@ internal sealed class BackupCommand : Verb
             File.Move(partial, file, overwrite: parsed.GetValue(_force));
             DurableFolder.Flush(Path.GetDirectoryName(file)!);
         }
+        catch (Exception e) when (AppAccounts.Explain(e, $"back up {source}") is { } explained)
+        {
+            throw explained;
+        }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SqliteException)
         {
-            throw new CliException(CliFault.InvalidInput($"Cannot back up {root} to {file}: {e.Message}",
+            throw new CliException(CliFault.InvalidInput($"Cannot back up {source} to {file}: {e.Message}",
                 "Run it as the user who runs the app, and check the free space on both disks."), e);
         }
         finally
@@ -75,24 +86,31 @@ internal sealed class BackupCommand : Verb
         }
 
         var summary = manifest.Summarize(file, root);
-        Answer(context, summary, $"Backed up {root} to {file}", summary.PseudonymKeys switch
+        Answer(context, summary, $"Backed up {source} to {file}", summary.PseudonymKeys switch
         {
             BackupSummary.Included =>
                 "Pseudonym keys are included: this backup can identify people who are forgotten later. Limit its lifetime.",
             BackupSummary.Excluded => "Pseudonym keys are not included, so this backup cannot undo 'pseudonym forget'. "
                 + "If they are lost, new rows get different pseudonyms. To include them, pass --pseudonym-keys.",
             _ => "The app has no pseudonym keys.",
-        }, "The archive contains the app's data and access keys, unencrypted. Settings are not included.");
+        }, account is null ? null : Describe(account.Jobs),
+            "The archive contains the app's data and access keys, unencrypted. Settings are not included.");
     }
 
-    /// <summary>The settings of an app that keeps everything in its folder.</summary>
-    /// <exception cref="CliException">It is remote, or its store is elsewhere.</exception>
+    /// <summary>Says what has become of the jobs that were moved between task hubs.</summary>
+    internal static string Describe(IReadOnlyList<InstanceRow> jobs) =>
+        $"The job list has {Shown.Count(jobs.Count, "job")}." + (jobs.Count(JobList.IsInterrupted) is > 0 and var interrupted
+            ? $" It shows {interrupted:N0} as failed that had not ended at the time of a backup: check their output, then restart them."
+            : "");
+
+    /// <summary>The settings of an app that keeps everything in its folder, or in storage accounts.</summary>
+    /// <exception cref="CliException">It is remote, or its store is in another folder.</exception>
     internal static IConfiguration ReadLocalSettings(CliContext context, string command)
     {
         if (context.Settings.Url is not null)
         {
-            throw new CliException(CliFault.Usage($"{command} works on a folder of this machine, not over HTTP.",
-                "Run it on the app's machine with --root DIR instead of --url or PIPELINE_URL."));
+            throw new CliException(CliFault.Usage($"{command} works on a folder of this machine or a storage account, not over HTTP.",
+                "Instead of --url or PIPELINE_URL, use --root DIR on the app's machine, or set AzureWebJobsStorage."));
         }
 
         var settings = new ConfigurationManager();
@@ -105,14 +123,7 @@ internal sealed class BackupCommand : Verb
             throw new CliException(CliFault.InvalidInput(e.Message), e);
         }
 
-        if ((StorageAccountSettings.Read(settings, ObjectStoreFactory.DataAccount)
-            ?? StorageAccountSettings.Read(settings, ObjectStoreFactory.HostAccount)) is { } account)
-        {
-            throw new CliException(
-                CliFault.Usage($"{command} does not support Blob storage or clusters, and {account.Name} names an account.",
-                "Use the storage account's own backup features."));
-        }
-
+        if (AppAccounts.AreIn(settings)) return settings;
         var store = Path.TrimEndingDirectorySeparator(Path.GetFullPath(settings[ObjectStoreFactory.StoreRootKey]!));
         return store == HostConfiguration.StoreOf(context.Settings.App) ? settings : throw new CliException(CliFault.Usage(
             $"{command} needs the store inside the app's folder, but Pipeline__StoreRoot is {store}.",
@@ -120,13 +131,13 @@ internal sealed class BackupCommand : Verb
     }
 
     /// <summary>Writes the result of either command.</summary>
-    internal static void Answer(CliContext context, BackupSummary summary, string done, params string[] notes) => context.Answer(
+    internal static void Answer(CliContext context, BackupSummary summary, string done, params string?[] notes) => context.Answer(
         summary, CliJson.Readable.BackupSummary,
         (writer, one) => CsvText.Write(writer, ["file", "root", "createdAt", "files", "bytes", "pseudonymKeys"], [one],
             s => [s.File, s.Root, $"{s.CreatedAt:O}", CsvText.Number(s.Files), CsvText.Number(s.Bytes), s.PseudonymKeys]),
         one =>
         {
             context.Out.WriteLine($"{done}: {Shown.Count(one.Files, "file")}, {ByteSize.Format(one.Bytes)}, as of {one.CreatedAt:u}.");
-            foreach (var note in notes) context.Out.WriteLine(note);
+            foreach (var note in notes.OfType<string>()) context.Out.WriteLine(note);
         });
 }
