@@ -17,7 +17,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] s_long =
     [
-        Packages.Collection, nameof(ClusterCrashTests), nameof(ClusterJobTests),
+        Packages.Collection, nameof(FaultScheduleTests), nameof(ClusterCrashTests), nameof(ClusterJobTests), nameof(RecoveryTests),
         nameof(BatchCrashTests), nameof(CommandsTests), nameof(GridCrashTests), DashboardTests.Name, nameof(StreamCrashTests), nameof(TrainingCrashTests), nameof(FlightsLiveTests), nameof(FullDiskTests),
     ];
 

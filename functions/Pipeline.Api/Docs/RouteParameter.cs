@@ -25,6 +25,7 @@ internal sealed partial record RouteParameter(string Name, string About, JsonObj
         ["{name}/{version}"] = "The model version, starting at 1.",
         ["streams/{name}"] = "The stream.",
         ["hubs/{name}"] = "The event hub.",
+        ["members/{name}"] = "The member of the cluster.",
         ["schedules/{name}"] = "The schedule.",
         ["subscriptions/{name}"] = "The subscription.",
         ["users/{name}"] = "The user.",

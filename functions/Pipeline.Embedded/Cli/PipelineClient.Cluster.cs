@@ -12,7 +12,8 @@ internal sealed partial class PipelineClient
 
     /// <summary>Starts empty event hubs on a member, and resumes the streams there.</summary>
     public Task<HubMove> MoveHubsAsync(string member, CancellationToken cancellationToken) => SendAsync(
-        HttpMethod.Put, $"api/cluster/members/{Segment(member, "member's name")}/hubs", null, CliJson.Default.HubMove, cancellationToken);
+        HttpMethod.Post, $"api/cluster/members/{Segment(member, "member's name")}/move-hubs", null, CliJson.Default.HubMove,
+        cancellationToken);
 
     /// <summary>A job's newest tasks, with the members that ran them.</summary>
     public Task<MemberTaskList> ListJobTasksAsync(string id, int? top, CancellationToken cancellationToken) => SendAsync(

@@ -15,7 +15,7 @@ public sealed class HubMoveFunctions(StreamService streams, IServiceProvider ser
     [Answers(200, typeof(HubMove))]
     [MayFail(ProblemTypes.Conflict)]
     public async Task<IActionResult> MoveAsync(
-        [HttpTrigger(AuthorizationLevel.Function, "put", Route = "api/cluster/members/{name}/hubs")] HttpRequest request,
+        [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/cluster/members/{name}/move-hubs")] HttpRequest request,
         string name,
         CancellationToken cancellationToken)
     {

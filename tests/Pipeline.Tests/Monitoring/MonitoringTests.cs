@@ -43,10 +43,8 @@ public sealed class MonitoringTests : IDisposable
     [Fact]
     public async Task Health_QueuesThatFail_AreUnhealthyOnlyAtTheSecondAttempt()
     {
-        var (client, queues) = (new Mock<DurableTaskClient>("hub").Object, new Mock<IQueueProbe>());
-        queues.SetupSequence(probe => probe.CheckQueuesAsync(It.IsAny<CancellationToken>()))
-            .ThrowsAsync(new IOException()).Returns(Task.CompletedTask).ThrowsAsync(new IOException()).ThrowsAsync(new IOException());
-        var health = new HealthProbe(_store, _time, NullLogger<HealthProbe>.Instance, queues.Object);
+        var (client, queues) = (new Mock<DurableTaskClient>("hub").Object, new ScriptedQueues(new([false, true, false, false])));
+        var health = new HealthProbe(_store, _time, NullLogger<HealthProbe>.Instance, queues);
 
         Assert.True(await health.IsHealthyAsync(client));
         _time.Advance(HealthProbe.MaxAge);
@@ -149,4 +147,10 @@ public sealed class MonitoringTests : IDisposable
             .Build();
 
     private JobView Job(JobStatus status) => new("j", "batch", "n", status, _time.Start, _time.GetUtcNow(), null, null, null);
+
+    private sealed class ScriptedQueues(Queue<bool> answers) : IQueueProbe
+    {
+        public Task CheckQueuesAsync(CancellationToken cancellationToken) =>
+            answers.Dequeue() ? Task.CompletedTask : Task.FromException(new IOException());
+    }
 }
