@@ -60,6 +60,7 @@ public sealed class AccountBackupTests(ITestOutputHelper output) : IDisposable
 
         Assert.Contains("serve --cluster", await PipelineAsync(0, settings, "restore", "laptop.zip", "--root", "first"));
         Assert.Contains("not empty", await PipelineAsync(8, settings, "restore", "laptop.zip", "--root", "other"));
+        Assert.Contains("store of its own", await PipelineAsync(2, settings, "backup", "mixed.zip", "--root", "laptop"));
         await using (MemberProcess first = new(_folder["first"], settings), second = new(_folder["second"], settings))
         {
             await first.StartAsync(Token);

@@ -25,6 +25,14 @@ internal sealed class AccountSnapshot(AppAccounts accounts, string root, TimePro
     /// <exception cref="CliException">It cannot be consistent or complete.</exception>
     public async Task FillAsync(FolderSnapshot snapshot, string shuffleHub, bool pseudonymKeys, CancellationToken ct)
     {
+        if (Directory.Exists(Path.Combine(root, FolderSnapshot.Store)))
+        {
+            throw new CliException(CliFault.Usage(
+                $"The settings name a storage account, but {root} has a store of its own, so its jobs and keys may be another app's.",
+                "To back up the account, specify a member's folder or a new one with --root DIR. To back up the folder, unset "
+                    + "AzureWebJobsStorage and PipelineStorage."));
+        }
+
         if ((await accounts.ListContainersAsync(ct)).Count == 0)
             throw new CliException(CliFault.NotFound($"There is nothing to back up: {accounts.Name} has no containers of an app."));
         var hasHubs = await HasHubsAsync(ct);
