@@ -23,9 +23,10 @@ internal sealed class AzuriteAccount : IAsyncDisposable
     {
         var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(64));
         string[] persistence = dataFolder is null ? ["--inMemoryPersistence"] : ["--location", dataFolder];
+        string[] preload = dataFolder is null ? ["--require", Path.Combine(nodeFolder, "Fixtures", "without-blob-gc.cjs")] : [];
         string[] command =
         [
-            "node", "--require", Path.Combine(nodeFolder, "Fixtures", "exit-with-parent.cjs"),
+            "node", "--require", Path.Combine(nodeFolder, "Fixtures", "exit-with-parent.cjs"), .. preload,
             Path.Combine(nodeFolder, "node_modules", "azurite", "dist", "src", "azurite.js"),
             "--blobPort", "0", "--queuePort", "0", "--tablePort", "0",
             .. persistence, "--skipApiVersionCheck", "--silent", "--disableTelemetry",
