@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net.Http.Json;
 using System.Text;
@@ -30,6 +31,7 @@ internal sealed class TableWriters : IAsyncDisposable
 
     private readonly TemporaryFolder _root = new();
     private readonly List<string> _streams = [];
+    private readonly ConcurrentQueue<string> _jobs = new();
     private TestHost _test = null!;
     private int _count;
 
@@ -115,12 +117,14 @@ internal sealed class TableWriters : IAsyncDisposable
         return response.StatusCode == System.Net.HttpStatusCode.OK ? (string)JsonNode.Parse(answer)!["rows"]![0]![0]! : answer;
     }
 
-    /// <summary>Deletes a table and its streams, which an erasure would otherwise search.</summary>
+    /// <summary>Deletes a table with its streams and jobs, which an erasure would otherwise search.</summary>
     public async Task DropAsync(string table)
     {
         foreach (var path in _streams.Select(stream => $"api/streams/{stream}").Append($"api/datasets/{table}"))
             Assert.Null(await RequestAsync(HttpMethod.Delete, path));
         _streams.Clear();
+        while (_jobs.TryDequeue(out var job))
+            Assert.Null(await RequestAsync(HttpMethod.Delete, $"api/jobs/{job}?purge=1"));
     }
 
     public async ValueTask DisposeAsync()
@@ -160,8 +164,11 @@ internal sealed class TableWriters : IAsyncDisposable
         return await RequestAsync(HttpMethod.Post, $"api/jobs?id={id}", spec.ToJsonString()) ?? await EndAsync(id);
     }
 
-    private async Task<string?> EndAsync(string id) =>
-        await Http.EndAsync(id, default) is { Status: not JobStatus.Completed } job ? job.Error!.Message : null;
+    private async Task<string?> EndAsync(string id)
+    {
+        _jobs.Enqueue(id);
+        return await Http.EndAsync(id, default) is { Status: not JobStatus.Completed } job ? job.Error!.Message : null;
+    }
 
     private async Task<string?> RequestAsync(HttpMethod method, string path, string? body = null)
     {
