@@ -97,7 +97,9 @@ internal sealed class ClusterTaskHub : ITaskHub, IDisposable
     private static AzureStorageOrchestrationServiceSettings EngineSettings(
         ClusterTaskHubOptions options, DequeueCounts counts, ILoggerFactory loggers) => new()
         {
-            StorageAccountClientProvider = counts.Observe(options.Account.CreateClients()),
+            StorageAccountClientProvider = QueueClients.With(
+                options.Account.CreateClients(), counts,
+                new MessageUpdates(options.Settings.FailoverTimeout, loggers.CreateLogger("Pipeline.Durable"))),
             TaskHubName = options.Local.Name,
             // Unique per process: two that share an id would both process its partitions.
             WorkerId = $"{options.Member}-{Guid.NewGuid().ToString("n")[..8]}",

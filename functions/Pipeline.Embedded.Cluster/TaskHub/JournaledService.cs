@@ -30,33 +30,16 @@ internal sealed class JournaledService(
         var item = await inner.LockNextTaskActivityWorkItem(receiveTimeout, cancellationToken);
         if (item?.TaskMessage is not { Event: TaskScheduledEvent task } message)
             return item;
-        var verdict = await crashes.AdmitAsync(item.Id, counts.Take(item.Id), CancellationToken.None);
-        if (verdict.Error is { } error)
+        try
         {
-            logger.LogError(
-                "Activity '{Name}' of '{Id}' is not run again. {Error}", task.Name, message.OrchestrationInstance.InstanceId, error);
-            var failure = new FailureDetails(JobOrchestration.CrashError, error, null, null, isNonRetriable: true);
-            await CompleteTaskActivityWorkItemAsync(item, new TaskMessage
-            {
-                Event = new TaskFailedEvent(-1, task.EventId, error, null, failure),
-                OrchestrationInstance = message.OrchestrationInstance,
-            });
-            return null;
+            return await AdmitAsync(item, message, task, cancellationToken) ? item : null;
         }
-
-        if (!verdict.MayRun || cancellationToken.IsCancellationRequested)
+        catch
         {
-            // The dispatcher would drop it, and it would stay hidden until its visibility timeout.
-            await (verdict.MayRun ? AbandonTaskActivityWorkItemAsync(item) : inner.AbandonTaskActivityWorkItemAsync(item));
-            return null;
+            // The dispatcher has not seen the work item, and the engine would keep it locked.
+            await inner.AbandonTaskActivityWorkItemAsync(item);
+            throw;
         }
-
-        string? job = null;
-        message.OrchestrationExecutionContext?.OrchestrationTags?.TryGetValue(ClusterClient.JobTag, out job);
-        journal.Start(item.Id, job, task.Name ?? "", task.EventId);
-        logger.LogTrace(
-            "Activity '{Name}' of '{Id}' started (task {TaskId}).", task.Name, message.OrchestrationInstance.InstanceId, task.EventId);
-        return item;
     }
 
     public async Task CompleteTaskActivityWorkItemAsync(TaskActivityWorkItem workItem, TaskMessage responseMessage)
@@ -110,9 +93,17 @@ internal sealed class JournaledService(
     public bool IsMaxMessageCountExceeded(int currentMessageCount, OrchestrationRuntimeState runtimeState) =>
         inner.IsMaxMessageCountExceeded(currentMessageCount, runtimeState);
 
-    public int GetDelayInSecondsAfterOnProcessException(Exception exception) => inner.GetDelayInSecondsAfterOnProcessException(exception);
+    /// <remarks>
+    /// The engine would wait 10 s between work items until five have succeeded. Messages then time out in memory and are received again,
+    /// which makes more of them fail, so a member might never recover. The failed message is delayed anyway.
+    /// </remarks>
+    public int GetDelayInSecondsAfterOnProcessException(Exception exception)
+    {
+        logger.LogWarning("A work item failed, and will be delivered again: {Error}", exception.Message.Split('\n')[0]);
+        return 0;
+    }
 
-    public int GetDelayInSecondsAfterOnFetchException(Exception exception) => inner.GetDelayInSecondsAfterOnFetchException(exception);
+    public int GetDelayInSecondsAfterOnFetchException(Exception exception) => 1;
 
     public Task StartAsync() => inner.StartAsync();
 
@@ -129,6 +120,38 @@ internal sealed class JournaledService(
     public Task DeleteAsync() => inner.DeleteAsync();
 
     public Task DeleteAsync(bool deleteInstanceStore) => inner.DeleteAsync(deleteInstanceStore);
+
+    private async Task<bool> AdmitAsync(
+        TaskActivityWorkItem item, TaskMessage message, TaskScheduledEvent task, CancellationToken cancellationToken)
+    {
+        var verdict = await crashes.AdmitAsync(item.Id, counts.Take(item.Id), CancellationToken.None);
+        if (verdict.Error is { } error)
+        {
+            logger.LogError(
+                "Activity '{Name}' of '{Id}' is not run again. {Error}", task.Name, message.OrchestrationInstance.InstanceId, error);
+            var failure = new FailureDetails(JobOrchestration.CrashError, error, null, null, isNonRetriable: true);
+            await CompleteTaskActivityWorkItemAsync(item, new TaskMessage
+            {
+                Event = new TaskFailedEvent(-1, task.EventId, error, null, failure),
+                OrchestrationInstance = message.OrchestrationInstance,
+            });
+            return false;
+        }
+
+        if (!verdict.MayRun || cancellationToken.IsCancellationRequested)
+        {
+            // The dispatcher would drop it, and it would stay hidden until its visibility timeout.
+            await (verdict.MayRun ? AbandonTaskActivityWorkItemAsync(item) : inner.AbandonTaskActivityWorkItemAsync(item));
+            return false;
+        }
+
+        string? job = null;
+        message.OrchestrationExecutionContext?.OrchestrationTags?.TryGetValue(ClusterClient.JobTag, out job);
+        journal.Start(item.Id, job, task.Name ?? "", task.EventId);
+        logger.LogTrace(
+            "Activity '{Name}' of '{Id}' started (task {TaskId}).", task.Name, message.OrchestrationInstance.InstanceId, task.EventId);
+        return true;
+    }
 
     private static async Task BestEffortAsync(Task record) =>
         await record.WaitAsync(s_recordTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -39,6 +39,9 @@ internal sealed partial class StorageProxy : IDisposable
     /// <summary>Gets the first line of each request. If it returns true, the account's reply ends the connection instead.</summary>
     public Func<string, bool>? LosesReply { get; set; }
 
+    /// <summary>Gets the first line of each request. If it returns true, the answer is a 403, which clients do not retry.</summary>
+    public Func<string, bool>? Denies { get; set; }
+
     public void Dispose()
     {
         _stop.Cancel();
@@ -83,6 +86,13 @@ internal sealed partial class StorageProxy : IDisposable
             if (RequestLine().Match(Encoding.Latin1.GetString(buffer, 0, Math.Min(length, 2048))) is { Success: true } line)
             {
                 OnRequest?.Invoke(service, line.Value);
+                if (Denies?.Invoke(line.Value) == true)
+                {
+                    await from.WriteAsync("HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray(), stop);
+                    await from.CopyToAsync(Stream.Null, stop);
+                    return;
+                }
+
                 losesReply.Value = LosesReply?.Invoke(line.Value) == true;
                 await Task.Delay(Latency, stop);
             }
