@@ -1,4 +1,3 @@
-using System.Globalization;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -68,22 +67,15 @@ internal sealed class TableMeter(IReadOnlyList<OpenTable> tables, BatchOptions o
             Ranges = bounds.Where(column => !column.Type.StartsWith("TIMESTAMP", StringComparison.Ordinal))
                 .Select(column => (column.Name, column.Groups.Max(g => g.Max) - column.Groups.Min(g => g.Min) + 1))
                 .Concat(partitions.Select(column => (column.Name, (double)column.Values))).ToDictionary(),
+            Bounds = bounds.ToDictionary(c => c.Name, c => new ValueRange(c.Groups.Min(g => g.Min), c.Groups.Max(g => g.Max))),
             Clustered = bounds.Where(column => IsClustered(column.Groups)).Select(column => column.Name)
                 .Concat(partitions.Where(column => column.Values > 1).Select(column => column.Name)).ToHashSet(),
         };
     }
 
-    private static bool IsClustered(List<(double Min, double Max)> groups) =>
+    private static bool IsClustered(List<ValueRange> groups) =>
         groups.Average(group => group.Max - group.Min) < 0.6 * (groups.Max(group => group.Max) - groups.Min(group => group.Min));
 
-    // Integers as they are, dates and timestamps in days.
-    private static (double Min, double Max)? BoundsOf(string type, ChunkStatistics statistics)
-    {
-        return (Number(statistics.Min), Number(statistics.Max)) is ({ } min, { } max) ? (min, max) : null;
-
-        double? Number(string? text) =>
-            JoinKey.HashedAs(type) == "BIGINT" ? long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null
-            : type is "DATE" or "TIMESTAMP" && DateTime.TryParse(text, CultureInfo.InvariantCulture, out var time)
-                ? (double)time.Ticks / TimeSpan.TicksPerDay : null;
-    }
+    private static ValueRange? BoundsOf(string type, ChunkStatistics statistics) =>
+        (ValueRange.NumberOf(type, statistics.Min), ValueRange.NumberOf(type, statistics.Max)) is ({ } min, { } max) ? new(min, max) : null;
 }

@@ -15,15 +15,7 @@ internal sealed record TopEvents(ScanNode Scan, IReadOnlyList<SqlExpr> Condition
             return Below(sort.Input, compiler.FromText($"row_number() OVER (ORDER BY {order}) <= {SqlText.Number(top)}"), []);
         }
 
-        if (node is not FilterNode filter) return null;
-        var below = filter.Input;
-        while (below is ProjectNode project && project.Items.All(item => item.Value.AsColumn == item.Column)) below = project.Input;
-        if (below is not WindowNode { Calls: [var call] } window
-            || compiler.Parse([call.Value.Text])[0].Text("function_name") is not ("row_number" or "rank" or "dense_rank"))
-            return null;
-        return filter.Conditions.Select(condition => LimitOf(condition, call.Column, compiler)).Min() is { } limit
-            ? Below(window.Input, SqlExpr.Over($"{call.Value} <= {SqlText.Number(limit)}", call.Value), [])
-            : null;
+        return RankLimit.Of(node, compiler) is { } limit ? Below(limit.Window.Input, limit.Condition(limit.Call.Value), []) : null;
     }
 
     /// <summary>A query for the states that are needed, over <see cref="TableState.Rows"/>.</summary>
@@ -33,20 +25,6 @@ internal sealed record TopEvents(ScanNode Scan, IReadOnlyList<SqlExpr> Condition
 
         return $"SELECT * FROM {TableState.Rows}{SqlWriter.Where(Conditions.Select(c => $"({Print(c)})").Prepend(state.IsOf(source)))} "
             + $"QUALIFY {Print(Rank)}";
-    }
-
-    private static long? LimitOf(SqlExpr condition, PlanColumn rank, ExpressionCompiler compiler)
-    {
-        var tree = compiler.Parse([condition.Text])[0];
-        return tree.Type() switch
-        {
-            SqlExpr.Equal or "COMPARE_LESSTHAN" or "COMPARE_LESSTHANOREQUALTO" when compiler.ColumnOf(tree.Object("left")) == rank =>
-                tree.Object("right")!.WholeNumber(),
-            SqlExpr.Equal or "COMPARE_GREATERTHAN" or "COMPARE_GREATERTHANOREQUALTO" when compiler.ColumnOf(tree.Object("right")) == rank =>
-                tree.Object("left")!.WholeNumber(),
-            "COMPARE_BETWEEN" when compiler.ColumnOf(tree.Object("input")) == rank => tree.Object("upper")!.WholeNumber(),
-            _ => null,
-        };
     }
 
     private static TopEvents? Below(PlanNode node, SqlExpr rank, IReadOnlyList<SqlExpr> conditions)

@@ -30,6 +30,9 @@ public sealed record TableSize(long Bytes, int Tasks, IReadOnlyDictionary<string
     /// <summary>Upper bounds of the number of distinct values of some columns, from their minimum and maximum.</summary>
     internal IReadOnlyDictionary<string, double> Ranges { get; init; } = new Dictionary<string, double>();
 
+    /// <summary>The minimum and maximum of some columns.</summary>
+    internal IReadOnlyDictionary<string, ValueRange> Bounds { get; init; } = new Dictionary<string, ValueRange>();
+
     /// <summary>The columns of which most files or row groups have only a narrow range of values.</summary>
     internal IReadOnlySet<string> Clustered { get; init; } = new HashSet<string>();
 
@@ -57,6 +60,9 @@ public sealed record TableSizes(IReadOnlyDictionary<string, TableSize> Tables, b
 {
     /// <summary>To start a task costs about as much as to scan this many bytes.</summary>
     internal const long TaskOverheadBytes = 4 << 20;
+
+    /// <summary>However well Parquet compresses a broadcast row, each task pays this much for it in its hash table.</summary>
+    internal const int HashedRowBytes = 4;
 
     // What is dealt out is read, written and read again.
     private const int CostOfShuffle = 3;

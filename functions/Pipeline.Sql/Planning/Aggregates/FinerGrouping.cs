@@ -61,6 +61,9 @@ internal sealed class FinerGrouping
         return key >= 0 ? TreeBuilder.Column(SplitNames.Distinct(key)) : null;
     });
 
+    /// <summary>Whether a call needs to know only how often each value came.</summary>
+    public static bool DependsOnlyOnCounts(AggregateCall call) => Counted.Contains(call.Name);
+
     private static bool IsLikeDistinct(AggregateCall call) => call.Arguments.Count > 0 && (call.IsDistinct || AsIfDistinct.Contains(call.Name));
 
     private static bool IsCounted(AggregateCall call, IReadOnlyList<string> types) =>

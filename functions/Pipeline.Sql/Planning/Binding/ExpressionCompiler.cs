@@ -43,6 +43,7 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
         {
             Kind = kind,
             Subject = isStrict ? ColumnOf(subject) ?? ColumnOf(tree.Object("right")) : null,
+            Range = isStrict ? ValueRange.Of(tree, this) : null,
             Values = Math.Max(1, tree.Objects("children").Count() - 1),
             MaxDistinct = MaxDistinctOf(tree),
             IsVolatile = tree.Everything().Any(FunctionRewriter.IsVolatile),

@@ -11,13 +11,17 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
     // Fewer groups than this may be too few, or too uneven, to spread their distinct values over tasks.
     private const int ManyGroups = 10_000;
 
+    // The share of a join's rows that filters leave.
+    private const double FewRows = 0.1;
+
     public Placement Place(AggregateNode aggregate, Placement input)
     {
         var common = aggregate.CommonGroups.Select(group => group.Column).ToList();
         var hasFewGroups = exchanges.Estimator.Distinct(common) < ManyGroups;
-        // Few groups cost little to merge, and leave the join below free to split skewed partitions.
+        // Few groups or rows cost little to merge, and leave the join below free to split skewed partitions or to broadcast.
+        var mergesFew = hasFewGroups || exchanges.Estimator.Selectivity(input.Plan) < FewRows;
         if (input.Colocates([.. aggregate.CommonGroups.Select(group => group.Value)])
-            && (input.IsSingle || !hasFewGroups || !input.Plan.OwnNodes().Any(node => node is InnerJoinNode or JoinNode)))
+            && (input.IsSingle || !mergesFew || !input.Plan.OwnNodes().Any(node => node is InnerJoinNode or JoinNode)))
             return input.Then(aggregate);
         var calls = aggregate.Calls.Where(call => !GroupBinder.IsGrouping(call.Value)).ToList();
         List<AggregateCall> parsed = [.. compiler.Parse(calls.Select(call => call.Value.Text)).Select(tree => new AggregateCall(tree))];
@@ -26,6 +30,14 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
         var partialKeys = partials.Plan.Columns.Take(aggregate.Groups.Count + plan.Keys.Count);
         var shrinks = plan.MergeShrinks && (plan.Keys.Count > 0 || !parsed.Exists(call => call.IsDistinct));
         var bytes = shrinks ? MergedBytes(partials, input) : exchanges.Estimator.MaxBytes(input.Plan);
+        // Lists of values cost several times as much to build, store and merge as the rows do.
+        if (!plan.MergeShrinks && common.Count > 0 && exchanges.Sizes.MayShuffle && parsed.TrueForAll(IgnoresOrder)
+            && (bytes > TableSizes.TaskOverheadBytes || !exchanges.FitsOneTask(bytes)))
+        {
+            List<SqlExpr> keys = [.. aggregate.CommonGroups.Select(group => group.Value)];
+            return (input.Colocates(keys) ? input : exchanges.Hash(input, exchanges.KeysOf(keys))).Then(aggregate);
+        }
+
         // A handful of groups cannot be spread over tasks.
         var isTiny = !exchanges.Sizes.AlwaysShuffled && shrinks && exchanges.Estimator.Distinct(partialKeys) <= MergedPartials;
         if (!isTiny && !exchanges.FitsOneTask(bytes))
@@ -41,6 +53,9 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
         exchanges.Warn(bytes, "an aggregate needs all values");
         return Merge(aggregate, partials, plan, aggregate.Sets, [], []);
     }
+
+    private static bool IgnoresOrder(AggregateCall call) => SimpleAggregates.IsInsensitiveToOrder(call)
+        || FinerGrouping.DependsOnlyOnCounts(call) || MomentAggregates.For(call, []) is not null;
 
     private static bool IsSimpleDistinct(AggregateCall call) =>
         call is { IsDistinct: true, Arguments: [_], Orders: [] } && SimpleAggregates.IsInsensitiveToOrder(call);

@@ -22,6 +22,8 @@ internal sealed class Distributor(
     {
         ScanNode scan => PlaceScan(scan),
         SharedNode shared => PlaceShared(shared),
+        FilterNode filter when sizes.MayShuffle && RankLimit.Of(filter, compiler) is { } limit =>
+            PlaceWindows(limit.Window.Calls, KeepTop(limit, Place(limit.Window.Input))).Then(filter),
         FilterNode or ProjectNode or UnnestNode => Place(node.Inputs[0]).Then((UnaryNode)node),
         AggregateNode aggregate => new AggregateRule(compiler, Exchanges).Place(aggregate, Place(aggregate.Input)),
         WindowNode window => PlaceWindows(window.Calls, Place(window.Input)),
@@ -91,6 +93,19 @@ internal sealed class Distributor(
         }
 
         return input;
+    }
+
+    // A row beyond the limit in its task is beyond it in all rows, and no row within the limit ranks behind it.
+    private Placement KeepTop(RankLimit limit, Placement input)
+    {
+        var (call, tree) = (limit.Call, compiler.Parse([limit.Call.Value.Text])[0]);
+        var groups = Exchanges.Estimator.Distinct(compiler.Define(call.PartitionBy, areRowWise: true).Select(key => key.Column));
+        if (input.Colocates(call.PartitionBy) || !tree.Objects("orders").Any() || tree.Objects("arg_orders").Any()
+            || !(sizes.AlwaysShuffled || 2 * groups * limit.Max * input.Tasks <= Exchanges.Estimator.Rows(input.Plan)))
+            return input;
+        var rank = call with { Column = compiler.CopyOf(call.Column) };
+        return input.Then(rows => new WindowNode(rows, [rank]) { IsPartial = true }
+            .Where([limit.Condition(SqlExpr.Of(rank.Column))]).Select(rows.Columns));
     }
 
     private Placement PlaceDistinct(DistinctNode distinct, Placement input) => input.Colocates(distinct.Keys) ? input.Then(distinct)

@@ -6,9 +6,6 @@ internal sealed class Exchanges(ExpressionCompiler compiler, TableSizes sizes)
     // More keys spread rows no better.
     private const int MaxHashKeys = 8;
 
-    // However well Parquet compresses a row, each task pays for it in its hash table.
-    private const int HashedRowBytes = 4;
-
     private readonly List<Bottleneck> _bottlenecks = [];
 
     public Estimator Estimator { get; } = new(sizes);
@@ -27,7 +24,7 @@ internal sealed class Exchanges(ExpressionCompiler compiler, TableSizes sizes)
     {
         // A shuffled row is read, written and read again.
         var shuffle = 3 * (Estimator.Bytes(input.Plan) + Estimator.Bytes(into.Plan));
-        var hashed = 1 + (HashedRowBytes * Estimator.Rows(input.Plan) / Estimator.Bytes(input.Plan));
+        var hashed = 1 + (TableSizes.HashedRowBytes * Estimator.Rows(input.Plan) / Estimator.Bytes(input.Plan));
         return (input.IsSingle && !sizes.MayShuffle) || (hashed * Estimator.MaxBytes(input.Plan) <= sizes.BroadcastBytes
             && ((hashed * Estimator.Bytes(input.Plan)) - TableSizes.TaskOverheadBytes) * into.Tasks <= shuffle);
     }

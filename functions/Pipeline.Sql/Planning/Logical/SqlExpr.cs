@@ -19,6 +19,9 @@ internal sealed record SqlExpr(string Text, IReadOnlyList<PlanColumn> Columns)
     /// <summary>For a comparison with a plain column, that column: the comparison is not true where it is null.</summary>
     public PlanColumn? Subject { get; init; }
 
+    /// <summary>For an inequality of the <see cref="Subject"/> with literals, the values that pass.</summary>
+    public ValueRange? Range { get; init; }
+
     /// <summary>The length of an IN list.</summary>
     public int Values { get; init; } = 1;
 
@@ -71,6 +74,7 @@ internal sealed record SqlExpr(string Text, IReadOnlyList<PlanColumn> Columns)
             Kind = Kind,
             Operands = [.. Operands.Select(operand => operand.Substitute(values))],
             Subject = Subject is null ? null : ValueOf(Subject).AsColumn,
+            Range = Range,
             Values = Values,
             IsVolatile = IsVolatile || result.IsVolatile,
         };

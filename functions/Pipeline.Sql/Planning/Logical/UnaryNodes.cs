@@ -49,6 +49,9 @@ internal sealed record AggregateNode(
 /// <summary>Adds the values of window functions.</summary>
 internal sealed record WindowNode(PlanNode Input, IReadOnlyList<Assignment> Calls) : UnaryNode(Input)
 {
+    /// <summary>Whether it only ranks the rows of one task, to drop those that cannot be in a top N.</summary>
+    public bool IsPartial { get; init; }
+
     /// <summary>The keys that every PARTITION BY has.</summary>
     public IReadOnlyList<SqlExpr> CommonKeys =>
         [.. Calls.Select(call => call.PartitionBy).Aggregate<IEnumerable<SqlExpr>>(Enumerable.Intersect)];

@@ -9,6 +9,9 @@ internal sealed class Estimator(TableSizes sizes)
     private const double FilterError = 10;
     private const double UnknownRows = 1_000;
 
+    // One outlier, such as the date 9999-12-31, makes any range look narrow.
+    private const double MinRangeSelectivity = 0.02;
+
     private readonly Dictionary<PlanNode, (double Rows, double Unfiltered)> _rows = new(ReferenceEqualityComparer.Instance);
 
     public double Rows(PlanNode node) => Of(node).Rows;
@@ -53,7 +56,7 @@ internal sealed class Estimator(TableSizes sizes)
 
     private double Estimate(PlanNode node, Func<PlanNode, double> rows, Func<double, double> keep) => node switch
     {
-        ScanNode scan => sizes.Of(scan.Table.Name).TotalRows * keep(Product(scan.Conditions.Select(Selectivity))),
+        ScanNode scan => sizes.Of(scan.Table.Name).TotalRows * keep(ScanSelectivity(scan)),
         SharedNode shared => rows(shared.Plan.Root),
         FilterNode filter => rows(filter.Input) * keep(Product(filter.Conditions.Select(Selectivity))),
         UnnestNode unnest => 4 * rows(unnest.Input),
@@ -77,6 +80,15 @@ internal sealed class Estimator(TableSizes sizes)
     private double Matches(ApplyNode apply) => apply is { IsNegated: false, Comparison: "=" }
         && Distinct(apply.Operands.SelectMany(operand => operand.Columns)) is var values && double.IsFinite(values)
             ? Math.Min(1, Rows(apply.Subquery) / values) : 0.5;
+
+    private double ScanSelectivity(ScanNode scan)
+    {
+        var bounds = sizes.Of(scan.Table.Name).Bounds;
+        var ranges = scan.Conditions
+            .ToLookup(c => c is { Range: not null, Subject.Title: var name } && bounds.ContainsKey(name) ? name : null);
+        return Product(ranges[null].Select(Selectivity)) * Product(ranges.Where(column => column.Key is not null)
+            .Select(column => Math.Max(MinRangeSelectivity, bounds[column.Key!].ShareIn(column.Select(c => c.Range!.Value)))));
+    }
 
     private double Selectivity(SqlExpr condition) => condition.Kind switch
     {

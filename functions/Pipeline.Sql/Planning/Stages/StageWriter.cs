@@ -63,6 +63,7 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
             whole.Count == 0 ? null : $"reads all of {string.Join(", ", whole)}",
             .. filters.Select(filter => $"{RuntimeFilter.Title}: {filter.Column.Title} in {filter.Key.QualifiedTitle}").Distinct(),
             keys.Count == 0 ? null : $"joins on {string.Join(", ", keys)}",
+            root.OwnNodes().Any(node => node is WindowNode { IsPartial: true }) ? "keeps the top rows of each group per task" : null,
             _shuffled.Count == 0 ? null
                 : Shuffled().Any(table => table.Sliceable.Count > 0) ? "splits skewed partitions"
                 : "cannot split skewed partitions: it needs all rows of a key",
@@ -74,8 +75,8 @@ internal sealed class StageWriter(StageBuilder stages, PlanNode root, int tasks)
     private static bool IsRowWise(PlanNode node, ExchangeNode input) => ReferenceEquals(node, input) || node switch
     {
         FilterNode or ProjectNode or UnnestNode or ApplyNode or JoinNode { IsRowWiseOnLeft: true } => IsRowWise(node.Inputs[0], input),
-        AggregateNode { IsPartial: true } or DistinctNode { IsPartial: true } or SortNode { IsPartial: true } =>
-            IsRowWise(node.Inputs[0], input),
+        AggregateNode { IsPartial: true } or DistinctNode { IsPartial: true } or SortNode { IsPartial: true }
+            or WindowNode { IsPartial: true } => IsRowWise(node.Inputs[0], input),
         InnerJoinNode => node.Inputs.Any(relation => IsRowWise(relation, input)),
         _ => false,
     };

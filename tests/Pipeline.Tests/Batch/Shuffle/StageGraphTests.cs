@@ -97,6 +97,36 @@ public sealed class StageGraphTests : IDisposable
         Assert.InRange(_bed.Reports.Sum(task => task.Report.Rows), 1, Files * 1000 / 10);
     }
 
+    [Theory]
+    [InlineData("row_number() over (partition by buyer % 7 order by cents desc) <= 2")]
+    [InlineData("rank() over (partition by buyer % 7 order by buyer) between 2 and 4")]
+    [InlineData("3 = dense_rank() over (partition by buyer % 7 order by buyer desc)")]
+    [InlineData("rank() over (order by buyer) < 9")]
+    public async Task Run_TopNPerGroup_ShufflesOnlyEachTasksTop(string condition)
+    {
+        await AssertSameAsync($"from shop qualify {condition}");
+
+        Assert.InRange(_bed.Reports.Where(task => task.Task.Stage == 0).Sum(task => task.Report.Rows), 1, Files * 1000 / 20);
+    }
+
+    [Fact]
+    public async Task Run_MediansOfFloats_ShuffleRowsInsteadOfLists()
+    {
+        await AssertSameAsync("select buyer % 50 as k, median(cents / 4) as m, max(day) as d from shop group by 1");
+
+        Assert.Equal(Files * 1000, _bed.Reports.Where(task => task.Task.Stage == 0).Sum(task => task.Report.Rows));
+    }
+
+    [Theory]
+    [InlineData("cents between 1000 and 9000000", false)]
+    [InlineData("cents >= 1000 and cents < 990000000", true)]
+    public async Task Plan_ARangeFilter_IsEstimatedFromMinimumAndMaximum(string condition, bool isShuffled)
+    {
+        var (_, shape) = await _bed.PlanAsync(Spec($"select count(*) from shop join (from web where {condition}) using (buyer)"));
+
+        Assert.Equal(isShuffled, shape.Stages.Any(stage => stage.Deals));
+    }
+
     [Fact]
     public async Task Plan_ARepeatedSubqueryAndTwoOthers_AreThreeIndependentScans()
     {
