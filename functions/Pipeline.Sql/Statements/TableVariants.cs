@@ -42,7 +42,7 @@ internal static partial class TableVariants
                 Metadata = MetadataColumns.SourceFile,
             };
             HideFromStars(select, AliasOf(table));
-            var isResult = call.Parent?.GetPropertyName() == "select_list";
+            var isResult = ReferenceEquals(call.Parent, select["select_list"]);
             var alias = call.Text("alias") is "" && isResult ? $"{FileFunction}()" : call.Text("alias");
             var column = await binder.Parser.ParseAsync(
                 $"SELECT {SqlText.Name(AliasOf(table))}.{SqlText.Name(MetadataColumns.SourceFile)}", ct);
