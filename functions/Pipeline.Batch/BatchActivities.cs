@@ -37,7 +37,7 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
             return new BatchShape(
                 [.. plan.Stages.Select((s, i) => s.Shape with { DependsOn = plan.DependenciesOf(i) })],
                 plan.Options.ParallelTasks, watch.ElapsedMilliseconds, Plan: shown.Count <= MostStagesShown ? shown : null,
-                Shuffles: plan.Stages.Count > 0 || plan.Output is not null, Races: store.LocalPath(JobFiles.Container, JobFiles.Spec(run.JobId)) is null);
+                Shuffles: plan.Stages.Count > 0 || plan.Output is not null, Races: IsRemote(run.JobId));
         }
         catch (Exception e)
         {
@@ -76,18 +76,24 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
 
     private Task<TaskReport> GuardAsync(BatchTaskRef task, Func<BatchPlan, BatchTaskRef, CancellationToken, Task<TaskReport>> work, CancellationToken cancellationToken) =>
         GuardAsync(new JobRun(task.JobId, task.Run), plan =>
-            task.Stage == plan.Stages.Count ? [] : plan.AncestorsOf(task.Stage).Append(task.Stage), (plan, token) =>
+            plan.StageOf(task) is RewriteStage ? [] : plan.AncestorsOf(task.Stage).Append(task.Stage), (plan, token) =>
         {
             var (container, path) = plan.OutputOf(task);
-            return OvertakenTask.RunAsync(t => work(plan, task, t), async t => await store.FindAsync(container, path, t) is not null, time, token);
-        }, task.ToString(), error => new TaskReport(Error: error), cancellationToken);
+            var attempts = 0;
+            return OvertakenTask.RunAsync(
+                t => work(plan, task with { SkipsLookup = attempts++ == 0 && IsRemote(task.JobId) }, t),
+                async t => await store.FindAsync(container, path, t) is not null, time, token);
+        }, task.ToString(), error => new TaskReport(Error: error), cancellationToken, sharesLooks: IsRemote(task.JobId));
+
+    private bool IsRemote(string jobId) => store.LocalPath(JobFiles.Container, JobFiles.Spec(jobId)) is null;
 
     private async Task<T> GuardAsync<T>(
         JobRun run, Func<BatchPlan, IEnumerable<int>> laidOut, Func<BatchPlan, CancellationToken, Task<T>> work, string name,
-        Func<JobError, T> failed, CancellationToken cancellationToken)
+        Func<JobError, T> failed, CancellationToken cancellationToken, bool sharesLooks = false)
     {
         var plan = await plans.ReadAsync<BatchPlan>(run, cancellationToken);
         plan = await layouts.ApplyAsync(plan, run, laidOut(plan), cancellationToken);
-        return await JobTask.GuardAsync(store, time, run.JobId, name, token => work(plan, token), JobFaults.Describe, failed, cancellationToken);
+        return await JobTask.GuardAsync(
+            store, time, run.JobId, name, token => work(plan, token), JobFaults.Describe, failed, cancellationToken, sharesLooks);
     }
 }

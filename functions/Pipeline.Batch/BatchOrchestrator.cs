@@ -42,6 +42,7 @@ public static class BatchOrchestrator
         {
             await EndAsync(stages.RunAsync());
             var final = await RunFinalAsync(context, new JobRun(job.Id, run), "final", progress);
+            // Only in the histories of released versions, whose plans lack this stage.
             if (final.Rewrites > 0)
             {
                 var rewrite = new BatchShapeStage("rewrite", final.Rewrites, Merges: false);

@@ -20,7 +20,7 @@ public sealed record BatchOutcome(
     /// <summary>The number of files; null in histories where <see cref="Files"/> lists all of them.</summary>
     public int? FileCount { get; init; }
 
-    /// <summary>If not 0, this many tasks must rewrite the files that a statement changes. Then the final task runs again.</summary>
+    /// <summary>In released histories: this many tasks must rewrite files, and then the final task runs again.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Rewrites { get; init; }
 }

@@ -29,6 +29,20 @@ public sealed record BatchPlan(
     IReadOnlyList<string> Notes,
     BatchScore? Score = null)
 {
+    private readonly IReadOnlyList<Stage> _stages = [.. Stages.Select(Stage.Read)];
+
+    /// <summary>The stages before the final task, each after those that it reads; none where the query is not split.</summary>
+    public IReadOnlyList<BatchStage> Stages { get => _stages; init => _stages = [.. value.Select(Stage.Read)]; }
+
+    /// <summary>The same, with their types.</summary>
+    internal IReadOnlyList<Stage> Graph => _stages;
+
+    /// <summary>The stage of a task. Released plans lack the stage that rewrites files, which ran after all of theirs.</summary>
+    internal Stage StageOf(BatchTaskRef task) => task.Stage < Graph.Count ? Graph[task.Stage] : new RewriteStage();
+
+    /// <summary>The block of a stage that has one.</summary>
+    internal ScanBlock BlockOf(int stage) => ((BlockStage)Graph[stage]).Block;
+
     /// <summary>How many threads a task has.</summary>
     public int Threads { get; init; } = 1;
 
@@ -73,25 +87,28 @@ public sealed record BatchPlan(
     internal string Part(JobRun run, int index) => Output is { IsResult: true } output ? BatchFiles.Published(output, run, index) : BatchFiles.Part(run, index);
 
     /// <summary>Whether tasks leave files for those of later stages.</summary>
-    internal bool LeavesFiles => Stages.Any(s => s.Partitions > 0 || !StatesAreResult);
+    internal bool LeavesFiles => Graph.Any(s => s.Partitions > 0 || !StatesAreResult);
 
     /// <summary>The stages that deal out tables, or rows that they have joined, for a scan.</summary>
     internal IEnumerable<(int Stage, ShuffledTable Table)> ShufflesFor(int scan) =>
-        Stages[scan].Scan!.Shuffled.Select(table => (Stages.Take(scan).Index().Last(s => s.Item.Shuffle?.Table.Names[0] == table.Names[0]).Index, table));
+        ((Graph[scan] as ReduceStage)?.Block.Shuffled ?? []).Select(table =>
+            (Graph.Take(scan).Index().Last(s => s.Item.Shuffle?.Table.Names[0] == table.Names[0]).Index, table));
 
     /// <summary>The stages that must end before one starts.</summary>
     internal IReadOnlyList<int> DependenciesOf(int index)
     {
-        var stage = Stages[index];
-        var names = stage.Inputs.Concat(stage.Scan?.RuntimeFilters.Select(filter => filter.Stage) ?? []).ToHashSet();
-        var shuffles = stage.MayStay ? OthersOf(index) : stage.Scan is null ? [] : ShufflesFor(index);
         // The parts of the result are numbered through, so a stage that writes some must know how many come before its own.
-        var earlier = Stages.Take(index).Index().ToList();
-        var parts = earlier.Where(s => MakesResult(stage) && MakesResult(s.Item) && s.Item.Shape.Reduces).TakeLast(1);
-        var read = earlier.Where(s =>
-            names.Contains(s.Item.Name) || (stage.Sorts && s.Index == index - 1) || (stage.IsOutput && MakesResult(s.Item)));
-        return [.. read.Concat(parts).Select(s => s.Index).Union(shuffles.Select(s => s.Stage)).Order()];
+        var parts = MakesResult(Graph[index]) ? ResultStages.Where(other => other < index && Graph[other].NeedsLayout).TakeLast(1) : [];
+        return [.. Graph[index].Dependencies(this, index).Union(parts).Order()];
     }
+
+    /// <summary>The numbers of the stages among some inputs.</summary>
+    internal IEnumerable<int> StagesNamed(IReadOnlyList<string> inputs) =>
+        Graph.Index().Where(s => s.Item is QueryStage stage && inputs.Contains(stage.Relation, StringComparer.OrdinalIgnoreCase))
+            .Select(s => s.Index);
+
+    /// <summary>The numbers of the stages that write the result.</summary>
+    internal IEnumerable<int> ResultStages => Enumerable.Range(0, Graph.Count).Where(index => MakesResult(Graph[index]));
 
     /// <summary>The stages that have ended when one starts.</summary>
     internal IEnumerable<int> AncestorsOf(int index)
@@ -109,37 +126,43 @@ public sealed record BatchPlan(
     internal IEnumerable<(int Stage, ShuffledTable Table)> OthersOf(int stage) => ShufflesFor(stage + 1).Where(s => s.Stage != stage);
 
     /// <summary>Whether a scan reads its share of a table where it is, and all of the others.</summary>
-    internal bool ReadsInPlace(int scan) => Stages[scan].Scan is { Shuffled.Count: > 0 } && Stages[scan - 1].Collectors > 0;
+    internal bool ReadsInPlace(int scan) => Graph[scan] is ReduceStage && Stages[scan - 1].Collectors > 0;
 
     /// <summary>Whether the states of a stage are the result, or some of it.</summary>
     internal bool MakesResult(BatchStage stage) =>
-        StatesAreResult && (stage.Sorts || stage is { Scan.IsIntermediate: false, Shuffle: null, Pieces: 0 });
+        StatesAreResult && stage is SortStage or ResultStage or BlockStage { Block.IsIntermediate: false, Shape.Deals: false };
 
     /// <summary>The tasks whose states are the result, in the order of its rows; none where the final task makes it.</summary>
     internal IEnumerable<BatchTaskRef> ResultTasks(JobRun run) =>
         Stages.Index().Where(s => MakesResult(s.Item)).SelectMany(s => Enumerable.Range(0, s.Item.TaskCount).Select(i => TaskOf(run.JobId, run.Run, s.Index, i)));
 
     /// <summary>Where a task leaves what it makes.</summary>
-    internal (string Container, string Path) OutputOf(BatchTaskRef task) => Stages.ElementAtOrDefault(task.Stage) switch
+    internal (string Container, string Path) OutputOf(BatchTaskRef task) => StageOf(task) switch
     {
-        null => (JobFiles.Container, BatchFiles.Rewritten(task.JobRun, task.Index)),
-        { IsOutput: true } => (JobFiles.Container, BatchFiles.Added(task)),
-        { Shuffle: not null } or { Pieces: > 0 } => (JobFiles.Container, BatchFiles.Shuffle(task)),
-        var stage when MakesResult(stage) => (Container(), Part(new JobRun(task.JobId, task.Run), Stages.Take(task.Stage).Where(MakesResult).Sum(s => s.TaskCount) + task.Index)),
+        RewriteStage => (JobFiles.Container, BatchFiles.Rewritten(task.JobRun, task.Index)),
+        WriteStage or SortRunsStage or CompactStage => (JobFiles.Container, BatchFiles.Added(task)),
+        { Shape.Deals: true } => (JobFiles.Container, BatchFiles.Shuffle(task)),
+        var stage when MakesResult(stage) =>
+            (Container(), Part(task.JobRun, Graph.Take(task.Stage).Where(MakesResult).Sum(s => s.TaskCount) + task.Index)),
         _ => (JobFiles.Container, BatchFiles.State(task)),
     };
+
+    /// <summary>The files of the result, in the order of its rows.</summary>
+    internal List<string> ResultFiles(JobRun run) =>
+        [.. Enumerable.Range(0, StatesAreResult ? ResultTasks(run).Count() : 1).Select(index => Part(run, index))];
 
     /// <summary>Names a task of a stage.</summary>
     internal BatchTaskRef TaskOf(string jobId, string run, int stage, int index) => new(jobId, run, stage, 0, index, Stages[stage].Title);
 
     /// <summary>The blocks among some inputs.</summary>
-    internal IReadOnlyList<ScanBlock> BlocksOf(IReadOnlyList<string> inputs) => [.. Stages.Select(s => s.Scan).OfType<ScanBlock>().Where(b => inputs.Contains(b.Name))];
+    internal IReadOnlyList<ScanBlock> BlocksOf(IReadOnlyList<string> inputs) =>
+        [.. Graph.OfType<BlockStage>().Select(s => s.Block).Where(b => inputs.Contains(b.Name))];
 
     /// <summary>The tables, also derived ones, among some inputs.</summary>
     internal IReadOnlyList<TableSchema> SchemasOf(IReadOnlyList<string> inputs) =>
     [
         .. Tables.Where(t => inputs.Contains(t.Name, StringComparer.OrdinalIgnoreCase)).Select(t => new TableSchema(t.Name, t.Columns)),
-        .. Stages.Select(s => s.Derived).OfType<DerivedTable>().Where(d => inputs.Contains(d.Name)).Select(d => new TableSchema(d.Name, d.Columns)),
+        .. Graph.OfType<DeriveStage>().Where(d => inputs.Contains(d.Name)).Select(d => new TableSchema(d.Name, d.Output)),
     ];
 
     /// <summary>The files of those of some inputs that are tables.</summary>

@@ -65,7 +65,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var reads = tables.Select(table => table.Incremental).OfType<IncrementalRead>().ToList();
         var hasNothingNew = reads.Count > 0 && reads.TrueForAll(read => read.IsEmpty);
         var plan = hasNothingNew ? EmptyPlan(spec, query!, score) : await PlanAsync(spec, tables, query!, score, cancellationToken);
-        return plan with
+        return StatementStages.AddTo(plan, lowered) with
         {
             Statement = lowered.Statement,
             Checks = spec.Checks,
@@ -132,9 +132,9 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             $"Warning: one task gets about {ByteSize.Format(b.Bytes)} of Parquet, because {b.Reason}. It has "
             + $"{ByteSize.Format(spec.Options.MemoryPerTask)} of memory (memoryPerTask) and may fail on an instance with little disk. "
             + "Filter or aggregate earlier, or add a key to the join or window."));
-        var statesAreResult = split is { PartialsAreResult: true } || stages is [.., { Sorts: true }];
+        var statesAreResult = split is { PartialsAreResult: true } || stages is [.., SortStage];
         if (statesAreResult && spec.Output is { PartitionBy.Count: > 0 })
-            stages.Add(new BatchStage("write", null, null, []) { Partitions = TaskPacking.Partitions(stages.Sum(s => s.Tasks.Sum(t => t.Bytes)), Shares(spec, tables)) });
+            stages.Add(new WriteStage(TaskPacking.Partitions(stages.Sum(s => s.Tasks.Sum(t => t.Bytes)), Shares(spec, tables))));
         return new BatchPlan(
             read,
             stages,

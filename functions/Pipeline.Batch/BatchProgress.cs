@@ -77,8 +77,6 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
     {
         if (final.Report.Error is { } error)
             throw Fail(error);
-        if (final.Rewrites > 0)
-            throw Fail(new JobError("The lists of rewritten files no longer exist, so nothing was changed. Submit the job again."));
         var statistics = new Dictionary<string, long>
         {
             ["tasks"] = _progress.TasksTotal,

@@ -16,6 +16,13 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     /// <summary>Runs the statements that need no query.</summary>
     internal CatalogCommands Commands => field ??= new CatalogCommands(datasets, tables);
 
+    /// <summary>Runs OPTIMIZE.</summary>
+    internal TableOptimizer Optimizer => field ??= new TableOptimizer(
+        datasets, tables, new Compaction(datasets, tables, footers, new ParquetFetcher(store, footers), time), CompactionOptions);
+
+    /// <summary>The sizes of the files that OPTIMIZE writes.</summary>
+    internal CompactionOptions CompactionOptions { get; set; } = new();
+
     /// <summary>Runs the checks of outputs.</summary>
     internal OutputChecks Checks => field ??= new OutputChecks(datasets, inputs, time);
 
@@ -89,20 +96,29 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         RemoveAsync(output, jobId, keepsCommit: false, cancellationToken);
 
     /// <summary>The same, but a commit may stand: to undo it would leave the positions of incremental tables behind.</summary>
-    internal async Task RemoveAsync(BatchOutputSpec output, string jobId, bool keepsCommit, CancellationToken cancellationToken)
+    /// <remarks>If the job <paramref name="mayStillRun"/>, the log first bars it from committing what is deleted.</remarks>
+    internal async Task RemoveAsync(
+        BatchOutputSpec output, string jobId, bool keepsCommit, CancellationToken cancellationToken, bool mayStillRun = false)
     {
         var table = !keepsCommit && output.Mode is BatchOutputSpec.Append or BatchOutputSpec.Fail
             ? await tables.CommitAsync(output.Dataset, table => table?.Files.Values.Where(f => IsOf(jobId, f.Path)).ToList() is { Count: > 0 } mine
                 ? new TableChange("DELETE") { Removed = mine } : null, cancellationToken)
             : await listing.Log.FindAsync(output.Dataset, cancellationToken);
+        var (removed, uncommitted) = (new List<string>(), new List<ObjectInfo>());
         await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{output.Dataset}/", cancellationToken))
         {
             if (!DatasetFolders.IsTableFile(file.Path) || !IsOf(jobId, file.Path)) continue;
             var key = (DeltaPath.FromObject(output.Dataset, file.Path), (string?)null);
             if (table?.Files.ContainsKey(key) == true || (keepsCommit && table?.Removed.ContainsKey(key) == true)) continue;
-            await store.DeleteAsync(DatasetFolders.Container, file.Path, cancellationToken);
+            if (mayStillRun && table?.Removed.ContainsKey(key) != true) uncommitted.Add(file);
+            else removed.Add(file.Path);
+        }
+
+        foreach (var path in removed.Concat(await tables.DiscardAsync(output.Dataset, uncommitted, cancellationToken)))
+        {
+            await store.DeleteAsync(DatasetFolders.Container, path, cancellationToken);
             if (output.Mode == BatchOutputSpec.Change)
-                await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(output.Dataset, file.Path), cancellationToken);
+                await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(output.Dataset, path), cancellationToken);
         }
     }
 
@@ -157,6 +173,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
             Removed = removed,
             Columns = ParquetCarrier.WithStoredNames(plan.Written()),
             PartitionBy = partitionBy,
+            ClusterBy = plan.Statement?.ClusterBy,
             IsWhole = whole,
             Transactions = [.. positions.UnionBy(invalidated, txn => txn.AppId)],
         };
@@ -181,7 +198,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     {
         if (output.IsResult)
             return await outputs.AddAsync(output, [.. files.Select(f => (f, (Func<Stream>?)null, new Dictionary<string, string?>()))], cancellationToken);
-        if (plan.Stages is [.., { IsOutput: true }])
+        if (plan.Graph is [.., WriteStage])
             return await partitioned.AddedAsync(plan, run, cancellationToken);
         var stored = DeltaTypes.StoredColumns(plan.Written());
         if (partitionBy.Count == 0 && await AreOfAsync(files, stored, cancellationToken))
@@ -191,7 +208,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         using var folder = TaskFolder.Create();
         var target = folder.File(partitionBy.Count == 0 ? "rows.parquet" : "partitions");
         IReadOnlyList<WrittenFile> written;
-        using (var session = BatchTaskRunner.Open(plan.Options, folder, time, plan.Threads))
+        using (var session = TaskSessions.Open(plan.Options, folder, time, plan.Threads))
         {
             await inputs.AddResultAsync(new TaskInput(session, folder), "result", plan.Written(), files, cancellationToken);
             session.Confine(partitionBy.Count == 0 ? target : target + Path.DirectorySeparatorChar);

@@ -1,4 +1,5 @@
 using Pipeline.Jobs;
+using Pipeline.Sql;
 
 namespace Pipeline.Batch;
 
@@ -11,6 +12,11 @@ internal sealed class BatchRemains(JobSpecs specs, BatchPublisher publisher) : I
         if (await specs.FindAsync(jobId, cancellationToken) is { } json
             && JobSpec.Parse(json, null) is { Kind: "batch" or ScoringJobKind.Name } spec
             && BatchSpec.Read(spec) is { Output: { } output } read)
-            await publisher.RemoveAsync(output, jobId, keepsCommit: read.IsIncremental || read.Statement is not null, cancellationToken);
+        {
+            await publisher.RemoveAsync(
+                output, jobId, keepsCommit: read.IsIncremental || read.Statement is not null, cancellationToken, mayStillRun: true);
+            if (read.Statement is CatalogStatement { Action: CatalogAction.Optimize })
+                await publisher.Optimizer.AbandonAsync(output.Dataset, jobId, mayStillRun: true, cancellationToken);
+        }
     }
 }

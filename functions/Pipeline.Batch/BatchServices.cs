@@ -25,7 +25,12 @@ public static class BatchServices
             Pivots = provider.GetRequiredService<PivotValues>(),
         })
         .AddSingleton<BatchInputs>()
-        .AddSingleton<BatchPublisher>()
+        .AddSingleton(provider =>
+        {
+            var publisher = ActivatorUtilities.CreateInstance<BatchPublisher>(provider);
+            publisher.CompactionOptions = provider.GetService<CompactionOptions>() ?? publisher.CompactionOptions;
+            return publisher;
+        })
         .AddSingleton<OutputFiles>()
         .AddSingleton<PartitionedOutput>()
         .AddSingleton<SortedResult>()

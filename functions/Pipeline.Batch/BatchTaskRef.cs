@@ -13,6 +13,11 @@ public sealed record BatchTaskRef(string JobId, string Run, int Stage, int Level
 {
     internal JobRun JobRun => new(JobId, Run);
 
+    /// <summary>
+    /// Whether it starts without a request for the output of an earlier attempt. That is rare, and <see cref="OvertakenTask"/> finds it.
+    /// </summary>
+    internal bool SkipsLookup { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => $"{StageName}/{Index}";
 }

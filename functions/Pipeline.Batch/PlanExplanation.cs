@@ -20,29 +20,30 @@ internal static class PlanExplanation
     // What the tasks do, by the names that the field has for it.
     private static IEnumerable<string> Strategy(BatchPlan plan)
     {
-        var scans = plan.Stages.Where(s => s.Scan is not null).ToList();
+        var scans = plan.Graph.OfType<BlockStage>().ToList();
         var dealt = plan.Stages.Where(s => s.Shuffle is not null).Select(s => $"{Emitted(s)} by {s.Shuffle!.Table.Title}").Distinct()
             .ToList();
         if (dealt.Count > 0)
             yield return $"shuffle of {List(dealt)}";
         if (plan.Tables.Where(t => !t.Partitioned && scans.Exists(s => s.Inputs.Contains(t.Name, StringComparer.OrdinalIgnoreCase))).Select(t => t.Name).ToList() is { Count: > 0 } whole)
             yield return $"broadcast of {List(whole)}";
-        if (scans.Exists(s => s.Scan!.Description.Any(line => line.StartsWith(RuntimeFilter.Title, StringComparison.Ordinal))))
+        if (scans.Exists(s => s.Block.Description.Any(line => line.StartsWith(RuntimeFilter.Title, StringComparison.Ordinal))))
             yield return "runtime filters";
-        if (scans.Exists(s => s.Scan!.Kind == ScanBlockKind.Aggregate))
+        if (scans.Exists(s => s.Block.Kind == ScanBlockKind.Aggregate))
             yield return "two-phase aggregation";
-        if (scans.Exists(s => s.Scan!.Kind == ScanBlockKind.Distinct))
+        if (scans.Exists(s => s.Block.Kind == ScanBlockKind.Distinct))
             yield return "partial distinct";
-        if (scans.Exists(s => s.Scan!.Kind == ScanBlockKind.Top))
+        if (scans.Exists(s => s.Block.Kind == ScanBlockKind.Top))
             yield return "top-N per task";
-        yield return plan.Stages.Any(s => s.Sorts) ? "range-partitioned sort"
+        yield return plan.Graph is [.., RewriteStage or CompactStage] ? "files rewritten in parallel"
+            : plan.Graph.Any(s => s is SortStage) ? "range-partitioned sort"
             : plan.StatesAreResult ? "result written by all tasks" : "result collected by one task";
     }
 
-    private static string Emitted(BatchStage stage) => stage.Scan switch
+    private static string Emitted(BatchStage stage) => stage switch
     {
-        { Kind: ScanBlockKind.Aggregate } => "groups",
-        { Shuffled: [] } scan => scan.Large.Table,
+        BlockStage { Block.Kind: ScanBlockKind.Aggregate } => "groups",
+        ScanStage scan => scan.Block.Large.Table,
         _ => "intermediate rows",
     };
 
@@ -54,19 +55,8 @@ internal static class PlanExplanation
 
     private static IEnumerable<PlanStage> Explain(BatchPlan plan, BatchStage stage, int index)
     {
-        if (stage.IsOutput)
-        {
-            yield return new PlanStage(stage.Title, [.. plan.Stages.Where(plan.MakesResult).Select(s => s.Title)], stage.TaskCount, 0, 0, 0, [$"writes the files of dataset {plan.Output!.Dataset}, with rows clustered by partition"]);
-            yield break;
-        }
-
-        if (stage.Sorts)
-        {
-            yield return new PlanStage(stage.Title, [plan.Stages[index - 1].Title], stage.TaskCount, 0, 0, 0, ["sorts the result: each task sorts one range, so the files are globally ordered", .. Scores(plan)]);
-            yield break;
-        }
-
-        var broadcast = Read(plan, stage.Inputs);
+        var inputs = stage is ResultStage ? plan.FinalInputs : stage.Inputs;
+        var broadcast = Read(plan, inputs);
         yield return new PlanStage(
             stage.Title,
             [.. plan.DependenciesOf(index).Select(input => LastLevel(plan.Stages[input]))],
@@ -75,7 +65,7 @@ internal static class PlanExplanation
             stage.Tasks.Sum(t => t.Rows) + broadcast.Sum(f => f.Rows) * stage.TaskCount,
             stage.Tasks.Sum(t => t.Files.Sum(f => f.RowGroups.Count)) + broadcast.Sum(f => f.RowGroups.Count) * stage.TaskCount,
             [
-                .. stage.Scan?.Description ?? [.. stage.Derived?.Description ?? [], "runs as one task"],
+                .. Describe(plan, stage),
                 .. stage.Shuffle is { Table.Title: var key, Partitions: var dealt }
                     ? [$"hash-partitions its output on {key} into {dealt} partitions"] : Array.Empty<string>(),
                 .. stage.MayStay ? ["switches to a broadcast join at run time if the other inputs are small"] : Array.Empty<string>(),
@@ -88,18 +78,34 @@ internal static class PlanExplanation
                 levels[level], 0, 0, 0, [$"merges {stage.FanIn} partial results into one"]);
     }
 
+    private static IReadOnlyList<string> Describe(BatchPlan plan, BatchStage stage) => stage switch
+    {
+        QueryStage query => query.Description,
+        SortStage => ["sorts the result: each task sorts one range, so the files are globally ordered"],
+        WriteStage => [$"writes the files of dataset {plan.Output!.Dataset}, with rows clustered by partition"],
+        ResultStage => ["finds the rows that change"],
+        RewriteStage => [$"rewrites the files of dataset {plan.Output!.Dataset} whose rows change, in as many tasks as their size needs"],
+        SortRunsStage => ["sorts the rows that are not clustered yet, in as many tasks as their size needs"],
+        CompactStage => ["writes the new files, one in each task"],
+        _ => [],
+    };
+
     private static PlanStage Final(BatchPlan plan)
     {
+        if (plan.Graph is [.., (RewriteStage or CompactStage) and var last])
+            return new PlanStage("final", [last.Title], 1, 0, 0, 0, ["commits the new files"]);
         var read = Read(plan, plan.FinalInputs);
         string[] details = plan.StatesAreResult ? ["uses the task outputs as the result"]
             : plan.Stages.Count == 0 ? ["runs the query unchanged"]
             : ["merges the remaining partial results"];
         string[] output = plan.Output is not { } o ? []
             : o.Mode == BatchOutputSpec.Change
-                ? [$"rewrites the files of dataset {o.Dataset} whose rows change, in more tasks if they are large"]
+                ? [$"rewrites the files of dataset {o.Dataset} whose rows change"]
             : [$"writes dataset {o.Dataset}{(o.PartitionBy.Count == 0 ? "" : $", partitioned by {string.Join(", ", o.PartitionBy)}")} ({o.Mode})"];
         if (plan.Sink is { } sink) output = [$"upserts into {sink}", .. output];
-        return new PlanStage("final", plan.Stages is [.., { IsOutput: true } or { Sorts: true }] ? [plan.Stages[^1].Title] : StagesAmong(plan, plan.FinalInputs), 1, read.Sum(f => f.Bytes), read.Sum(f => f.Rows), read.Sum(f => f.RowGroups.Count), [.. details, .. plan.StatesAreResult ? [] : Scores(plan), .. output]);
+        return new PlanStage("final", plan.Graph is [.., WriteStage or SortStage] ? [plan.Stages[^1].Title] : StagesAmong(plan),
+            1, read.Sum(f => f.Bytes), read.Sum(f => f.Rows), read.Sum(f => f.RowGroups.Count),
+            [.. details, .. plan.StatesAreResult ? [] : Scores(plan), .. output]);
     }
 
     private static IReadOnlyList<string> Scores(BatchPlan plan) =>
@@ -121,8 +127,8 @@ internal static class PlanExplanation
     private static List<BatchFile> Read(BatchPlan plan, IReadOnlyList<string> inputs) =>
         [.. plan.Tables.Where(t => inputs.Contains(t.Name, StringComparer.OrdinalIgnoreCase)).SelectMany(t => t.Files)];
 
-    private static List<string> StagesAmong(BatchPlan plan, IReadOnlyList<string> inputs) =>
-        [.. plan.Stages.Where(s => inputs.Contains(s.Name, StringComparer.OrdinalIgnoreCase)).Select(LastLevel)];
+    private static List<string> StagesAmong(BatchPlan plan) =>
+        [.. plan.StagesNamed(plan.FinalInputs).Select(i => LastLevel(plan.Graph[i]))];
 
     private static string LastLevel(BatchStage stage) =>
         stage.Levels().Count is var levels and > 1 ? $"{stage.Title} merge {levels - 1}" : stage.Title;

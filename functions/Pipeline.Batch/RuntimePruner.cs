@@ -16,14 +16,14 @@ internal sealed class RuntimePruner(BatchInputs inputs, TaskSessions sessions)
 
     public async Task<IReadOnlyList<BatchTask>> PruneAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken)
     {
-        var (scan, tasks) = (plan.Stages[stage.Stage].Scan!, plan.Stages[stage.Stage].Tasks);
+        var (scan, tasks) = (plan.BlockOf(stage.Stage), plan.Stages[stage.Stage].Tasks);
         var table = plan.Tables.First(t => t.Name == scan.Large.Table);
         var filter = await sessions.RunAsync(plan, stage.JobRun, async input =>
         {
             await inputs.AddAsync(input, plan, stage.JobRun, [.. scan.RuntimeFilters.Select(keys => keys.Stage)], cancellationToken);
             input.Session.Confine();
             return await FilterAsync(input.Session, scan.RuntimeFilters, table, cancellationToken);
-        });
+        }, cancellationToken);
         List<BatchFile> files = [.. tasks.SelectMany(task => task.Files)];
         var footers = await inputs.ReadFootersAsync(files, cancellationToken);
         // A file that was replaced fails the task that reads it, with a message that names it.

@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
+using BitFaster.Caching.Lru;
 using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
@@ -11,7 +13,11 @@ public sealed class JobCancellation : IAsyncDisposable
     /// <summary>How often a task looks.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
+    // When a task of this instance last began a look that found its job running.
+    private static readonly ConditionalWeakTable<IObjectStore, ClassicLru<string, long>> s_looks = [];
+
     private readonly IObjectStore _store;
+    private readonly TimeProvider _time;
     private readonly string _jobId;
     private readonly CancellationToken _host;
     private readonly CancellationTokenSource _cancelled;
@@ -20,7 +26,7 @@ public sealed class JobCancellation : IAsyncDisposable
 
     private JobCancellation(IObjectStore store, string jobId, TimeProvider time, CancellationToken cancellationToken)
     {
-        (_store, _jobId, _host) = (store, jobId, cancellationToken);
+        (_store, _jobId, _time, _host) = (store, jobId, time, cancellationToken);
         _cancelled = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _watch = WatchAsync(time);
     }
@@ -55,6 +61,11 @@ public sealed class JobCancellation : IAsyncDisposable
 
     /// <summary>Cancelled when the job is, or when the host stops.</summary>
     public CancellationToken Token => _cancelled.Token;
+
+    /// <summary>Whether a task has found the job running so recently that one which starts now still stops before the cleanup.</summary>
+    internal bool WasJustRunning => Looks.TryGet(_jobId, out var at) && _time.GetElapsedTime(at) < Interval / 2;
+
+    private ClassicLru<string, long> Looks => s_looks.GetValue(_store, _ => new ClassicLru<string, long>(capacity: 64));
 
     /// <summary>Looks at once. False where it is the host that stops.</summary>
     public async Task<bool> IsJobCancelledAsync() => !_host.IsCancellationRequested && (Token.IsCancellationRequested || await IsMarkedAsync());
@@ -91,7 +102,11 @@ public sealed class JobCancellation : IAsyncDisposable
     {
         try
         {
-            return await IsMarkedAsync(_store, _jobId, _done.Token);
+            var began = _time.GetTimestamp();
+            var isMarked = await IsMarkedAsync(_store, _jobId, _done.Token);
+            if (isMarked) Looks.TryRemove(_jobId);
+            else Looks.AddOrUpdate(_jobId, began);
+            return isMarked;
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {

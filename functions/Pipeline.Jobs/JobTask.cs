@@ -25,23 +25,25 @@ internal static class JobTask
     /// <param name="describe">Tells failures that cannot heal, such as <see cref="JobFaults.Describe"/>.</param>
     /// <param name="failed">Makes an error the task's result.</param>
     /// <param name="cancellationToken">The host stops.</param>
+    /// <param name="sharesLooks">Whether it starts if another task has just found the job running. Not for a task that commits.</param>
     public static Task<T> GuardAsync<T>(
         IObjectStore store, TimeProvider time, string jobId, string name, Func<CancellationToken, Task<T>> work,
-        Func<Exception, string, JobError?> describe, Func<JobError, T> failed, CancellationToken cancellationToken) =>
+        Func<Exception, string, JobError?> describe, Func<JobError, T> failed, CancellationToken cancellationToken,
+        bool sharesLooks = false) =>
         ObserveAsync(jobId, name, report => RunAsync(store, time, jobId, name, work, describe, error =>
         {
             report(error);
             return failed(error);
-        }, cancellationToken));
+        }, sharesLooks, cancellationToken));
 
     private static async Task<T> RunAsync<T>(
         IObjectStore store, TimeProvider time, string jobId, string name, Func<CancellationToken, Task<T>> work,
-        Func<Exception, string, JobError?> describe, Func<JobError, T> failed, CancellationToken cancellationToken)
+        Func<Exception, string, JobError?> describe, Func<JobError, T> failed, bool sharesLooks, CancellationToken cancellationToken)
     {
         DataFlow.EnterJob(jobId);
         await using var cancellation = JobCancellation.Watch(store, jobId, time, cancellationToken);
         // Tasks that wait in a queue begin even when their orchestration was terminated.
-        if (await cancellation.IsJobCancelledAsync())
+        if (!(sharesLooks && cancellation.WasJustRunning) && await cancellation.IsJobCancelledAsync())
             return Cancelled();
         try
         {

@@ -85,7 +85,7 @@ internal sealed class OutputChecks(DatasetCatalog datasets, BatchInputs inputs, 
 
         var plan = await BatchPlanner.PlanAsync(new BatchSpec([], query.Sql, null, null, options), tables, query, null, ct);
         using var folder = TaskFolder.Create();
-        using var session = BatchTaskRunner.Open(options, folder, time, plan.Threads);
+        using var session = TaskSessions.Open(options, folder, time, plan.Threads);
         var input = new TaskInput(session, folder);
         await inputs.AddAsync(input, plan, new JobRun("query", "check"), plan.FinalInputs, ct);
         session.Confine();

@@ -46,8 +46,8 @@ internal static class BatchCost
         foreach (var (index, stage) in plan.Stages.Index())
         {
             var levels = stage.Levels();
-            // Each task looks whether its job was cancelled, and whether its output is there.
-            reads += 2L * levels.Sum();
+            // The tasks of an instance share their looks at whether the job was cancelled.
+            reads++;
             writes += levels.Sum();
             reads += stage.Tasks.Sum(t => Fetches(t.Files)) + (stage.TaskCount * (Fetches(plan.FilesOf(stage.Inputs)) + States(plan, stage.Inputs)));
             // A merge reads all states of the level before it.
@@ -60,16 +60,17 @@ internal static class BatchCost
             }
             else if (stage.Shape.Reduces)
             {
-                var dealers = stage.Sorts ? plan.Stages[index - 1].TaskCount : plan.ShufflesFor(index).Sum(s => (long)plan.Stages[s.Stage].TaskCount);
+                var dealers = stage is SortStage ? plan.Stages[index - 1].TaskCount
+                    : plan.ShufflesFor(index).Sum(s => (long)plan.Stages[s.Stage].TaskCount);
                 // The layout reads every index; each task reads it again, and its segment. Of pieces, a task reads those that its range begins or ends in, too.
-                var segments = stage.Sorts ? 1 + (plan.Stages[index - 1].Pieces / stage.TaskCount) : 1;
+                var segments = stage is SortStage ? 1 + (plan.Stages[index - 1].Pieces / stage.TaskCount) : 1;
                 reads += 1 + dealers + ((1 + segments) * dealers * stage.TaskCount);
                 writes++;
             }
 
             if (stage.Shape.Deals)
                 writes += stage.Tasks.Sum(t => t.Bytes / BytesPerWrite);
-            if (stage.IsOutput)
+            if (stage is WriteStage)
             {
                 var parts = plan.ResultTasks(new JobRun("", "")).Count();
                 // Those that make the result write an object with a segment for each of these tasks, too, and each of these a file at least.
@@ -88,7 +89,7 @@ internal static class BatchCost
             // Looking whether there is data, the commit to the log, and the mark for others. Without a stage that writes the dataset, the final task copies the result there.
             reads += 4;
             writes += 7;
-            if (plan.Stages is not [.., { IsOutput: true }])
+            if (plan.Graph is not [.., WriteStage])
                 (reads, writes) = (reads + (2L * results), writes + results);
         }
 
@@ -102,16 +103,16 @@ internal static class BatchCost
         var read = new List<long>();
         foreach (var (index, stage) in plan.Stages.Index())
         {
-            var shuffled = stage.Sorts ? read[^1] : stage.Scan is null ? 0 : plan.ShufflesFor(index).Sum(s => read[s.Stage]);
+            var shuffled = stage is SortStage ? read[^1] : plan.ShufflesFor(index).Sum(s => read[s.Stage]);
             read.Add(own[index] + Math.Min(shuffled, own.Sum()));
         }
 
         return read.Sum();
     }
 
-    // Each file is looked up, and then read in ranges.
+    // Each file is looked up or has its footer read, and is then read in ranges.
     private static long Fetches(IEnumerable<BatchFile> files) => files.Sum(f => 2 + (f.Bytes / BytesPerRead));
 
     private static long States(BatchPlan plan, IReadOnlyList<string> inputs) =>
-        plan.Stages.Where(s => (s.Scan ?? (object?)s.Derived) is not null && inputs.Contains(s.Name, StringComparer.OrdinalIgnoreCase)).Sum(s => (long)s.Levels()[^1]);
+        plan.StagesNamed(inputs).Sum(stage => (long)plan.Stages[stage].Levels()[^1]);
 }

@@ -26,7 +26,7 @@ internal sealed class PivotValues(BatchInputs inputs, IDataPolicy policy, TimePr
             throw new SqlException(SqlErrorKind.TooLarge, $"Finding PIVOT's values would read over {ByteSize.Format(MaxBytes)}. {Advice}");
 
         using var folder = TaskFolder.Create();
-        using var session = BatchTaskRunner.Open(plan.Options, folder, time, plan.Threads);
+        using var session = TaskSessions.Open(plan.Options, folder, time, plan.Threads);
         var input = new TaskInput(session, folder);
         await inputs.AddAsync(input, plan, new JobRun("query", "pivot"), plan.FinalInputs, ct);
         session.Confine();

@@ -14,7 +14,7 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
     internal async Task<int> MakeAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken)
     {
         var run = new JobRun(stage.JobId, stage.Run);
-        if (plan.Stages[stage.Stage].Sorts)
+        if (plan.Graph[stage.Stage] is SortStage)
         {
             var ranges = SortRange.Cut(await sorted.ReadAsync(plan, stage, cancellationToken), plan.Stages[stage.Stage].Partitions, plan.Options);
             return (await plans.WriteAsync(run, ranges, cancellationToken, Name(stage.Stage))).Count;
@@ -23,12 +23,13 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
         if (plan.Stages[stage.Stage] is { MayStay: true, Tasks: var tasks })
         {
             var others = (await ReadAsync(plan, stage, plan.OthersOf(stage.Stage), cancellationToken)).SelectMany(o => o.Tasks).SelectMany(s => s).ToList();
-            var collectors = (await plans.WriteAsync(run, new StageLayout(PartitionLayout.Collectors(others.Sum(s => s.Length), others.Count, tasks)), cancellationToken, Name(stage.Stage))).Tasks;
+            var bytes = others.Sum(segment => segment.Length + (TableSizes.HashedRowBytes * segment.Rows));
+            var wanted = new StageLayout(PartitionLayout.Collectors(bytes, others.Count, tasks));
+            var collectors = (await plans.WriteAsync(run, wanted, cancellationToken, Name(stage.Stage))).Tasks;
             return collectors > 0 ? collectors : tasks.Count;
         }
 
-        var partitions = plan.Stages[stage.Stage].Partitions;
-        if (partitions == 0) return plan.Stages[stage.Stage].TaskCount;
+        if (plan.Graph[stage.Stage] is not ReduceStage { Partitions: var partitions }) return plan.Stages[stage.Stage].TaskCount;
         var layout = plan.ReadsInPlace(stage.Stage)
             ? [.. plan.Stages[stage.Stage - 1].Tasks.Select(_ => Array.Empty<PartitionShare>())]
             : PartitionLayout.Deal([.. (await ReadAsync(plan, stage, plan.ShufflesFor(stage.Stage), cancellationToken)).Select(t => (t.Table, Measure(t.Tasks, partitions)))], partitions, plan.Options);
@@ -80,15 +81,15 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
     internal async Task<BatchPlan> ApplyAsync(BatchPlan plan, JobRun run, IEnumerable<int> stages, CancellationToken cancellationToken)
     {
         List<BatchStage>? laidOut = null;
-        foreach (var index in stages.Where(index => plan.Stages[index].Shape.Reduces))
+        foreach (var index in stages.Where(index => plan.Graph[index].NeedsLayout))
         {
             var stage = plan.Stages[index];
-            if (stage.Scan is { RuntimeFilters.Count: > 0 })
+            if (stage is ScanStage { Block.RuntimeFilters.Count: > 0 })
                 stage = Pruned(stage, await LoadAsync<IReadOnlyList<BatchTask>>(PrunedName(index)));
             laidOut ??= [.. plan.Stages];
             laidOut[index] = stage.MayStay ? stage with { Collectors = (await LoadAsync<StageLayout>(Name(index))).Tasks }
-                : stage.Sorts ? stage with { Ranges = await LoadAsync<IReadOnlyList<SortRange>>(Name(index)) }
-                : stage.Partitions > 0 ? stage with { Shares = await LoadAsync<IReadOnlyList<IReadOnlyList<PartitionShare>>>(Name(index)) }
+                : stage is SortStage ? stage with { Ranges = await LoadAsync<IReadOnlyList<SortRange>>(Name(index)) }
+                : stage is ReduceStage ? stage with { Shares = await LoadAsync<IReadOnlyList<IReadOnlyList<PartitionShare>>>(Name(index)) }
                 : stage;
         }
 

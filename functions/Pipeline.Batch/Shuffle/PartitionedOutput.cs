@@ -97,7 +97,7 @@ public sealed class PartitionedOutput(IObjectStore store, ShuffleStore shuffles,
         {
             var columns = DeltaTypes.StoredColumns(plan.Written());
             var target = folder.File("partitions");
-            using var session = BatchTaskRunner.Open(plan.Options, folder, time);
+            using var session = TaskSessions.Open(plan.Options, folder, time);
             session.AddTable(new TableSchema(Rows, columns), [.. local.Select(path => new ParquetFile(path))]);
             session.Confine(target + Path.DirectorySeparatorChar);
             var files = await OutputFiles.WritePartitionsAsync(session, $"SELECT * FROM {Rows}", columns, target, output.Compression, output.PartitionBy, cancellationToken);

@@ -66,7 +66,7 @@ public sealed class SortedResult(ShuffleStore shuffles)
             await shuffles.FetchAsync(piece.Piece, piece.File, token);
             input.Count(piece.Piece);
         });
-        var block = plan.Stages[task.Stage - 1].Scan!;
+        var block = plan.BlockOf(task.Stage - 1);
         string[] conditions = [.. Condition(range.From, ">", ">="), .. Condition(range.To, "<", "<")];
         input.Session.AddPartials(block, [.. read.Select(r => r.File)], conditions.Length == 0 ? null : string.Join(" AND ", conditions));
 

@@ -13,6 +13,9 @@ internal sealed record CatalogCommand(CatalogStatement Statement, string? TableI
     /// <summary>The column's new type.</summary>
     public string? Type { get; init; }
 
+    /// <summary>For OPTIMIZE, whether the table is clustered.</summary>
+    public bool Sorts { get; init; }
+
     /// <summary>The view that is created.</summary>
     public ViewDefinition? View { get; init; }
 }
@@ -40,6 +43,7 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
         {
             CatalogAction.DropView or CatalogAction.CreateView or CatalogAction.ReplaceView => "view",
             CatalogAction.DropMaterializedView => "materialized view",
+            CatalogAction.Optimize when kind == "materialized view" => kind,
             _ => "table",
         };
         if (kind is not null && kind != expected)
@@ -54,8 +58,14 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
         if (kind is null) await datasets.FindAsync(name, ct); // Explains that there is none.
         if (table is null) return command;
         if (statement.Action == CatalogAction.RenameTable) await Rename.CheckAsync(table, statement.NewName!, ct);
-        else if (statement.Column is not null) await ChangeAsync(command, table, ct);
-        return command with { TableId = table.Metadata.Id, Version = table.Version };
+        else if (statement is { Column: not null } or { ClusterBy: not null }) await ChangeAsync(command, table, ct);
+        if (statement.Action is CatalogAction.ClusterBy or CatalogAction.Optimize && !TableRules.IsMaintained(table))
+        {
+            throw new StorageException($"Another program maintains the files of dataset '{name}'. "
+                + "Optimize it with that program, or copy its rows with CREATE TABLE … AS.");
+        }
+
+        return command with { TableId = table.Metadata.Id, Version = table.Version, Sorts = Clustering.Of(table).Count > 0 };
     }
 
     /// <summary>Runs a command.</summary>
@@ -99,8 +109,16 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
     }
 
     private async Task<TableChange?> ChangeAsync(CatalogCommand command, DeltaSnapshot table, CancellationToken ct) =>
-        command.Statement.Action != CatalogAction.Truncate ? await Columns.PlanAsync(table, command.Statement, command.Type, ct)
+        command.Statement.ClusterBy is { } names ? ClusterBy(table, names, command.Statement.Operation)
+        : command.Statement.Action != CatalogAction.Truncate ? await Columns.PlanAsync(table, command.Statement, command.Type, ct)
         : table.Files.Count > 0 ? new TableChange(command.Statement.Operation) { Removed = [.. table.Files.Values] } : null;
+
+    private static TableChange? ClusterBy(DeltaSnapshot table, IReadOnlyList<string> names, string operation)
+    {
+        Clustering.Check(table.Dataset, names, table.Columns, table.Metadata.PartitionColumns);
+        return names.SequenceEqual(Clustering.Of(table), StringComparer.OrdinalIgnoreCase) ? null
+            : new TableChange(operation) { Columns = [], ClusterBy = names, KeepsAutoCommit = true };
+    }
 
     private static StorageException ViewExists(string name) => new($"The view '{name}' already exists. Write CREATE OR REPLACE VIEW.");
 }

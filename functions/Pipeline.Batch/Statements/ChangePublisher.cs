@@ -15,25 +15,24 @@ internal sealed class ChangePublisher(
 {
     private const string PlanName = "rewrites";
     private const int FilesPerTask = 1_000_000;
+    private const int ParallelReads = 16;
 
     private readonly ParquetFetcher _fetcher = new(store, datasets.Footers);
 
-    /// <summary>Commits the changes, unless tasks must rewrite the files first.</summary>
-    /// <returns>What was committed, or else the number of those tasks.</returns>
+    /// <summary>The number of tasks of the <see cref="RewriteStage"/>; 0 if so little changes that the final task rewrites it.</summary>
+    public async Task<int> LayOutAsync(BatchPlan plan, JobRun run, CancellationToken ct) =>
+        await FindOrPlanAsync(plan, run, ct) is { IsSmall: false } rewrites ? rewrites.Tasks.Count : 0;
+
+    /// <summary>Rewrites the files that no task has, and commits the changes.</summary>
     /// <exception cref="WriteConflictException">Another writer has changed what the statement read or rewrites.</exception>
-    public async Task<(StatementResult? Result, int Tasks)> PublishAsync(
-        BatchPlan plan, JobRun run, IReadOnlyList<string> files, CancellationToken ct)
+    public async Task<StatementResult> PublishAsync(BatchPlan plan, JobRun run, CancellationToken ct)
     {
-        var isPlanned = await store.FindAsync(JobFiles.Container, $"{run.Folder}{PlanName}.json", ct) is not null;
-        var rewrites = isPlanned ? await plans.ReadAsync<RewritePlan>(run, ct, PlanName)
-            : await plans.WriteAsync(run, await PlanAsync(plan, files, ct), ct, PlanName);
+        var rewrites = await FindOrPlanAsync(plan, run, ct);
         var done = new FileChanges?[rewrites.Tasks.Count];
         var threads = Math.Max(1, Environment.ProcessorCount / Math.Max(1, rewrites.Tasks.Count(task => task.Files.Count > 0)));
-        var options =
-            new ParallelOptions { MaxDegreeOfParallelism = rewrites.IsSmall ? Environment.ProcessorCount : 16, CancellationToken = ct };
-        await Parallel.ForAsync(0, done.Length, options, async (i, token) => done[i] = await FindAsync(run, i, token)
-            ?? (rewrites.IsSmall ? await WriteAsync(plan, run, rewrites.Tasks[i], i, threads, token) : null));
-        if (done.Contains(null)) return (null, done.Length);
+        await ForEachAsync(ParallelReads, async (i, token) => done[i] = await FindAsync(run, i, token));
+        await ForEachAsync(
+            Environment.ProcessorCount, async (i, token) => done[i] ??= await WriteAsync(plan, run, rewrites.Tasks[i], i, threads, token));
         var changes = FileChanges.Sum([.. done.OfType<FileChanges>()]);
         var table = await tables.CommitAsync(
             plan.Output!.Dataset, async latest => await checks.GuardAsync(plan, await ChangeAsync(plan, run, changes, latest, ct), ct), ct);
@@ -43,7 +42,10 @@ internal sealed class ChangePublisher(
                 DatasetFolders.Container, $"{table!.Dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, ct);
         }
 
-        return (new StatementResult(changes.Inserted, changes.Updated, changes.Deleted, table?.Version), 0);
+        return new StatementResult(changes.Inserted, changes.Updated, changes.Deleted, table?.Version);
+
+        Task ForEachAsync(int parallel, Func<int, CancellationToken, ValueTask> work) =>
+            Parallel.ForAsync(0, done.Length, new ParallelOptions { MaxDegreeOfParallelism = parallel, CancellationToken = ct }, work);
     }
 
     /// <summary>Runs one of the tasks that rewrite files.</summary>
@@ -57,7 +59,12 @@ internal sealed class ChangePublisher(
             BytesRead: changes.Removed.Sum(file => file.Size), WriteMs: watch.ElapsedMilliseconds);
     }
 
-    private async Task<RewritePlan> PlanAsync(BatchPlan plan, IReadOnlyList<string> paths, CancellationToken ct)
+    private async Task<RewritePlan> FindOrPlanAsync(BatchPlan plan, JobRun run, CancellationToken ct) =>
+        await store.FindAsync(JobFiles.Container, $"{run.Folder}{PlanName}.json", ct) is not null
+            ? await plans.ReadAsync<RewritePlan>(run, ct, PlanName)
+            : await plans.WriteAsync(run, await PlanAsync(plan, plan.ResultFiles(run), ct), ct, PlanName);
+
+    private async Task<RewritePlan> PlanAsync(BatchPlan plan, List<string> paths, CancellationToken ct)
     {
         var (changes, numbers) = (new List<DatasetFile>(), new SortedSet<int>());
         foreach (var path in paths)
@@ -121,8 +128,9 @@ internal sealed class ChangePublisher(
         var positions = IncrementalTables.Advance(plan, table, writesRows);
         if (!writesRows && positions.Count == 0) return null;
         await read.CheckAsync(datasets.Log, table, plan.Output!, _ => false, ct);
-        // A compaction changes no rows, but the files that the new ones replace must still be there.
-        if (changes.Removed.Any(file => !table!.Files.ContainsKey(file.Key))) throw new WriteConflictException(plan.Output!.Dataset);
+        // A compaction changes no rows, but the files that the new ones replace must still be there. A cancellation discards new ones.
+        if (changes.Removed.Any(file => !table!.Files.ContainsKey(file.Key)) || changes.Added.Any(f => table!.Removed.ContainsKey(f.Key)))
+            throw new WriteConflictException(plan.Output!.Dataset);
         return new TableChange(plan.Statement!.Operation)
         {
             Id = id,

@@ -14,6 +14,9 @@ internal sealed record PlannedStatement(string Operation, string? Target = null,
     /// <summary>For a statement that needs no query, what is done.</summary>
     public CatalogCommand? Command { get; init; }
 
+    /// <summary>For CREATE TABLE, the columns that the table is clustered by.</summary>
+    public IReadOnlyList<string>? ClusterBy { get; init; }
+
     /// <summary>For a MERGE with schema evolution, the columns that the target gains or widens; null for none.</summary>
     public IReadOnlyList<ColumnSchema>? Evolved { get; init; }
 }

@@ -71,7 +71,14 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
     private async Task<LoweredQuery> CreateAsync(LoweredQuery query, CreateStatement create, CancellationToken ct)
     {
         await ViewFiles.EnsureIsNoViewAsync(datasets.Store, query.Spec.Output!.Dataset, ct);
-        query = With(query, create.Query) with { Statement = new PlannedStatement(create.Operation) };
+        query = With(query, create.Query) with { Statement = new PlannedStatement(create.Operation) { ClusterBy = create.ClusterBy } };
+        if (create.ClusterBy.Count > 0)
+        {
+            var dataset = query.Spec.Output!.Dataset;
+            var columns = ParquetCarrier.WithStoredNames(await DescribeAsync(query, create.Query, ct));
+            Clustering.Check(dataset, create.ClusterBy, TableRules.Merge(dataset, [], columns), create.PartitionBy);
+        }
+
         if (create.OrReplace || !await datasets.ExistsAsync(query.Spec.Output!.Dataset, ct)) return query;
         return create.IfNotExists ? query.WithoutWork()
             : throw new StorageException($"The dataset '{query.Spec.Output.Dataset}' already exists. "

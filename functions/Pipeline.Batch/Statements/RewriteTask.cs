@@ -36,10 +36,12 @@ internal sealed record RewritePlan(IReadOnlyList<RewriteTask> Tasks, bool IsSmal
                     .Select(g => (g.File, g.Index)))));
         var appends = Pack(inserts, group => group.Bytes, options.TaskSize ?? TaskPacking.LargestShare)
             .Select(some => new RewriteTask([], Slices(some.Select(group => (group.File, group.Index)))));
-        return new RewritePlan(
-            [.. rewrites, .. appends],
-                total <= (options.TaskSize ?? (isLocal ? TaskPacking.LargestOnOneMachine : TaskPacking.SmallestShare)));
+        return new RewritePlan([.. rewrites, .. appends], total <= MaxSmallBytes(options, isLocal));
     }
+
+    /// <summary>Up to how many bytes of files the final task rewrites itself.</summary>
+    public static long MaxSmallBytes(BatchOptions options, bool isLocal) =>
+        options.TaskSize ?? (isLocal ? TaskPacking.LargestOnOneMachine : TaskPacking.SmallestShare);
 
     private static long? FileOf(string? rowId) =>
         long.TryParse(rowId, System.Globalization.CultureInfo.InvariantCulture, out var id) ? id >> MetadataColumns.RowBits : null;

@@ -5,9 +5,9 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>The one row that a statement returns.</summary>
-/// <param name="Inserted">The number of rows that it has inserted.</param>
+/// <param name="Inserted">The number of rows that it has inserted; for OPTIMIZE, of files.</param>
 /// <param name="Updated">The number of rows that it has updated.</param>
-/// <param name="Deleted">The number of rows that it has deleted.</param>
+/// <param name="Deleted">The number of rows that it has deleted; for OPTIMIZE, of files.</param>
 /// <param name="Version">The table's version afterwards; null if the statement did not apply.</param>
 internal sealed record StatementResult(long Inserted, long Updated, long Deleted, long? Version)
 {
@@ -16,6 +16,9 @@ internal sealed record StatementResult(long Inserted, long Updated, long Deleted
 
     private static readonly ColumnSchema[] s_refreshColumns =
         [new("refresh", "VARCHAR"), new("reason", "VARCHAR"), new("rows_written", "BIGINT"), new("version", "BIGINT")];
+
+    private static readonly ColumnSchema[] s_optimizeColumns =
+        [new("files_added", "BIGINT"), new("files_removed", "BIGINT"), new("version", "BIGINT")];
 
     // They need no confinement: their statements select literals.
     private static readonly SessionPool<DuckDbSession> s_writers = new(() => DuckDbSession.Open(), session => session.Dispose());
@@ -33,6 +36,7 @@ internal sealed record StatementResult(long Inserted, long Updated, long Deleted
         var path = folder.File("result.parquet");
         string[] values = plan.Statement?.Refresh is { } refresh
             ? [SqlText.Literal(refresh.Mode), SqlText.Literal(refresh.Reason), Sql(Inserted), Sql(Version ?? refresh.Version)]
+            : plan.Graph is [.., CompactStage] ? [Sql(Inserted), Sql(Deleted), Sql(Version)]
             : [Sql(Inserted), Sql(Updated), Sql(Deleted), Sql(Version)];
         var sql = $"SELECT {string.Join(", ", values)}";
         await s_writers.UseAsync(session => session.WriteAsync(sql, ColumnsOf(plan), path, "snappy", [], ct));
@@ -42,5 +46,6 @@ internal sealed record StatementResult(long Inserted, long Updated, long Deleted
         static string Sql(long? value) => value is { } number ? SqlText.Number(number) : "NULL";
     }
 
-    private static ColumnSchema[] ColumnsOf(BatchPlan plan) => plan.Statement?.Refresh is null ? s_columns : s_refreshColumns;
+    private static ColumnSchema[] ColumnsOf(BatchPlan plan) =>
+        plan.Statement?.Refresh is not null ? s_refreshColumns : plan.Graph is [.., CompactStage] ? s_optimizeColumns : s_columns;
 }

@@ -20,7 +20,11 @@ public sealed record DatasetView(
     IReadOnlyList<DatasetColumn>? Columns = null,
     bool Closed = false,
     long? Version = null,
-    string? Fault = null);
+    string? Fault = null)
+{
+    /// <summary>The columns of its CLUSTER BY; null if it has none, and in a list.</summary>
+    public IReadOnlyList<string>? ClusterColumns { get; init; }
+}
 
 /// <summary>A version of a dataset (<c>GET /api/datasets/{name}/history</c>).</summary>
 /// <param name="Version">The version number.</param>

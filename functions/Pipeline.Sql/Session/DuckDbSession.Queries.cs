@@ -64,7 +64,11 @@ public sealed partial class DuckDbSession
     public async Task<long> WriteExactAsync(string sql, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken cancellationToken) =>
         (await CopyAsync(sql, columns, columns.Select(c => ParquetCarrier.Exact(c.Type)
             ?? throw new ArgumentException($"Column {c.Name} has type {c.Type}, which Parquet cannot store.", nameof(columns))), path,
-            "COMPRESSION zstd, USE_TMP_FILE false", cancellationToken)).Sum(f => f.Rows);
+            $"{ShortLived}, USE_TMP_FILE false", cancellationToken)).Sum(f => f.Rows);
+
+    /// <summary>Runs a query into a temporary file of which others read a few row groups, of about <paramref name="groupRows"/>.</summary>
+    internal Task WriteRunAsync(string sql, IReadOnlyList<ColumnSchema> stored, string path, long groupRows, CancellationToken ct) =>
+        CopyAsync(sql, stored, stored.Select(c => c.Type), path, $"{ShortLived}, USE_TMP_FILE false", ct, groupRows);
 
     /// <summary>Runs a query into a file for each value of its last column, which the files do not have; the others come back exactly.</summary>
     /// <param name="sql">A query without a semicolon at its end.</param>
@@ -124,9 +128,10 @@ public sealed partial class DuckDbSession
     }
 
     private Task<IReadOnlyList<WrittenFile>> CopyAsync(
-        string sql, IReadOnlyList<ColumnSchema> columns, IEnumerable<string> types, string path, string options, CancellationToken cancellationToken)
+        string sql, IReadOnlyList<ColumnSchema> columns, IEnumerable<string> types, string path, string options,
+        CancellationToken cancellationToken, long maxGroupRows = DefaultRowGroupRows)
     {
-        var statement = CopySql(sql, columns, types, path, "RETURN_STATS, " + options);
+        var statement = CopySql(sql, columns, types, path, "RETURN_STATS, " + options, maxGroupRows);
         return RunAsync<IReadOnlyList<WrittenFile>>(statement, reader =>
         {
             var files = new List<WrittenFile>();
@@ -140,11 +145,13 @@ public sealed partial class DuckDbSession
         }, cancellationToken);
     }
 
-    private static string CopySql(string sql, IReadOnlyList<ColumnSchema> columns, IEnumerable<string> types, string path, string options)
+    private static string CopySql(
+        string sql, IReadOnlyList<ColumnSchema> columns, IEnumerable<string> types, string path, string options,
+        long maxGroupRows = DefaultRowGroupRows)
     {
         var names = columns.Select((_, i) => $"c{i}").ToList();
         var select = columns.Zip(types, names).Select(x => $"CAST({x.Third} AS {x.Second}) AS {SqlText.Name(x.First.Name)}");
-        var groupRows = Math.Max(1, MaxRowGroupCells / VectorRows / Math.Max(1, columns.Count)) * VectorRows;
+        var groupRows = Math.Max(1, Math.Min(maxGroupRows, MaxRowGroupCells / Math.Max(1, columns.Count)) / VectorRows) * VectorRows;
         if (groupRows < DefaultRowGroupRows) options += $", ROW_GROUP_SIZE {SqlText.Number(groupRows)}";
         return $"COPY (SELECT {string.Join(", ", select)} FROM (\n{sql}\n) AS r({string.Join(", ", names)})) TO {SqlText.Literal(Path.TrimEndingDirectorySeparator(path))} (FORMAT parquet, {options})";
     }

@@ -22,6 +22,7 @@ public sealed partial class DuckDbSession : IDisposable
     private readonly TimeProvider _time;
     private readonly List<string> _readable = [];
     private readonly List<string> _queries = [];
+    private readonly Dictionary<string, string> _views = new(StringComparer.OrdinalIgnoreCase);
     private StatementValues? _values;
     private bool _isGuarded;
     private bool _disposed;
@@ -83,6 +84,7 @@ public sealed partial class DuckDbSession : IDisposable
     private void Replace(string kind, string name, Func<string> sql)
     {
         var known = _readable.Count;
+        _views.Remove(name);
         try
         {
             Execute($"CREATE OR REPLACE {kind} {SqlText.Name(name)} AS {sql()}");
@@ -106,7 +108,11 @@ public sealed partial class DuckDbSession : IDisposable
     public void AddDerived(DerivedTable table, IReadOnlyList<string> files, string? condition = null) => AddView(table.Name, ExactSql(table.Columns, files, withOrder: false, condition));
 
     /// <summary>Adds a view of a user's query. To define it binds it, so that waits until the session is confined.</summary>
-    internal void AddQuery(string name, string sql) => _queries.Add($"CREATE OR REPLACE VIEW {SqlText.Name(name)} AS {sql}");
+    internal void AddQuery(string name, string sql)
+    {
+        _views.Remove(name);
+        _queries.Add($"CREATE OR REPLACE VIEW {SqlText.Name(name)} AS {sql}");
+    }
 
     /// <summary>Adds files of a shuffle under a name, in the order of the tasks that wrote them.</summary>
     internal void AddShuffled(string name, ShuffledTable table, IReadOnlyList<string> files, string? condition) =>
@@ -311,7 +317,11 @@ public sealed partial class DuckDbSession : IDisposable
         var conditions = new List<string>();
         if (range is var (first, last)) conditions.Add($"file_row_number BETWEEN {SqlText.Number(first)} AND {SqlText.Number(last)}");
         if (file.Deleted is { } deleted) conditions.Add($"file_row_number NOT IN (SELECT unnest([{string.Join(',', deleted.Select(SqlText.Number))}]::BIGINT[]))");
-        return $"read_parquet({SqlText.File(file.Path)}, hive_partitioning = false, file_row_number = true) WHERE {string.Join(" AND ", conditions)}";
+
+        // DuckDB estimates by the whole file, and would build a join's hash table from the wrong side.
+        var estimate = range is var (from, to) ? $", explicit_cardinality = {SqlText.Number(to - from + 1)}" : "";
+        return $"read_parquet({SqlText.File(file.Path)}, hive_partitioning = false, file_row_number = true{estimate}) "
+            + $"WHERE {string.Join(" AND ", conditions)}";
     }
 
     private void AddView(string name, string sql)
@@ -321,7 +331,10 @@ public sealed partial class DuckDbSession : IDisposable
             throw new InvalidOperationException("Cannot add a table after the session is confined.");
         }
 
+        // The tasks that share a session read the same broadcast tables.
+        if (IsShared && _views.GetValueOrDefault(name) == sql) return;
         Execute($"CREATE OR REPLACE VIEW {SqlText.Name(name)} AS {sql}");
+        if (IsShared) _views[name] = sql;
     }
 
     internal Exception Translate(string message) => Translate(DuckDbError.From(message, ""), new InvalidOperationException(message));

@@ -1,6 +1,8 @@
 namespace Pipeline.Sql;
 
-/// <summary>A statement that runs no query: <c>ALTER TABLE</c>, <c>DROP</c>, <c>TRUNCATE</c> or <c>CREATE VIEW</c>.</summary>
+/// <summary>
+/// A statement that runs no query: <c>ALTER TABLE</c>, <c>DROP</c>, <c>TRUNCATE</c>, <c>OPTIMIZE</c> or <c>CREATE VIEW</c>.
+/// </summary>
 /// <param name="Target">The table or view.</param>
 /// <param name="Action">What it does.</param>
 internal sealed record CatalogStatement(string Target, CatalogAction Action) : WriteStatement(OperationOf(Action), Target)
@@ -17,6 +19,12 @@ internal sealed record CatalogStatement(string Target, CatalogAction Action) : W
     /// <summary>Whether IF EXISTS or IF NOT EXISTS makes it do nothing, instead of failing.</summary>
     public bool IsConditional { get; init; }
 
+    /// <summary>The columns of a CLUSTER BY; none for NONE.</summary>
+    public IReadOnlyList<string>? ClusterBy { get; init; }
+
+    /// <summary>Whether an OPTIMIZE also sorts the rows that are sorted already.</summary>
+    public bool IsFull { get; init; }
+
     /// <summary>Whether it deletes a dataset together with its history.</summary>
     public bool Deletes => Action is CatalogAction.DropTable or CatalogAction.DropMaterializedView or CatalogAction.RenameTable;
 
@@ -32,6 +40,8 @@ internal sealed record CatalogStatement(string Target, CatalogAction Action) : W
         CatalogAction.WidenColumn => "CHANGE COLUMN",
         CatalogAction.RenameTable => "CLONE",
         CatalogAction.CreateView or CatalogAction.ReplaceView => "CREATE VIEW",
+        CatalogAction.ClusterBy => "CLUSTER BY",
+        CatalogAction.Optimize => "OPTIMIZE",
         _ => "DELETE",
     };
 }
@@ -50,4 +60,6 @@ internal enum CatalogAction
     DropView = 8,
     CreateView = 9,
     ReplaceView = 10,
+    ClusterBy = 11,
+    Optimize = 12,
 }

@@ -1,6 +1,6 @@
 namespace Pipeline.Sql;
 
-/// <summary>Parses the statements that define tables and views: CREATE, REFRESH, ALTER, DROP and TRUNCATE.</summary>
+/// <summary>Parses the statements that define tables and views: CREATE, REFRESH, ALTER, DROP, TRUNCATE and OPTIMIZE.</summary>
 internal sealed class DefinitionParser(SqlTokens tokens)
 {
     private static readonly string[] s_constraints =
@@ -22,6 +22,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         : tokens.Accept("DROP VIEW") ? Drop(CatalogAction.DropView)
         : tokens.Accept("DROP MATERIALIZED VIEW") ? Drop(CatalogAction.DropMaterializedView)
         : tokens.Accept("TRUNCATE TABLE") || tokens.Accept("TRUNCATE") ? new CatalogStatement(tokens.TableName(), CatalogAction.Truncate)
+        : tokens.Accept("OPTIMIZE TABLE") || tokens.Accept("OPTIMIZE") ? Optimize()
         : null;
 
     private CreateStatement CreateTable(bool orReplace)
@@ -32,9 +33,10 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         var columns = tokens.At("(") ? tokens.List(() => NullOfType(NewColumn())) : null;
         tokens.Accept("USING DELTA");
         var partitionBy = PartitionBy();
+        var clusterBy = tokens.Accept("CLUSTER BY") ? tokens.List(tokens.ColumnName) : [];
         if (columns is null) tokens.Expect("AS");
         var query = columns is null ? $"{tokens.Until("a query")}" : $"SELECT {string.Join(", ", columns)} WHERE false";
-        return new CreateStatement(target, query, partitionBy, orReplace, ifNotExists);
+        return new CreateStatement(target, query, partitionBy, orReplace, ifNotExists) { ClusterBy = clusterBy };
     }
 
     private ViewStatement CreateMaterializedView(ViewAction action)
@@ -58,6 +60,13 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         return new ViewStatement(target, tokens.Accept("FULL") ? ViewAction.RefreshFull : ViewAction.Refresh, null, []);
     }
 
+    private CatalogStatement Optimize()
+    {
+        var statement = new CatalogStatement(tokens.TableName(), CatalogAction.Optimize) { IsFull = tokens.Accept("FULL") };
+        return tokens.At("ZORDER") ? throw tokens.Error("ZORDER BY is not supported. Write ALTER TABLE … CLUSTER BY (columns) first.")
+            : tokens.At("WHERE") ? throw tokens.Error("Remove WHERE: OPTIMIZE rewrites only the partitions that need it.") : statement;
+    }
+
     private CatalogStatement Drop(CatalogAction action)
     {
         var ifExists = tokens.Accept("IF EXISTS");
@@ -67,11 +76,17 @@ internal sealed class DefinitionParser(SqlTokens tokens)
     private CatalogStatement Alter(string target)
     {
         if (tokens.Accept("RENAME TO")) return new CatalogStatement(target, CatalogAction.RenameTable) { NewName = tokens.TableName() };
+        if (tokens.Accept("CLUSTER BY"))
+        {
+            var columns = tokens.Accept("NONE") ? [] : tokens.List(tokens.ColumnName);
+            return new CatalogStatement(target, CatalogAction.ClusterBy) { ClusterBy = columns };
+        }
+
         var action = tokens.Accept("ADD") ? CatalogAction.AddColumn
             : tokens.Accept("DROP") ? CatalogAction.DropColumn
             : tokens.Accept("RENAME") ? CatalogAction.RenameColumn
             : tokens.Accept("ALTER") ? CatalogAction.WidenColumn
-            : throw tokens.Unexpected("ADD COLUMN, DROP COLUMN, RENAME COLUMN, ALTER COLUMN or RENAME TO");
+            : throw tokens.Unexpected("ADD COLUMN, DROP COLUMN, RENAME COLUMN, ALTER COLUMN, CLUSTER BY or RENAME TO");
         tokens.Accept("COLUMN");
         var isConditional = action == CatalogAction.AddColumn ? tokens.Accept("IF NOT EXISTS")
             : action == CatalogAction.DropColumn && tokens.Accept("IF EXISTS");

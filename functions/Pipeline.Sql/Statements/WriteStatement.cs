@@ -16,7 +16,11 @@ internal abstract record WriteStatement(string Operation, string Target)
 /// <param name="OrReplace">Whether it replaces an existing table.</param>
 /// <param name="IfNotExists">Whether it leaves an existing table as it is.</param>
 internal sealed record CreateStatement(string Target, string Query, IReadOnlyList<string> PartitionBy, bool OrReplace, bool IfNotExists)
-    : WriteStatement(OrReplace ? "CREATE OR REPLACE TABLE AS SELECT" : "CREATE TABLE AS SELECT", Target);
+    : WriteStatement(OrReplace ? "CREATE OR REPLACE TABLE AS SELECT" : "CREATE TABLE AS SELECT", Target)
+{
+    /// <summary>The columns that compactions sort it by.</summary>
+    public IReadOnlyList<string> ClusterBy { get; init; } = [];
+}
 
 /// <summary><c>CREATE MATERIALIZED VIEW</c> or <c>REFRESH MATERIALIZED VIEW</c>.</summary>
 /// <param name="Target">The view.</param>

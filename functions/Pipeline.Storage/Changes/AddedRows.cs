@@ -17,7 +17,7 @@ internal static class AddedRows
         ["WRITE", "STREAMING UPDATE", "REPLAY", "CREATE OR REPLACE TABLE", "CREATE OR REPLACE TABLE AS SELECT"];
 
     /// <summary>Marks a file as having no new rows, but those of another file that remain.</summary>
-    public static DeltaAdd AsRewrite(DeltaAdd file, DeltaAdd source) => Tagged(file, RewriteOf, IdOf(source.Path));
+    public static DeltaAdd AsRewrite(DeltaAdd file, DeltaAdd source) => Tagged(Clustering.Like(file, source), RewriteOf, IdOf(source.Path));
 
     /// <summary>Marks a file whose rows may be those that it replaces.</summary>
     public static DeltaAdd AsRestatement(DeltaAdd file) => Tagged(file, Restates, "true");

@@ -51,6 +51,8 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
                 + (common is null || common == column.SqlType ? $"{Replace}, and cast it there" : $"Use {common}");
         }
 
+        if (Clustering.Of(table).Contains(column.Name))
+            return "the table is clustered by it. Change that first, with ALTER TABLE … CLUSTER BY";
         if (ColumnMapping.IsOn(table.Metadata.Configuration) && !ColumnMapping.IsDroppable(table))
             return "the table has column mapping. Change it with the program that created it";
         if (NameScope.Same((await DatasetRetention.FindAsync(store, table.Dataset, ct))?.Column ?? "", column.Name))

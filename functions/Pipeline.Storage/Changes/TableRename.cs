@@ -77,6 +77,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
             Added = files,
             Columns = [.. table.Columns.Select(column => new ColumnSchema(column.Name, column.SqlType))],
             PartitionBy = table.Metadata.PartitionColumns,
+            ClusterBy = Clustering.Of(table),
             IsWhole = true,
             Transactions = [.. table.Transactions.Values, new DeltaTransaction { AppId = AppId + run, Version = table.Version }],
         };

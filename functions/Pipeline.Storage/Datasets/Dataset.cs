@@ -26,6 +26,9 @@ public sealed record DatasetSnapshot(
     /// <summary>The id in its log, which changes when the dataset is deleted and created again; null for a plain folder.</summary>
     internal string? TableId { get; init; }
 
+    /// <summary>The columns that compactions sort it by.</summary>
+    internal IReadOnlyList<string> ClusterColumns { get; init; } = [];
+
     /// <summary>The dataset as it is read once some columns have been added or widened.</summary>
     internal DatasetSnapshot With(IReadOnlyList<ColumnSchema>? changed) => changed is null ? this : this with
     {

@@ -71,7 +71,10 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         return new DatasetView(
             name, dataset.Files.Count, dataset.Files.Sum(f => f.Object.Length), dataset.PartitionColumns,
             dataset.Files.Sum(f => f.Rows ?? 0) + unknown.Sum(f => f.Rows), dataset.Columns,
-            await store.FindAsync(DatasetFolders.Container, $"{name}/{DatasetFolders.SuccessMarker}", ct) is not null, dataset.Version);
+            await store.FindAsync(DatasetFolders.Container, $"{name}/{DatasetFolders.SuccessMarker}", ct) is not null, dataset.Version)
+        {
+            ClusterColumns = dataset.ClusterColumns.Count > 0 ? dataset.ClusterColumns : null,
+        };
     }
 
     /// <summary>Opens a dataset with all of its files.</summary>
@@ -199,6 +202,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             }).OrderBy(f => f.Object.Path, StringComparer.Ordinal)])
         {
             TableId = table.Metadata.Id,
+            ClusterColumns = Clustering.Of(table),
         };
     }
 

@@ -153,7 +153,8 @@ internal static class UploadOrigin
         }
     }
 
-    private static async Task<DeltaAdd> TagAsync(
+    /// <summary>Records the parts of a file.</summary>
+    public static async Task<DeltaAdd> TagAsync(
         IObjectStore store, string dataset, DeltaAdd file, List<UploadPart> parts, CancellationToken ct)
     {
         parts.RemoveAll(part => part.Rows == 0);

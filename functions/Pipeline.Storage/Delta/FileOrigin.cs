@@ -33,16 +33,12 @@ internal static class FileOrigin
         IObjectStore store, string dataset, DeltaAdd file, string writer, long from, long to, IReadOnlyList<T> parts, CancellationToken ct)
     {
         await store.WriteAsync(DatasetFolders.Container, ListOf(dataset, DeltaPath.ToObject(dataset, file.Path)), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(parts)), WriteCondition.None, ct);
-        return file with
-        {
-            Tags = new Dictionary<string, string?>
-            {
-                [Writer] = writer,
-                [From] = from.ToString(CultureInfo.InvariantCulture),
-                [To] = to.ToString(CultureInfo.InvariantCulture),
-            },
-        };
+        return Tagged(file, writer, from, to);
     }
+
+    /// <summary>Tags a file that has its list already, and rows of some files of one stream.</summary>
+    public static DeltaAdd Spanning(DeltaAdd file, IReadOnlyList<DeltaAdd> sources) =>
+        Tagged(file, WriterOf(sources[0])!, sources.Min(s => Number(s.Tags, From)), sources.Max(s => Number(s.Tags, To)));
 
     /// <summary>The parts of a file that has a writer.</summary>
     public static async Task<IReadOnlyList<T>> ReadAsync<T>(IObjectStore store, string dataset, DeltaAdd file, CancellationToken ct)
@@ -89,6 +85,16 @@ internal static class FileOrigin
     /// <summary>Says of a file that another has become, row for row, where its rows come from.</summary>
     public static async Task<DeltaAdd> MoveAsync(IObjectStore store, string dataset, DeltaAdd file, DeltaAdd source, CancellationToken ct) =>
         WriterOf(source) is null ? file : await JoinAsync(store, dataset, file, [source], ct);
+
+    private static DeltaAdd Tagged(DeltaAdd file, string writer, long from, long to) => file with
+    {
+        Tags = new Dictionary<string, string?>
+        {
+            [Writer] = writer,
+            [From] = from.ToString(CultureInfo.InvariantCulture),
+            [To] = to.ToString(CultureInfo.InvariantCulture),
+        },
+    };
 
     private static long Number(IReadOnlyDictionary<string, string?>? tags, string tag) => long.Parse(tags?.GetValueOrDefault(tag) ?? "0", CultureInfo.InvariantCulture);
 }

@@ -18,6 +18,9 @@ internal sealed record TableChange(string Operation)
     /// <summary>The partition columns; null for those that the table has.</summary>
     public IReadOnlyList<string>? PartitionBy { get; init; }
 
+    /// <summary>The columns that compactions sort by; null for those that the table has. It needs <see cref="Columns"/>.</summary>
+    public IReadOnlyList<string>? ClusterBy { get; init; }
+
     /// <summary>How far applications have written with this commit.</summary>
     public IReadOnlyList<DeltaTransaction> Transactions { get; init; } = [];
 

@@ -108,6 +108,25 @@ public sealed class TableCommitter(
         throw new StorageException($"Cannot write to dataset '{dataset}': all {Attempts} attempts had write conflicts. Use fewer writers, or try again.") { MayHeal = true };
     }
 
+    /// <summary>
+    /// Logs the files of a writer that may still be running as removed, unless it has committed them. It can then no longer add them.
+    /// </summary>
+    /// <returns>The paths of those that can be deleted.</returns>
+    internal async Task<IReadOnlyList<string>> DiscardAsync(string dataset, IReadOnlyList<ObjectInfo> files, CancellationToken ct)
+    {
+        var unknown = files.Select(file => Describe(dataset, file)).ToList();
+        if (unknown.Count > 0 && await listing.Log.FindAsync(dataset, ct) is not null)
+        {
+            await CommitAsync(dataset, table =>
+            {
+                unknown.RemoveAll(file => table?.Files.ContainsKey(file.Key) == true || table?.Removed.ContainsKey(file.Key) == true);
+                return table is null || unknown.Count == 0 ? null : new TableChange("VACUUM") { Discarded = unknown, DataChange = false };
+            }, ct);
+        }
+
+        return unknown.ConvertAll(file => DeltaPath.ToObject(dataset, file.Path));
+    }
+
     /// <summary>The latest version of a table; null for a plain folder.</summary>
     internal Task<DeltaSnapshot?> FindLogAsync(string dataset, CancellationToken ct) => listing.Log.FindAsync(dataset, ct);
 

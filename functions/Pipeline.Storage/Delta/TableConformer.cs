@@ -46,7 +46,7 @@ internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog,
                 return;
             var copies = await rewriter.ConvertAsync(dataset, files[i], footer, schema, token);
             converted[i] = copies is [var one] ? [await FileOrigin.MoveAsync(store, dataset, one, files[i], token)] : copies;
-            converted[i] = [.. converted[i]!.Select(copy => AddedRows.Like(copy, files[i]))];
+            converted[i] = [.. converted[i]!.Select(copy => AddedRows.Like(Clustering.Like(copy, files[i]), files[i]))];
         });
         return [.. files.Zip(converted).Where(pair => pair.Second is not null).Select(pair => (pair.First, pair.Second!))];
     }

@@ -136,6 +136,8 @@ internal static class TableRules
         if (before is null) settings[OfPipeline] = "true";
         else FormerColumns.Record(before, columns, settings);
         if (change.View is { } view) settings[ViewState.Setting] = view.ToJson();
+        var partitions = change.PartitionBy ?? before?.Metadata.PartitionColumns ?? [];
+        Clustering.Record(settings, change.ClusterBy, columns, partitions);
         if (!change.KeepsAutoCommit) settings.Remove(AutoCommit);
         else if (before is null) settings[AutoCommit] = "true";
         if (ColumnMapping.IsDroppable(before))
@@ -151,11 +153,12 @@ internal static class TableRules
         var metadata = (before?.Metadata ?? new DeltaMetadata { Id = Guid.NewGuid().ToString(), SchemaString = "", CreatedTime = now }) with
         {
             SchemaString = DeltaSchema.Write(columns),
-            PartitionColumns = change.PartitionBy ?? before?.Metadata.PartitionColumns ?? [],
+            PartitionColumns = partitions,
             Configuration = settings,
         };
         if (protocol != before?.Protocol) yield return new DeltaAction { Protocol = protocol };
-        if (before?.Metadata is not { } old || old.SchemaString != metadata.SchemaString || old.Configuration.Count != settings.Count
+        if (before?.Metadata is not { } old || old.SchemaString != metadata.SchemaString
+            || !old.Configuration.ToHashSet().SetEquals(settings)
             || !old.PartitionColumns.SequenceEqual(metadata.PartitionColumns) || change.View is not null)
             yield return new DeltaAction { MetaData = metadata };
     }

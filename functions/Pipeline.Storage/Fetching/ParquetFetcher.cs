@@ -25,8 +25,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         ArgumentNullException.ThrowIfNull(slice);
         ArgumentNullException.ThrowIfNull(folder);
         if (Databases is not null && IDatabases.IsRange(slice.ETag)) return await Databases.FetchAsync(slice, folder, ct);
-        var file = await CurrentAsync(slice, ct);
-        var footer = await footers.ReadAsync(file, ct);
+        var (file, footer) = await OpenAsync(slice, ct);
         var rowGroups = slice.RowGroups.Distinct().Order().ToList();
         if (rowGroups.Exists(g => g < 0 || g >= footer.RowGroups.Count))
             throw new ArgumentException(
@@ -75,6 +74,22 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         if (local.IsInPlace) await CurrentAsync(slice, ct);
     }
 
+    // A file that was named for its table's log is never written again, so it takes no request to know its version.
+    private async Task<(ObjectInfo File, ParquetFooter Footer)> OpenAsync(ParquetSlice slice, CancellationToken ct)
+    {
+        var file = FileVersion.LengthOf(slice.ETag) is { } length && DatasetFolders.IsTableFile(slice.Path)
+            && store.LocalPath(slice.Container, slice.Path) is null
+            ? new ObjectInfo(slice.Container, slice.Path, length, slice.ETag, default) : await CurrentAsync(slice, ct);
+        try
+        {
+            return (file, await footers.ReadAsync(file, ct));
+        }
+        catch (ObjectNotFoundException e)
+        {
+            throw ConditionFailedException.ChangedDuringJob(slice.Container, slice.Path, e);
+        }
+    }
+
     private async Task<ObjectInfo> CurrentAsync(ParquetSlice slice, CancellationToken ct) =>
         await store.FindAsync(slice.Container, slice.Path, ct) is { } file && file.Is(slice.ETag)
             ? file
@@ -101,7 +116,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         try
         {
             var bytes = buffer.AsMemory(0, (int)range.Length);
-            var read = await store.ReadRangeAsync(file.Container, file.Path, range.Offset, bytes, file.ETag, ct);
+            var read = await store.ReadRangeAsync(file.Container, file.Path, range.Offset, bytes, FileVersion.ETagOf(file.ETag), ct);
             if (read < bytes.Length) throw ConditionFailedException.ChangedDuringJob(file.Container, file.Path);
             await RandomAccess.WriteAsync(to, bytes, range.Offset, ct);
         }

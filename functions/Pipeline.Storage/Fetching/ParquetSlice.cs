@@ -25,6 +25,10 @@ internal static class FileVersion
     /// <summary>Any version of a length.</summary>
     public static string OfLength(long length) => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"*{length}");
 
+    /// <summary>The length that a version stands for; null for an ETag.</summary>
+    public static long? LengthOf(string version) =>
+        version.StartsWith('*') ? long.Parse(version.AsSpan(1), System.Globalization.CultureInfo.InvariantCulture) : null;
+
     /// <summary>Whether a file is of a version.</summary>
     public static bool Is(this ObjectInfo file, string version) => version == (version.StartsWith('*') ? OfLength(file.Length) : file.ETag);
 

@@ -11,8 +11,8 @@ public sealed class CompactionActivities(DatasetCompactor compactor, CompactionO
     [Function(nameof(BeginCompaction))]
     public async Task<CompactionStart> BeginCompaction([ActivityTrigger] CompactionStep step, CancellationToken cancellationToken)
     {
-        var files = await compactor.PlanAsync(step.Dataset, step.Id, options, cancellationToken);
-        if (files > 0) return new CompactionStart(step.Id, files, options.Grace, null);
+        var plan = await compactor.PlanAsync(step.Dataset, step.Id, options, SortScope.Unsorted, cancellationToken);
+        if (plan.Files.Count > 0) return new CompactionStart(step.Id, plan.Files.Count, options.Grace, null) { Runs = plan.Runs.Count };
         await compactor.FinishAsync(step.Dataset, step.Id, options.Grace, cancellationToken);
         return new CompactionStart(null, 0, options.Grace, null);
     }
@@ -21,7 +21,8 @@ public sealed class CompactionActivities(DatasetCompactor compactor, CompactionO
     /// <returns>False where the compaction is to be given up.</returns>
     [Function(nameof(WriteCompacted))]
     public Task<bool> WriteCompacted([ActivityTrigger] CompactionStep step, CancellationToken cancellationToken) =>
-        TryAsync(step, () => compactor.WriteAsync(step.Dataset, step.Id, step.File, cancellationToken));
+        TryAsync(step, () => step.IsRun ? compactor.WriteRunAsync(step.Dataset, step.Id, step.File, cancellationToken)
+            : compactor.WriteAsync(step.Dataset, step.Id, step.File, cancellationToken));
 
     /// <summary>Makes the files count.</summary>
     /// <returns>False where the compaction is to be given up.</returns>

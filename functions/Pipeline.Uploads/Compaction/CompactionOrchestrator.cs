@@ -24,7 +24,7 @@ public static class CompactionOrchestrator
             nameof(CompactionActivities.BeginCompaction), new CompactionStep(dataset, context.NewGuid().ToString("n")[..12]), JobOrchestration.Retries);
         if (start.Id is null) return 0;
         var step = new CompactionStep(dataset, start.Id);
-        if (start.SwitchedAt is null && !await WriteAsync(context, step, start.Files))
+        if (start.SwitchedAt is null && !await WriteAsync(context, step, start))
         {
             await context.CallActivityAsync(nameof(CompactionActivities.AbandonCompaction), step, JobOrchestration.Retries);
             return 0;
@@ -41,17 +41,14 @@ public static class CompactionOrchestrator
         return start.Files;
     }
 
-    private static async Task<bool> WriteAsync(TaskOrchestrationContext context, CompactionStep step, int files)
+    private static async Task<bool> WriteAsync(TaskOrchestrationContext context, CompactionStep step, CompactionStart start)
     {
-        var next = 0;
-        var sound = true;
-        await Task.WhenAll(Enumerable.Range(0, Math.Min(files, ParallelFiles)).Select(_ => LaneAsync()));
-        return sound && await CallAsync(nameof(CompactionActivities.SwitchCompaction), step);
+        return await WriteAllAsync(step with { IsRun = true }, start.Runs) && await WriteAllAsync(step, start.Files)
+            && await CallAsync(nameof(CompactionActivities.SwitchCompaction), step);
 
-        async Task LaneAsync()
-        {
-            while (sound && next < files) sound &= await CallAsync(nameof(CompactionActivities.WriteCompacted), step with { File = next++ });
-        }
+        Task<bool> WriteAllAsync(CompactionStep first, int count) => FanOut.RunAsync(
+            count, ParallelFiles, true, file => CallAsync(nameof(CompactionActivities.WriteCompacted), first with { File = file }),
+            (all, one) => all && one, all => !all, _ => { });
 
         async Task<bool> CallAsync(string activity, CompactionStep input)
         {

@@ -5,4 +5,8 @@ namespace Pipeline.Uploads;
 /// <param name="Files">How many files it writes; 0 where they are written and count already.</param>
 /// <param name="Grace">How long replaced files stay.</param>
 /// <param name="SwitchedAt">When its files began to count; null before.</param>
-public sealed record CompactionStart(string? Id, int Files, TimeSpan Grace, DateTimeOffset? SwitchedAt);
+public sealed record CompactionStart(string? Id, int Files, TimeSpan Grace, DateTimeOffset? SwitchedAt)
+{
+    /// <summary>How many sorted runs it writes before those files.</summary>
+    public int Runs { get; init; }
+}

@@ -4,4 +4,8 @@ namespace Pipeline.Uploads;
 /// <param name="Dataset">The dataset.</param>
 /// <param name="Id">The compaction.</param>
 /// <param name="File">Which of its files, where the step is about one.</param>
-public sealed record CompactionStep(string Dataset, string Id, int File = 0);
+public sealed record CompactionStep(string Dataset, string Id, int File = 0)
+{
+    /// <summary>Whether that file is a sorted run.</summary>
+    public bool IsRun { get; init; }
+}

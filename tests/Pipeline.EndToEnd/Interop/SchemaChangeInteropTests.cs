@@ -25,6 +25,8 @@ public sealed class SchemaChangeInteropTests
         await RunAsync(
             "merge with schema evolution into u using (select 2 as id, 1.5 as price) s using (id) when matched then update set *");
         await RunAsync("insert into u (id, p) values (7, 0)");
+        await RunAsync("alter table u cluster by (\"my note\", id)");
+        await RunAsync("optimize u");
         await RunAsync("refresh materialized view m");
 
         await AssertAsync("u", "id, \"my note\", old, price, p", "0|x0|||0 1|x1|||1 2|x2||1.5|0 7||||0");

@@ -59,6 +59,21 @@ public sealed class GrowingDatasetTests(OneApp one) : IClassFixture<OneApp>
     }
 
     [Fact]
+    public async Task Compact_AClusteredTable_SortsIt()
+    {
+        var client = new PipelineClient(_app.Http);
+        await QueryAsync("create table sorted cluster by (id) as from (values (3), (1)) v(id)");
+        await QueryAsync("insert into sorted values (2)");
+
+        await SendAsync(HttpMethod.Post, "sorted/compact");
+
+        Assert.Equal(["id"], (await Poll.UntilAsync(() => client.GetDatasetAsync("sorted"), dataset => dataset.Files == 1)).ClusterColumns);
+        Assert.Equal([1, 2, 3], (await QueryAsync("from sorted")).Rows.Select(row => row[0].GetInt32()));
+
+        Task<JobResult> QueryAsync(string sql) => _app.RunAsync($$"""{ "kind": "batch", "name": "sorted", "query": "{{sql}}" }""");
+    }
+
+    [Fact]
     public async Task Import_OfACopiedFileWithTwoDigitYears_CountsItsHint()
     {
         var folder = Directory.CreateDirectory(Path.Combine(_app.Root, "store", "datasets", "years")).FullName;

@@ -28,6 +28,19 @@ public class BatchOrchestratorTests
     }
 
     [Fact]
+    public async Task Run_ReleasedHistoryOfALargeMerge_RunsTheStageThatItsPlanLacks()
+    {
+        var finals = 0;
+        Plan(new BatchShape([], 8, 1));
+        Tasks(_ => new TaskReport());
+        Activity(_ => new BatchOutcome(new TaskReport(), [], []) { Rewrites = finals++ == 0 ? 2 : 0 }, false, null);
+
+        await RunAsync();
+
+        Assert.Equal(["PlanBatch", "RunFinalTask", "RunStageTask", "RunStageTask", "RunFinalTask"], _calls.Select(c => c.Name));
+    }
+
+    [Fact]
     public async Task Run_FewTasks_ScansThenFinishes()
     {
         Plan(new BatchShape([new BatchShapeStage("flights", 7, true)], 8, 1));

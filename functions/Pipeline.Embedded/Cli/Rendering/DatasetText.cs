@@ -27,6 +27,7 @@ internal static class DatasetText
         {
             context.Out.Write(TextTable.Of([new("column"), new("type"), new("nulls")], one.Columns ?? [], c => [c.Name, c.Type, c.Nullable ? "allowed" : "never"]).Render(context.Out.Width, out _));
             context.Out.WriteLine($"{Shown.Number(one.Rows ?? 0)} rows, {Shown.Count(one.Files, "file")}, {ByteSize.Format(one.Bytes)}{(one.Version is { } version ? $", version {Shown.Number(version)}" : "")}");
+            if (one.ClusterColumns is { } keys) context.Out.WriteLine($"Clustered by {Shown.Text(string.Join(", ", keys))}");
         });
 
     /// <summary>Writes the versions of a dataset as the answer.</summary>

@@ -31,31 +31,41 @@ internal static class StatementRuns
         return (await Assert.ThrowsAsync<SpecException>(() => bed.CheckAsync(spec))).Message;
     }
 
-    /// <summary>Runs a job up to its final task.</summary>
+    /// <summary>Runs a job up to the stage that writes to its table, or else to its final task.</summary>
     public static async Task<JobRun> BeginAsync(this BatchBed bed, string sql, object? fields = null)
     {
         var id = Guid.NewGuid().ToString("n")[..12];
         var spec = await SpecAsync(sql, fields);
-        return (await bed.RunStagesAsync((await bed.ExpandAsync(spec, isStep: true))?.ToJsonString() ?? spec, $"job-{id}", id)).Run;
+        var (run, shape) = await bed.PlanAsync((await bed.ExpandAsync(spec, isStep: true))?.ToJsonString() ?? spec, $"job-{id}", id);
+        Assert.True(shape.Error is null, $"{shape.Error}");
+        foreach (var (index, _) in (await StagesAsync(bed, run)).Where(stage => !WritesTable(stage.Item)))
+            await bed.RunStageAsync(run, shape, index);
+        return run;
+    }
+
+    /// <summary>Runs the stages that write to a table, and returns the first error.</summary>
+    public static async Task<string?> WriteFilesAsync(this BatchBed bed, JobRun run)
+    {
+        foreach (var (index, stage) in (await StagesAsync(bed, run)).Where(stage => WritesTable(stage.Item)))
+        {
+            var first = new BatchTaskRef(run.JobId, run.Run, index, 0, 0, stage.Title);
+            var layout = await bed.Activities.LayOutPartitions(first, default);
+            if (layout.Error is not null) return layout.Error.Message;
+            foreach (var task in Enumerable.Range(0, layout.Tasks).Select(number => first with { Index = number }))
+            {
+                bed.Reports.Add((task, await bed.Activities.RunStageTask(task, default)));
+                if (bed.Reports[^1].Report.Error is { } failure) return failure.Message;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Runs the rest of a job, and returns its rows or its error.</summary>
     public static async Task<string> EndAsync(this BatchBed bed, JobRun run)
     {
+        if (await bed.WriteFilesAsync(run) is { } failure) return failure;
         var outcome = await bed.Activities.RunFinalTask(run, default);
-        if (outcome.Rewrites > 0)
-        {
-            var stages = (await bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default)).Stages.Count;
-            for (var index = 0; index < outcome.Rewrites; index++)
-            {
-                var task = new BatchTaskRef(run.JobId, run.Run, stages, 0, index, "rewrite");
-                bed.Reports.Add((task, await bed.Activities.RunStageTask(task, default)));
-                if (bed.Reports[^1].Report.Error is { } failure) return failure.Message;
-            }
-
-            outcome = await bed.Activities.RunFinalTask(run, default);
-        }
-
         if (outcome.Report.Error is { } error) return error.Message;
         var files = string.Join(", ", outcome.Files.Select(file => $"'{bed.Folder[JobFiles.Results, file]}'"));
         var rows = bed.Duck.Rows($"SELECT coalesce(COLUMNS(*)::VARCHAR, '-') FROM read_parquet([{files}])");
@@ -92,4 +102,9 @@ internal static class StatementRuns
             store.KillAt(0);
         }
     }
+
+    private static async Task<IEnumerable<(int Index, Stage Item)>> StagesAsync(BatchBed bed, JobRun run) =>
+        (await bed.Get<JobPlans>().ReadAsync<BatchPlan>(run, default)).Graph.Index();
+
+    private static bool WritesTable(Stage stage) => stage is RewriteStage or SortRunsStage or CompactStage;
 }

@@ -12,7 +12,16 @@ internal sealed class GrowingDataset : IDisposable
 {
     private int _ids;
 
-    public GrowingDataset() => Bed = new BatchBed(over: store => Store = new FaultyStore(store));
+    /// <param name="isRemote">Whether tasks must fetch files, as from an account.</param>
+    public GrowingDataset(bool isRemote = false) =>
+        Bed = new BatchBed(over: store => Store = new FaultyStore(isRemote ? new CountingStore(store) : store));
+
+    /// <summary>The size of files for compactions and OPTIMIZE.</summary>
+    public long TargetBytes
+    {
+        get => Bed.Get<BatchPublisher>().CompactionOptions.TargetBytes;
+        init => Bed.Get<BatchPublisher>().CompactionOptions = new CompactionOptions { TargetBytes = value };
+    }
 
     public BatchBed Bed { get; }
 
@@ -55,8 +64,11 @@ internal sealed class GrowingDataset : IDisposable
     public async Task CompactAsync()
     {
         var (compactor, id) = (Bed.Get<DatasetCompactor>(), NextId());
-        var files = await compactor.PlanAsync("t", id, new CompactionOptions { MinFiles = 2 }, default);
-        for (var i = 0; i < files; i++)
+        var options = new CompactionOptions { MinFiles = 2, TargetBytes = TargetBytes };
+        var plan = await compactor.PlanAsync("t", id, options, SortScope.Unsorted, default);
+        for (var i = 0; i < plan.Runs.Count; i++)
+            await compactor.WriteRunAsync("t", id, i, default);
+        for (var i = 0; i < plan.Files.Count; i++)
             await compactor.WriteAsync("t", id, i, default);
         await compactor.SwitchAsync("t", id, default);
         await compactor.FinishAsync("t", id, default);

@@ -140,15 +140,17 @@ public sealed class DatasetSinkTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Replay_FromATime_PutsTheNewWindowsInThePlaceOfTheOldOnes(bool compacted)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task Replay_FromATime_PutsTheNewWindowsInThePlaceOfTheOldOnes(bool compacted, bool clustered)
     {
         await PublishAsync(Sink(), _outputs.Windowed(1, (0, 1, 0), (1, 2, 0)));
         await PublishAsync(Sink(), _outputs.Windowed(2, [.. Enumerable.Range(2, 40).Select(m => (m, 1, 0))]));
         await PublishAsync(Sink(), _outputs.Windowed(new StreamOrigin("vwap", 1, StreamStage.Input, 5, 1), (10, 1, 0)));
         await PublishAsync(Sink(stream: "other"), _outputs.Windowed(new StreamOrigin("other", 1, StreamStage.Input, 2, 1), (10, 1, 0)));
         if (compacted) await CompactAsync();
+        if (clustered) await ClusterAsync();
         var before = await VersionsAsync();
 
         var replayed = _outputs.Windowed(new StreamOrigin("vwap", 2, StreamStage.Input, 2, 1), (10, 1, 7), (11, 1, 7));
@@ -269,6 +271,21 @@ public sealed class DatasetSinkTests : IDisposable
         Assert.True(await _bed.Compactor.WriteAsync("bars", Id, 0, default));
         Assert.True(await _bed.Compactor.SwitchAsync("bars", Id, default));
         await _bed.Compactor.FinishAsync("bars", Id, default);
+    }
+
+    private async Task ClusterAsync()
+    {
+        const string Id = "0123456789ab";
+        await _bed.Tables.CommitAsync("bars", _ => new TableChange("CLUSTER BY") { Columns = [], ClusterBy = ["symbol", "vwap"] }, default);
+        var plan = await _bed.Compactor.PlanAsync("bars", Id, new CompactionOptions(), SortScope.Unsorted, default);
+        Assert.Equal((2, 2), (plan.Runs.Count, plan.Files.Count));
+        for (var i = 0; i < 2; i++)
+        {
+            Assert.True(await _bed.Compactor.WriteRunAsync("bars", Id, i, default));
+            Assert.True(await _bed.Compactor.WriteAsync("bars", Id, i, default));
+        }
+
+        Assert.True(await _bed.Compactor.SwitchAsync("bars", Id, default));
     }
 
     private void Old(string name, params string[] values)

@@ -12,12 +12,12 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
     // However little a shuffle is expected to emit, it has a partition for this many of the tasks that write it.
     private const int WritersPerPartition = 16;
 
-    private readonly List<BatchStage> _stages = [];
+    private readonly List<Stage> _stages = [];
     private readonly Dictionary<string, long> _bytes = [];
     private readonly ILookup<string, (ScanBlock Reader, ShuffledTable Table)> _shuffles =
         split.Blocks.SelectMany(block => block.Shuffled.Select(table => (block, table))).ToLookup(read => read.table.Read.Table);
 
-    public async Task<List<BatchStage>> PlanAsync(CancellationToken cancellationToken)
+    public async Task<List<Stage>> PlanAsync(CancellationToken cancellationToken)
     {
         foreach (var input in split.FinalInputs) await AddAsync(input, cancellationToken);
         SetPartitions();
@@ -31,7 +31,7 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
         if (split.Derived.FirstOrDefault(derived => derived.Name == name) is { } table)
         {
             foreach (var input in table.Inputs) await AddAsync(input, cancellationToken);
-            _stages.Add(new BatchStage(Title("derive"), null, table, []));
+            _stages.Add(new DeriveStage(Title("derive"), table));
         }
         else if (split.Blocks.FirstOrDefault(block => block.Name == name) is { } block)
         {
@@ -53,7 +53,7 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
         var fanIn = options.ShufflePartitions is { } merges
             ? Math.Clamp((tasks.Count + merges - 1) / merges, 2, BatchShapeStage.UsualFanIn) : BatchShapeStage.UsualFanIn;
         var title = Title(isShuffled && block.Kind == ScanBlockKind.Rows ? "shuffle" : "scan");
-        _stages.Add(new BatchStage(title, block with { Large = large }, null, TaskPacking.AtLeastOne(tasks)) { FanIn = fanIn });
+        _stages.Add(new ScanStage(title, block with { Large = large }, TaskPacking.AtLeastOne(tasks)) { FanIn = fanIn });
     }
 
     // The largest input need not be shuffled if the others turn out small. It comes last, when their size is known.
@@ -64,7 +64,7 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
         var last = block.Shuffled.Where(table => mayBroadcast && CanStay(table, block)).MaxBy(table => table.MaxBytes);
         foreach (var table in block.Shuffled.OrderBy(table => table == last)) await AddAsync(table.Read.Table, cancellationToken);
         if (last is not null) _stages[^1] = _stages[^1] with { MayStay = true };
-        _stages.Add(new BatchStage(Title("reduce"), block, null, []));
+        _stages.Add(new ReduceStage(Title("reduce"), block));
     }
 
     private bool CanStay(ShuffledTable table, ScanBlock reader) => table.Sliceable.Count > 0 && _shuffles[table.Read.Table].Count() == 1
@@ -93,7 +93,7 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
             _stages[index] = stage with
             {
                 Shuffle = _shuffles[stage.Name].Select(read => new TableShuffle(read.Table, PartitionsOf(stage.Name))).FirstOrDefault(),
-                Partitions = stage.Scan is { Shuffled: [var first, ..] } ? PartitionsOf(first.Read.Table) : 0,
+                Partitions = stage is ReduceStage reduce ? PartitionsOf(reduce.Block.Shuffled[0].Read.Table) : 0,
             };
         }
     }
@@ -101,9 +101,9 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
     // Estimates compound their errors; few stages emit more than they read.
     private long BytesOf(ShuffledTable table) => Math.Min(table.MaxBytes, _stages.Find(stage => stage.Name == table.Read.Table) switch
     {
-        { Scan.Shuffled: [_, ..] inputs } => _bytes.TryGetValue(table.Read.Table, out var known) ? known
+        ReduceStage { Block.Shuffled: var inputs } => _bytes.TryGetValue(table.Read.Table, out var known) ? known
             : _bytes[table.Read.Table] = inputs.Sum(BytesOf),
-        { Scan: not null } scan => scan.Tasks.Sum(task => task.Bytes),
+        ScanStage scan => scan.Tasks.Sum(task => task.Bytes),
         _ => table.MaxBytes,
     });
 
@@ -114,7 +114,7 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
         if (options.ShufflePartitions is null && bytes <= TableMeter.OneTaskBytes(options)) return;
         var ranges = TaskPacking.Partitions(bytes, options);
         _stages[^1] = _stages[^1] with { Pieces = Math.Min(PiecesOfRange * ranges, MaxPieces) };
-        _stages.Add(new BatchStage(Title("sort"), null, null, []) { Partitions = ranges, Sorts = true });
+        _stages.Add(new SortStage(Title("sort"), ranges));
     }
 
     private string Title(string kind) => $"{kind} {_stages.Count + 1}";

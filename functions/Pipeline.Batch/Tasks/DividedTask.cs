@@ -17,7 +17,7 @@ public sealed class DividedTask(BatchInputs inputs, SortedResult sorted, TimePro
     /// <exception cref="SqlMemoryException">The smallest part is still too large.</exception>
     internal async Task AddStatesAsync(TaskInput input, BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken)
     {
-        var scan = plan.Stages[task.Stage].Scan!;
+        var scan = plan.BlockOf(task.Stage);
         var states = await InPartsAsync(input, plan, TaskPart.Whole.Halves, scan.PartialSql, scan.Columns, (own, part) => inputs.AddForAsync(own, plan, task, part, cancellationToken), cancellationToken);
         if (scan.PartOf(0, 1) is not null)
         {
@@ -35,7 +35,7 @@ public sealed class DividedTask(BatchInputs inputs, SortedResult sorted, TimePro
     /// <exception cref="SqlMemoryException">The smallest part is still too large.</exception>
     internal async Task AddMergedAsync(TaskInput input, BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken)
     {
-        var scan = plan.Stages[task.Stage].Scan!;
+        var scan = plan.BlockOf(task.Stage);
         input.Session.AddPartials(scan, await InPartsAsync(input, plan, TaskPart.Whole.Halves, scan.MergeSql, scan.Columns, (own, part) => inputs.AddStatesAsync(own, plan, task, part, cancellationToken), cancellationToken));
     }
 
@@ -72,7 +72,7 @@ public sealed class DividedTask(BatchInputs inputs, SortedResult sorted, TimePro
             try
             {
                 using var folder = TaskFolder.Create();
-                using var session = BatchTaskRunner.Open(plan.Options, folder, time);
+                using var session = TaskSessions.Open(plan.Options, folder, time);
                 var input = new TaskInput(session, folder);
                 await addTables(input, part);
                 session.Confine(file);

@@ -16,11 +16,11 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     internal async Task AddForAsync(TaskInput input, BatchPlan plan, BatchTaskRef task, TaskPart part, CancellationToken cancellationToken)
     {
         var stage = plan.Stages[task.Stage];
-        if (stage.Tasks.ElementAtOrDefault(task.Index) is { } share)
-            await AddShareAsync(input, plan, stage.Scan!.Large, share, part, cancellationToken);
+        if (stage is ScanStage scan)
+            await AddShareAsync(input, plan, scan.Block.Large, scan.Tasks[task.Index], part, cancellationToken);
         else if (plan.ReadsInPlace(task.Stage))
             await AddInPlaceAsync(input, plan, task, part, cancellationToken);
-        else if (stage.Scan is not null)
+        else if (stage is ReduceStage)
             await AddPartitionAsync(input, plan, task, part, cancellationToken);
         await AddAsync(input, plan, new JobRun(task.JobId, task.Run), stage.Inputs, cancellationToken);
     }
@@ -47,7 +47,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     {
         var (from, table) = (task.Stage - 1, plan.Stages[task.Stage - 1].Shuffle!.Table);
         var split = plan.Stages[from].Tasks[task.Index];
-        if (plan.Stages[from].Scan is { } scan)
+        if (plan.Graph[from] is ScanStage { Block: var scan })
         {
             await AddShareAsync(input, plan, scan.Large, split, part, cancellationToken);
             await AddAsync(input, plan, new JobRun(task.JobId, task.Run), [.. scan.Inputs.Except(plan.Stages[task.Stage].Inputs)],
@@ -106,10 +106,9 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     {
         foreach (var table in plan.Tables.Where(t => names.Contains(t.Name, StringComparer.OrdinalIgnoreCase)))
             await AddTableAsync(input, table, table.Files, TaskPart.Whole, cancellationToken);
-        foreach (var (index, stage) in plan.Stages.Index())
+        foreach (var index in plan.StagesNamed(names))
         {
-            if (!names.Contains(stage.Name, StringComparer.OrdinalIgnoreCase))
-                continue;
+            var stage = plan.Graph[index];
             var levels = stage.Levels();
             var states = Enumerable.Range(0, levels[^1]).Select(i => new BatchTaskRef(run.JobId, run.Run, index, levels.Count - 1, i, stage.Title));
             Add(input, stage, await FetchStatesAsync(input, states, cancellationToken), some?.Block.Name == stage.Name ? some.Value.Part : TaskPart.Whole);
@@ -191,10 +190,10 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
 
     private static void Add(TaskInput input, BatchStage stage, IReadOnlyList<string> files, TaskPart part)
     {
-        if (stage.Scan is not null)
-            input.Session.AddPartials(stage.Scan, files, part.Of == 1 ? null : stage.Scan.PartOf(part.Number, part.Of));
+        if (stage is BlockStage { Block: var block })
+            input.Session.AddPartials(block, files, part.Of == 1 ? null : block.PartOf(part.Number, part.Of));
         else
-            input.Session.AddDerived(stage.Derived!, files);
+            input.Session.AddDerived(((DeriveStage)stage).Table, files);
     }
 
     private async Task AddTableAsync(TaskInput input, BatchTable table, IReadOnlyList<BatchFile> files, TaskPart part, CancellationToken cancellationToken)

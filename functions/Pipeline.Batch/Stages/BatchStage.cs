@@ -3,14 +3,12 @@ using Pipeline.Sql;
 
 namespace Pipeline.Batch;
 
-/// <summary>A stage of a plan: tasks that run the same SQL and each leave a Parquet file, their state. It is either a scan, whose tasks
-/// share out the rows of a table, or one task that derives a small table from earlier stages. Three more kinds serve partitions:
-/// one deals out the rows of a table to a scan, one sorts the result (see <see cref="SortedResult"/>), one writes a partitioned dataset (see <see cref="PartitionedOutput"/>).</summary>
+/// <summary>A stage as a plan stores it. The stages of a <see cref="BatchPlan"/> each have a type for what their tasks do.</summary>
 /// <param name="Title">What people call it, for instance <c>scan 1</c>.</param>
 /// <param name="Scan">The scan; null for other kinds.</param>
 /// <param name="Derived">The derived table; null for other kinds.</param>
 /// <param name="Tasks">The shares of the tasks that read a table's files; empty where tasks read something else.</param>
-public sealed record BatchStage(string Title, ScanBlock? Scan, DerivedTable? Derived, IReadOnlyList<BatchTask> Tasks)
+public record BatchStage(string Title, ScanBlock? Scan, DerivedTable? Derived, IReadOnlyList<BatchTask> Tasks)
 {
     /// <summary>How many tasks share out what earlier stages have dealt into partitions; 0 where that is not what its tasks read.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -49,48 +47,50 @@ public sealed record BatchStage(string Title, ScanBlock? Scan, DerivedTable? Der
 
     /// <summary>Whether its tasks write the output dataset.</summary>
     [JsonIgnore]
-    public bool IsOutput => Scan is null && Derived is null && Shuffle is null && !Sorts;
+    public bool IsOutput => Typed is WriteStage;
 
     /// <summary>The name of its states as a table in later stages.</summary>
     [JsonIgnore]
-    public string Name => Scan?.Name ?? Derived?.Name ?? Title;
+    public string Name => (Typed as QueryStage)?.Relation ?? Title;
 
     /// <summary>What a task runs.</summary>
     [JsonIgnore]
-    public string Sql => Scan?.PartialSql ?? Derived!.Sql;
+    public string Sql => ((QueryStage)Typed).Query;
 
     /// <summary>The columns of a state.</summary>
     [JsonIgnore]
-    public IReadOnlyList<ColumnSchema> Columns => Scan?.Columns ?? Derived!.Columns;
+    public IReadOnlyList<ColumnSchema> Columns => ((QueryStage)Typed).Output;
 
     /// <summary>Names of the tables and earlier stages that every task reads whole.</summary>
     [JsonIgnore]
-    public IReadOnlyList<string> Inputs => Scan?.Inputs ?? Derived?.Inputs ?? [];
+    public IReadOnlyList<string> Inputs => (Typed as QueryStage)?.Broadcast ?? [];
 
     /// <summary>How many tasks it has, merges aside.</summary>
     [JsonIgnore]
-    public int TaskCount => Ranges?.Count ?? Shares?.Count ?? (Collectors > 0 ? Collectors : Unpruned is null ? Planned : Tasks.Count);
+    public int TaskCount => Typed.LaidOutTasks;
 
     /// <summary>How many tasks it had before runtime filters pruned them; null if they have not.</summary>
     internal int? Unpruned { get; init; }
 
-    private int Planned => Partitions > 0 ? Partitions : Derived is null ? Unpruned ?? Tasks.Count : 1;
+    /// <summary>Names its type; null in released plans.</summary>
+    [JsonInclude]
+    internal StageKind? Kind { get; init; }
+
+    private Stage Typed => Stage.Read(this);
 
     /// <summary>How many of its states one merge task reads at most.</summary>
     public int FanIn { get; init; } = BatchShapeStage.UsualFanIn;
 
     /// <summary>Whether merging its states makes them smaller.</summary>
     [JsonIgnore]
-    public bool Merges => Scan is { MergeShrinks: true };
+    public bool Merges => Typed is BlockStage { Block.MergeShrinks: true };
 
     /// <summary>The number of states at each level of merging.</summary>
     public IReadOnlyList<int> Levels() => Shape.With(TaskCount).Levels();
 
     /// <summary>What the orchestration needs to know of it.</summary>
     [JsonIgnore]
-    public BatchShapeStage Shape => new(
-        Title, Planned, Merges, Reduces: Sorts || MayStay || Scan is { Shuffled.Count: > 0 } or { RuntimeFilters.Count: > 0 },
-        Deals: Shuffle is not null || Pieces > 0)
+    public BatchShapeStage Shape => new(Title, Typed.PlannedTasks, Merges, Typed.NeedsLayout, Deals: Shuffle is not null || Pieces > 0)
     {
         FanIn = FanIn,
     };

@@ -1,0 +1,97 @@
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Runs the tasks of a batch job, each by the type of its stage.</summary>
+public sealed class BatchTaskRunner
+{
+    private readonly IObjectStore _store;
+    private readonly BatchPublisher _publisher;
+    private readonly PartitionedOutput _partitioned;
+    private readonly PartitionLayouts _layouts;
+    private readonly RuntimePruner _pruner;
+    private readonly QueryTasks _queries;
+    private readonly FinalTask _final;
+
+    /// <summary>Creates it.</summary>
+    public BatchTaskRunner(
+        IObjectStore store, BatchInputs inputs, BatchScoring scoring, BatchPublisher publisher, PartitionedOutput partitioned,
+        SortedResult sorted, ShuffleStore shuffles, PartitionLayouts layouts, DividedTask divided, TimeProvider time)
+    {
+        var sessions = new TaskSessions(store, time);
+        (_store, _publisher, _partitioned, _layouts) = (store, publisher, partitioned, layouts);
+        _pruner = new RuntimePruner(inputs, sessions);
+        _queries = new QueryTasks(new TaskWriter(store, inputs, scoring, shuffles, sessions), inputs, partitioned, sorted, divided);
+        _final = new FinalTask(store, inputs, publisher, _queries, sessions);
+    }
+
+    /// <summary>Decides what the tasks of a stage read.</summary>
+    /// <returns>How many these are.</returns>
+    public async Task<int> LayOutAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken)
+    {
+        switch (plan.StageOf(stage))
+        {
+            case RewriteStage:
+                return await _publisher.Changes.LayOutAsync(plan, stage.JobRun, cancellationToken);
+            case SortRunsStage or CompactStage:
+                return await _publisher.Optimizer.LayOutAsync(plan, stage, cancellationToken);
+            case ScanStage { Block.RuntimeFilters.Count: > 0 }:
+                var tasks = await _pruner.PruneAsync(plan, stage, cancellationToken);
+                plan = await _layouts.KeepAsync(plan, stage, tasks, cancellationToken);
+                break;
+        }
+
+        return await WithLostAsync(plan, () => _layouts.MakeAsync(plan, stage, cancellationToken), cancellationToken);
+    }
+
+    /// <summary>Runs a task of a stage.</summary>
+    public Task<TaskReport> RunStageTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) => WithLostAsync(
+        plan,
+        () => plan.StageOf(task) switch
+        {
+            { Collectors: > 0 } => _queries.CollectAsync(plan, task, cancellationToken),
+            BlockStage stage => _queries.RunBlockAsync(plan, task, stage, cancellationToken),
+            DeriveStage stage => _queries.DeriveAsync(plan, task, stage, cancellationToken),
+            TableShuffleStage stage => _queries.ShuffleTableAsync(plan, task, stage, cancellationToken),
+            SortStage => _queries.SortAsync(plan, task, cancellationToken),
+            ResultStage => _queries.RunFinalQueryAsync(plan, task.JobRun, cancellationToken),
+            WriteStage => _partitioned.WriteAsync(plan, task, cancellationToken),
+            RewriteStage => _publisher.Changes.RunTaskAsync(plan, task, cancellationToken),
+            SortRunsStage or CompactStage => _publisher.Optimizer.RunTaskAsync(plan, task, cancellationToken),
+            var stage => throw new NotSupportedException($"There are no tasks for a {stage.GetType().Name}."),
+        },
+        cancellationToken);
+
+    /// <summary>Makes one state of several.</summary>
+    public Task<TaskReport> RunMergeTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) =>
+        _queries.MergeAsync(plan, task, cancellationToken);
+
+    /// <summary>Makes the result, and the dataset that the spec wants written.</summary>
+    public Task<BatchOutcome> RunFinalTaskAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken) =>
+        _final.RunAsync(plan, run, cancellationToken);
+
+    /// <summary>Removes what the tasks of a job that failed have left for each other, of its result, and in its output dataset.</summary>
+    public Task RemoveRemainsAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken) =>
+        _final.RemoveRemainsAsync(plan, run, cancellationToken);
+
+    // A shuffle object that is lost is made again by whoever needs it: its task does the same as before.
+    private async Task<T> WithLostAsync<T>(BatchPlan plan, Func<Task<T>> work, CancellationToken cancellationToken)
+    {
+        var lost = new HashSet<BatchTaskRef>();
+        while (true)
+        {
+            try
+            {
+                return await work();
+            }
+            catch (LostShuffleException e) when (lost.Add(e.Task))
+            {
+                await _store.DeleteAsync(JobFiles.Container, BatchFiles.Shuffle(e.Task), cancellationToken);
+                var (container, path) = plan.OutputOf(e.Task);
+                await _store.DeleteAsync(container, path, cancellationToken);
+                await RunStageTaskAsync(plan, e.Task, cancellationToken);
+            }
+        }
+    }
+}

@@ -1,0 +1,161 @@
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>The tasks that run SQL: what each reads, runs and writes. One that runs out of memory starts again, in parts.</summary>
+internal sealed class QueryTasks(
+    TaskWriter writer, BatchInputs inputs, PartitionedOutput partitioned, SortedResult sorted, DividedTask divided)
+{
+    public async Task<TaskReport> RunBlockAsync(BatchPlan plan, BatchTaskRef task, BlockStage stage, CancellationToken ct)
+    {
+        try
+        {
+            return await EmitAsync(plan, task, stage.Query, input => inputs.AddForAsync(input, plan, task, TaskPart.Whole, ct), ct);
+        }
+        catch (SqlMemoryException e) when (!e.MayHeal)
+        {
+            return await EmitAsync(
+                plan, task, DividedTask.LastStep(stage.Block), input => divided.AddStatesAsync(input, plan, task, ct), ct);
+        }
+    }
+
+    public Task<TaskReport> DeriveAsync(BatchPlan plan, BatchTaskRef task, DeriveStage stage, CancellationToken ct) =>
+        stage.Shuffle is not null
+            ? EmitAsync(plan, task, stage.Query, input => inputs.AddForAsync(input, plan, task, TaskPart.Whole, ct), ct)
+            : RunStepAsync(
+                plan, TaskOutput.Of(plan, task), stage.Query, stage.Broadcast,
+                (session, sql, path) => session.WriteExactAsync(sql, stage.Output, path, ct), ct);
+
+    public async Task<TaskReport> SortAsync(BatchPlan plan, BatchTaskRef task, CancellationToken ct)
+    {
+        try
+        {
+            return await EmitAsync(plan, task, plan.FinalSql, input => sorted.AddRangeAsync(input, plan, task, TaskPart.Whole, ct), ct);
+        }
+        catch (SqlMemoryException e) when (!e.MayHeal)
+        {
+            return await EmitAsync(plan, task, SortedResult.RowsOf(plan).Sql, input => divided.AddSortedAsync(input, plan, task, ct), ct);
+        }
+    }
+
+    public async Task<TaskReport> MergeAsync(BatchPlan plan, BatchTaskRef task, CancellationToken ct)
+    {
+        var block = plan.BlockOf(task.Stage);
+        try
+        {
+            return await WriteAsync(block.MergeSql, input => inputs.AddStatesAsync(input, plan, task, TaskPart.Whole, ct));
+        }
+        catch (SqlMemoryException e) when (!e.MayHeal && block.PartOf(0, 1) is not null)
+        {
+            return await WriteAsync(DividedTask.LastStep(block), input => divided.AddMergedAsync(input, plan, task, ct));
+        }
+
+        Task<TaskReport> WriteAsync(string sql, Func<TaskInput, Task> addStates) => writer.WriteFileAsync(
+            plan, TaskOutput.Of(plan, task), [], addStates, (session, path) => session.WriteExactAsync(sql, block.Columns, path, ct), ct);
+    }
+
+    /// <summary>Writes the whole result as one file.</summary>
+    public Task<TaskReport> RunFinalQueryAsync(BatchPlan plan, JobRun run, CancellationToken ct) => RunStepAsync(
+        plan, new TaskOutput(run, plan.Container(), plan.Part(run, 0)), plan.FinalSql, plan.FinalInputs,
+        (session, sql, path) => writer.WriteResultAsync(plan, session, sql, path, ct), ct);
+
+    public Task<TaskReport> ShuffleTableAsync(BatchPlan plan, BatchTaskRef task, TableShuffleStage stage, CancellationToken ct)
+    {
+        var ((table, partitions), split) = (stage.Shuffle!, stage.Tasks[task.Index]);
+        return writer.WriteShuffleAsync(
+            plan, task, split.Files, input => inputs.AddShareAsync(input, plan, table.Read, split, TaskPart.Whole, ct),
+            (session, folder) => PartitionAsync(
+                session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes), folder, ct),
+            ct);
+    }
+
+    /// <summary>For a join that switches to a broadcast: concatenates the shuffles of its small inputs, each as one partition.</summary>
+    public Task<TaskReport> CollectAsync(BatchPlan plan, BatchTaskRef task, CancellationToken ct) =>
+        writer.WriteShuffleAsync(plan, task, [], input => inputs.AddDealtAsync(input, plan, task, ct), async (session, folder) =>
+        {
+            var files = new List<WrittenFile>();
+            foreach (var (number, (_, table)) in plan.OthersOf(task.Stage).Index())
+            {
+                var columns = string.Join(", ", table.Columns.Select(column => SqlText.Name(column.Name)));
+                var sql = $"SELECT {columns}, {SqlText.Number(number)} FROM {SqlText.Name(table.Names[0])}";
+                files.AddRange(await session.WritePartitionsAsync(sql, table.Columns, folder, ct));
+            }
+
+            return files;
+        }, ct);
+
+    // Every partition that is written takes memory. If there is too little, they are written in several passes over the rows.
+    private static async Task<IReadOnlyList<WrittenFile>> PartitionAsync(
+        DuckDbSession session, IReadOnlyList<ColumnSchema> columns, int partitions, Func<int, int, string> sql, string folder,
+        CancellationToken ct)
+    {
+        for (var passes = 1; ; passes *= 4)
+        {
+            try
+            {
+                var files = new List<WrittenFile>();
+                for (var pass = 0; pass < passes; pass++)
+                    files.AddRange(await session.WritePartitionsAsync(sql(pass, passes), columns, folder, ct));
+                return files;
+            }
+            catch (SqlMemoryException e) when (!e.MayHeal && passes < partitions)
+            {
+                // Fewer partitions at a time.
+            }
+        }
+    }
+
+    // Runs a query over tables and the states of earlier stages; if these have too many groups for the memory, over some at a time.
+    private async Task<TaskReport> RunStepAsync(
+        BatchPlan plan, TaskOutput output, string sql, IReadOnlyList<string> names, Func<DuckDbSession, string, string, Task<long>> write,
+        CancellationToken ct)
+    {
+        try
+        {
+            return await WriteAsync(sql, input => inputs.AddAsync(input, plan, output.Run, names, ct));
+        }
+        catch (SqlMemoryException e) when (!e.MayHeal)
+        {
+            if (await GroupedStep.DivideAsync(sql, plan.BlocksOf(names), plan.SchemasOf(names), ct) is not { } step)
+                throw;
+            return await WriteAsync(step.Sql, input => divided.AddGroupsAsync(input, plan, output.Run, step, ct));
+        }
+
+        Task<TaskReport> WriteAsync(string query, Func<TaskInput, Task> addTables) =>
+            writer.WriteFileAsync(plan, output, plan.FilesOf(names), addTables, (session, path) => write(session, query, path), ct);
+    }
+
+    // Writes a task's rows as the next stage reads them: range-partitioned, hash-partitioned, as a state, or as a part of the result.
+    private Task<TaskReport> EmitAsync(BatchPlan plan, BatchTaskRef task, string sql, Func<TaskInput, Task> addTables, CancellationToken ct)
+    {
+        var stage = plan.StageOf(task);
+        var reads = plan.FilesOf(stage.Inputs).Concat(stage.Tasks.ElementAtOrDefault(task.Index)?.Files ?? []);
+        if (stage is BlockStage { Pieces: > 0 and var pieces, Block: var block })
+        {
+            return writer.WriteShuffleAsync(plan, task, reads, addTables, async (session, folder) =>
+            {
+                var files = await PartitionAsync(
+                    session, block.Columns, pieces, (pass, passes) => SortedResult.Cut(block, sql, pieces, pass, passes), folder, ct);
+                return await SortedResult.PlaceAsync(session, block, files, ct);
+            }, ct);
+        }
+
+        if (stage.Shuffle is var (table, partitions))
+        {
+            return writer.WriteShuffleAsync(plan, task, reads, addTables, (session, folder) => PartitionAsync(
+                session, table.Columns, partitions, (pass, passes) => table.Deal(partitions, pass, passes, sql), folder, ct), ct);
+        }
+
+        return writer.WriteFileAsync(plan, TaskOutput.Of(plan, task), reads, addTables, async (session, path) =>
+        {
+            if (!plan.MakesResult(stage))
+                return await session.WriteExactAsync(sql, stage.Columns, path, ct);
+            var rows = await writer.WriteResultAsync(plan, session, sql, path, ct);
+            if (plan.Graph[^1] is WriteStage)
+                await partitioned.DealAsync(plan, task, session, path, TaskWriter.PartitionsFolder(path), ct);
+            return rows;
+        }, ct);
+    }
+}

@@ -1,0 +1,125 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>The file that a task writes.</summary>
+internal sealed record TaskOutput(JobRun Run, string Container, string Path)
+{
+    /// <summary>See <see cref="BatchTaskRef.SkipsLookup"/>.</summary>
+    public bool SkipsLookup { get; private init; }
+
+    public static TaskOutput Of(BatchPlan plan, BatchTaskRef task)
+    {
+        var (container, path) = plan.OutputOf(task);
+        return new TaskOutput(task.JobRun, container, path) { SkipsLookup = task.SkipsLookup };
+    }
+}
+
+/// <summary>Gives a task a confined session, and commits what it writes by one atomic write. The first attempt to commit counts.</summary>
+internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchScoring scoring, ShuffleStore shuffles, TaskSessions sessions)
+{
+    // The rows of the running task that lie outside its model's training range.
+    private static readonly AsyncLocal<StrongBox<long>?> s_outsideRange = new();
+
+    /// <summary>The folder beside a task's local file, for a file per partition.</summary>
+    public static string PartitionsFolder(string file) => Path.ChangeExtension(file, null) + Path.DirectorySeparatorChar;
+
+    /// <summary>Runs a task that writes one Parquet file.</summary>
+    public async Task<TaskReport> WriteFileAsync(
+        BatchPlan plan, TaskOutput output, IEnumerable<BatchFile> reads, Func<TaskInput, Task> addTables,
+        Func<DuckDbSession, string, Task<long>> write, CancellationToken ct)
+    {
+        if (!output.SkipsLookup && await FindAsync() is { } finished)
+            return finished;
+        try
+        {
+            return await RunAsync(plan, output.Run, addTables, write, async path =>
+            {
+                await using var file = File.OpenRead(path);
+                return await store.CommitAsync(output.Container, output.Path, file, ct);
+            }, ct);
+        }
+        catch (Exception e) when (e is StorageException or SqlExecutionException)
+        {
+            // Another attempt may have ended, and removed what this one was reading.
+            if (await FindAsync() is { } other)
+                return other;
+            throw;
+        }
+
+        async Task<TaskReport?> FindAsync() => await store.FindAsync(output.Container, output.Path, ct) is { } file
+            ? AsPlanned(file, reads) with { Rows = await inputs.CountRowsAsync(file, ct) } : null;
+    }
+
+    /// <summary>Runs a task that writes a file for each partition, as one shuffle object.</summary>
+    public async Task<TaskReport> WriteShuffleAsync(
+        BatchPlan plan, BatchTaskRef task, IEnumerable<BatchFile> reads, Func<TaskInput, Task> addTables,
+        Func<DuckDbSession, string, Task<IReadOnlyList<WrittenFile>>> write, CancellationToken ct)
+    {
+        if (!task.SkipsLookup && await store.FindAsync(JobFiles.Container, BatchFiles.Shuffle(task), ct) is { } finished)
+            return AsPlanned(finished, reads);
+        IReadOnlyList<WrittenFile> files = [];
+        return await RunAsync(plan, task.JobRun, addTables, async (session, path) =>
+        {
+            files = await write(session, PartitionsFolder(path));
+            return files.Sum(file => file.Rows);
+        }, _ => shuffles.WriteAsync(task, files, ct), ct);
+    }
+
+    /// <summary>Writes rows of the result to a local file, scored if the job has a model.</summary>
+    public async Task<long> WriteResultAsync(BatchPlan plan, DuckDbSession session, string sql, string path, CancellationToken ct)
+    {
+        var compression = plan.Output?.Compression ?? BatchOutputSpec.DefaultCompression;
+        if (plan.Score is not { } score)
+        {
+            // What goes on to a dataset has the types that other programs read in one.
+            var columns =
+                plan.Output is null ? ParquetCarrier.StoredColumns(plan.ResultColumns) : DeltaTypes.StoredColumns(plan.ResultColumns);
+            return (await session.WriteAsync(sql, columns, path, compression, [], ct)).Sum(file => file.Rows);
+        }
+
+        var rows = await session.WriteResultAsync(sql, plan.ResultColumns, path, "snappy", [], ct);
+        var outside = await scoring.ScoreAsync(score, plan.ResultColumns, path, compression, ct);
+        s_outsideRange.Value?.Value += outside;
+        return rows;
+    }
+
+    // The report of an earlier attempt, which has read what the plan says.
+    private static TaskReport AsPlanned(ObjectInfo output, IEnumerable<BatchFile> reads) => reads.Aggregate(
+        new TaskReport(Bytes: output.Length),
+        (report, file) => report with { RowsRead = report.RowsRead + file.Rows, BytesRead = report.BytesRead + file.Bytes });
+
+    private Task<TaskReport> RunAsync(
+        BatchPlan plan, JobRun run, Func<TaskInput, Task> addTables, Func<DuckDbSession, string, Task<long>> write,
+        Func<string, Task<ObjectInfo>> save, CancellationToken ct) => sessions.RunAsync(plan, run, async input =>
+    {
+        var (session, folder) = input;
+        var watch = Stopwatch.StartNew();
+        await addTables(input);
+        var fetchMs = watch.ElapsedMilliseconds;
+
+        var local = folder.File("output.parquet");
+        session.Confine(local, PartitionsFolder(local));
+        watch.Restart();
+        var outside = s_outsideRange.Value = new StrongBox<long>();
+        var rows = await write(session, local);
+        var queryMs = watch.ElapsedMilliseconds;
+
+        watch.Restart();
+        await inputs.EnsureUnchangedAsync(input, ct);
+        var written = await save(local);
+        return input.Report with
+        {
+            Rows = rows,
+            Bytes = written.Length,
+            FetchMs = fetchMs,
+            QueryMs = queryMs,
+            WriteMs = watch.ElapsedMilliseconds,
+            RowsOutsideRange = outside.Value,
+        };
+    }, ct);
+}

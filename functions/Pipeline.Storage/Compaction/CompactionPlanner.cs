@@ -1,0 +1,83 @@
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>What a compaction does with a clustered table.</summary>
+internal enum SortScope
+{
+    None,
+    Unsorted,
+    All,
+}
+
+/// <summary>Names the files of a compaction, in the partition of a file that they are made of.</summary>
+internal sealed class CompactionNames(DeltaSnapshot table, string id)
+{
+    private int _next;
+
+    public string File(DeltaAdd beside) => Next(beside, "compacted");
+
+    public string Run(DeltaAdd beside) => Next(beside, "sorting");
+
+    private string Next(DeltaAdd beside, string kind)
+    {
+        var folder = string.Concat(
+            table.Metadata.PartitionColumns.Select(p => DeltaPath.Folder(p, beside.PartitionValues.GetValueOrDefault(p))));
+        return $"{table.Dataset}/{folder}{kind}~{id}-{SqlText.Number(_next++)}{DatasetFolders.Extension}";
+    }
+}
+
+/// <summary>Chooses the files of a compaction: the small ones, or those of a clustered table that are not sorted yet.</summary>
+internal static class CompactionPlanner
+{
+    /// <summary>The plan; empty if there is nothing to do, or another program created the table.</summary>
+    public static async Task<CompactionPlan> PlanAsync(
+        DatasetCatalog catalog, DeltaSnapshot? table, string id, CompactionOptions options, SortScope scope, CancellationToken ct)
+    {
+        if (table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) != true) return new CompactionPlan([]);
+        var names = new CompactionNames(table, id);
+        var groups = table.Files.Values.Where(file => !DatasetFolders.IsOfOldStream(DeltaPath.ToObject(table.Dataset, file.Path)))
+            .OrderBy(file => file.ModificationTime).ThenBy(file => file.Path, StringComparer.Ordinal)
+            .GroupBy(file => (PartitionOf(file), UploadOrigin.StreamOf(file)));
+        if (scope == SortScope.None || Clustering.Of(table).Count == 0)
+        {
+            return new CompactionPlan([.. groups.SelectMany(files => Pack(files, options)).Take(options.MaxTargets)
+                .Select(files => new CompactionPlan.Target(names.File(files[0]), [.. files.Select(file => file.Path)]))]);
+        }
+
+        var (planner, sorts, targets) = (new SortPlanner(catalog, table, names, options), new List<SortPlan>(), 0L);
+        foreach (var files in groups.TakeWhile(_ => targets < options.MaxTargets))
+        {
+            var planned = await planner.PlanAsync([.. files], scope == SortScope.All, ct);
+            foreach (var sort in planned.TakeWhile(_ => targets < options.MaxTargets))
+            {
+                sorts.Add(sort);
+                targets += sort.Targets.Count;
+            }
+        }
+
+        return new CompactionPlan([]) { Sorts = sorts };
+
+        string PartitionOf(DeltaAdd file) => string.Join(
+            '\0', table.Metadata.PartitionColumns.Select(p => SqlText.LiteralOrNull(file.PartitionValues.GetValueOrDefault(p))));
+    }
+
+    private static IEnumerable<List<DeltaAdd>> Pack(IEnumerable<DeltaAdd> files, CompactionOptions options)
+    {
+        var small = files.Where(file => file.Size < options.TargetBytes / 2).ToList();
+        var (packs, bytes) = (new List<List<DeltaAdd>>(), 0L);
+        foreach (var file in small.Count >= options.MinFiles ? small : [])
+        {
+            if (packs.Count == 0 || bytes >= options.TargetBytes || packs[^1].Count == options.MaxFiles)
+            {
+                packs.Add([]);
+                bytes = 0;
+            }
+
+            packs[^1].Add(file);
+            bytes += file.Size;
+        }
+
+        return packs.Where(pack => pack.Count > 1);
+    }
+}
