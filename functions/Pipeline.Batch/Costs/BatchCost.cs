@@ -15,7 +15,7 @@ internal static class BatchCost
     private const double ShortestSeconds = 1;
 
     // Messages, history, status and polls, as the cluster benchmark counts them.
-    private const int HubOperationsPerActivity = 12;
+    private const int HubOperationsPerActivity = 11;
 
     // As RangePlanner cuts what is fetched, and BlobObjectStore what is written.
     private const long BytesPerRead = 4 << 20;

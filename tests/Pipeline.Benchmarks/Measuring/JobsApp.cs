@@ -84,6 +84,10 @@ internal sealed class JobsApp : IAsyncDisposable
         await CheckAsync(ended, cancellationToken);
     }
 
+    /// <summary>A pattern for the Parquet files of a job's result.</summary>
+    public string ResultFiles(string id) =>
+        Path.Combine(Directory.GetDirectories(_root.Path, JobFiles.Results, SearchOption.AllDirectories)[0], id, "*", "*.parquet");
+
     public async Task<JobOutput> OutputAsync(string id, CancellationToken cancellationToken) => (await FindAsync(id, cancellationToken)).Output!;
 
     public async Task<JobView> FindAsync(string id, CancellationToken cancellationToken) =>

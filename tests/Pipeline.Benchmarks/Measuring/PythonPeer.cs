@@ -18,8 +18,9 @@ internal sealed class PythonPeer(HostProcess process, string version) : IAsyncDi
     /// <param name="resource">The script's resource name.</param>
     /// <param name="folder">Its working directory.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
+    /// <param name="arguments">The script's arguments.</param>
     public static async Task<PythonPeer?> StartAsync(
-        string variable, string package, string resource, string folder, CancellationToken cancellationToken)
+        string variable, string package, string resource, string folder, CancellationToken cancellationToken, params string[] arguments)
     {
         if (Environment.GetEnvironmentVariable(variable) is not { Length: > 0 } python)
             return null;
@@ -31,7 +32,7 @@ internal sealed class PythonPeer(HostProcess process, string version) : IAsyncDi
         var path = Path.GetDirectoryName(python) + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH");
         try
         {
-            var process = HostProcess.Start([python, script], folder, new Dictionary<string, string> { ["PATH"] = path });
+            var process = HostProcess.Start([python, script, .. arguments], folder, new Dictionary<string, string> { ["PATH"] = path });
             return new PythonPeer(process, await process.HearAsync("ready ", cancellationToken));
         }
         catch (Exception e) when (e is Win32Exception or InvalidOperationException)

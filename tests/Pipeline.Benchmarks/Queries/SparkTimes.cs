@@ -3,7 +3,7 @@ using Pipeline.Benchmarks.Measuring;
 
 namespace Pipeline.Benchmarks.Queries;
 
-/// <summary>Spark's time for each query of a suite: <c>local[2]</c>, one session, from the SQL text to collected rows.</summary>
+/// <summary>Spark's time for each query of a suite: on two cores, in one session, from the SQL text to collected rows.</summary>
 internal sealed class SparkTimes
 {
     /// <summary>The variable that names a Python with <c>pyspark</c>.</summary>
@@ -11,14 +11,17 @@ internal sealed class SparkTimes
 
     private readonly Dictionary<string, Result> _results = [];
     private string? _version;
+    private bool _isStandalone;
 
     /// <summary>Runs all queries and stops Spark, so that its JVM takes no CPU from later measurements.</summary>
     /// <returns>No times if <see cref="Variable"/> is not set.</returns>
-    public static async Task<SparkTimes> MeasureAsync(QuerySuite suite, int rounds, CancellationToken cancellationToken)
+    public static async Task<SparkTimes> MeasureAsync(
+        QuerySuite suite, int rounds, CancellationToken cancellationToken, bool isStandalone = false)
     {
         using var folder = new TemporaryFolder();
-        await using var spark = await PythonPeer.StartAsync(Variable, "pyspark", "spark.py", folder.Path, cancellationToken);
-        var times = new SparkTimes { _version = spark?.Version };
+        await using var spark = await PythonPeer.StartAsync(
+            Variable, "pyspark", "spark.py", folder.Path, cancellationToken, isStandalone ? "standalone" : "local");
+        var times = new SparkTimes { _version = spark?.Version, _isStandalone = isStandalone };
         if (spark is null)
             return times;
         foreach (var (name, sql) in suite.Queries)
@@ -45,8 +48,9 @@ internal sealed class SparkTimes
         if (Shared(results) is not [_, ..] shared)
             return;
         var ratio = shared.Sum(result => result.Milliseconds) / Sum(shared);
+        var mode = _isStandalone ? "standalone, two one-core executors of 2 GB, local files" : "local[2], 4 GB";
         output.WriteLine(
-            $"Jobs take {Figures.Number(ratio)} times as long as Spark {_version} (local[2], 4 GB, one session, to collected rows), " +
+            $"Jobs take {Figures.Number(ratio)} times as long as Spark {_version} ({mode}, one session, to collected rows), " +
             $"over the {shared.Count} queries that both completed.");
         figures.Add("vs_spark", ratio);
         figures.Add("spark_ms", Sum(shared));

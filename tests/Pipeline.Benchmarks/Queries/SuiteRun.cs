@@ -14,9 +14,11 @@ internal sealed class SuiteRun(
 {
     private readonly HashSet<string> _uploaded = [];
 
-    public async Task<Figures> RunAsync(TextWriter output, CancellationToken cancellationToken)
+    public async Task<Figures> RunAsync(TextWriter output, CancellationToken cancellationToken) =>
+        await RunAsync(await SparkTimes.MeasureAsync(settings.Suite, settings.Rounds, cancellationToken), output, cancellationToken);
+
+    public async Task<Figures> RunAsync(SparkTimes spark, TextWriter output, CancellationToken cancellationToken)
     {
-        var spark = await SparkTimes.MeasureAsync(settings.Suite, settings.Rounds, cancellationToken);
         using var duckDb = new DuckDbPeer(settings.Suite.Tables);
         var outcomes = new List<QueryOutcome>();
         foreach (var query in settings.Suite.Queries)

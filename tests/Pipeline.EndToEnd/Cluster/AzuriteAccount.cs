@@ -14,6 +14,8 @@ internal sealed class AzuriteAccount : IAsyncDisposable
     /// <summary>The ports of blobs, queues and tables.</summary>
     public IReadOnlyList<int> Ports { get; }
 
+    public int ProcessId => _process.Id;
+
     public string ConnectionString => Through(Ports);
 
     /// <param name="nodeFolder">The folder with node_modules.</param>
