@@ -26,7 +26,7 @@ internal static class Catalog
         new SimulationBenchmark(), new GridBenchmark(), new DashboardBenchmark(), new SubjectsBenchmark(), new ClusterBenchmark(),
         new FlinkBenchmark(), new ChangesBenchmark(), new SuiteBenchmark(), new FlexBenchmark(), new WorkflowBenchmark(),
         new MergeBenchmark(), new IncrementalBenchmark(), new ViewsBenchmark(), new FunctionBenchmark(), new PublishBenchmark(),
-        new CommandBenchmark(), new H2oBenchmark(), new SparkClusterBenchmark(), new ClusteringBenchmark(),
+        new CommandBenchmark(), new H2oBenchmark(), new StandaloneBenchmark(), new ClusteringBenchmark(),
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =

@@ -9,9 +9,9 @@ namespace Pipeline.Benchmarks.Cluster;
 /// <summary>
 /// TPC-H at scale factor 1, or the suite that <c>PIPELINE_SUITE</c> names, on two one-core workers and Azurite, beside Spark standalone.
 /// </summary>
-internal sealed class SparkClusterBenchmark : IBenchmark
+internal sealed class StandaloneBenchmark : IBenchmark
 {
-    public string Name => "spark-cluster";
+    public string Name => "standalone";
 
     public string Summary => "TPC-H on two one-core workers and Azurite, against Spark standalone with two one-core executors";
 
