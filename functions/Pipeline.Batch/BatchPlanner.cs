@@ -11,6 +11,9 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     /// <summary>Finds the values of a PIVOT that lists none; without it, such a query is rejected.</summary>
     internal PivotValues? Pivots { get; init; }
 
+    /// <summary>Counts the slots of a cluster, by which large inputs are split.</summary>
+    internal ClusterSlots? Slots { get; init; }
+
     /// <summary>Checks a document that somebody sent, by planning its job.</summary>
     /// <exception cref="SpecException">The document, the datasets that it names or its query are faulty; all faults at once.</exception>
     public Task<BatchPlan> CheckAsync(JobSpec spec, CancellationToken cancellationToken)
@@ -43,6 +46,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             : await new QueryLowering(datasets, publisher.Tables, queries, Pivots, jobId is not null)
                 .LowerAsync(spec, open, faults, cancellationToken);
         (spec, var tables) = (lowered.Spec, lowered.Tables);
+        if (Slots is not null && spec.Options.TaskSize is null && Largest(spec, tables) is not null)
+            lowered = lowered with { Spec = spec = spec with { Slots = await Slots.CountAsync(cancellationToken) } };
         var query = spec.Query.Length == 0 ? null : await QueryAsync(lowered, faults, cancellationToken);
         var score = query is not null && spec.Score is { } model ? await scoring.PlanAsync(model, query.Result, faults, cancellationToken) : null;
         if (spec.Output is { } output)
@@ -161,9 +166,10 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         return bytes;
     }
 
-    // On one machine, tasks beyond its processors take time without saving any.
+    // Tasks beyond a machine's cores or a cluster's slots take time without saving any.
     private static BatchOptions Shares(BatchSpec spec, IReadOnlyList<OpenTable> tables) =>
-        tables.Any(t => t.IsLocal) ? spec.Options with { ParallelTasks = Math.Min(spec.Options.ParallelTasks, Environment.ProcessorCount) } : spec.Options;
+        (tables.Any(t => t.IsLocal) ? Environment.ProcessorCount : spec.Slots) is { } slots
+            ? spec.Options with { ParallelTasks = Math.Min(spec.Options.ParallelTasks, slots) } : spec.Options;
 
     // Who submits a job hears at once why a table cannot be opened; a job that runs tries again where that may help.
     private async Task<List<OpenTable>> OpenAsync(BatchSpec spec, bool forJob, List<SpecFault> faults, CancellationToken cancellationToken)

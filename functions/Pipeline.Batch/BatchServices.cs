@@ -23,6 +23,8 @@ public static class BatchServices
             provider.GetRequiredService<BatchScoring>(), provider.GetRequiredService<BatchPublisher>())
         {
             Pivots = provider.GetRequiredService<PivotValues>(),
+            Slots = provider.GetService<TaskPlacement>() is { } placement
+                ? new ClusterSlots(placement, provider.GetRequiredService<TimeProvider>()) : null,
         })
         .AddSingleton<BatchInputs>()
         .AddSingleton(provider =>

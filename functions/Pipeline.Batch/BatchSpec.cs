@@ -39,6 +39,9 @@ public sealed record BatchSpec(
     /// <summary>The values of the query's parameters, as constants of SQL.</summary>
     internal IReadOnlyList<KeyValuePair<string, string>> Parameters { get; init; } = [];
 
+    /// <summary>How many tasks the cluster runs at once; null elsewhere.</summary>
+    internal int? Slots { get; init; }
+
     /// <summary>The statement that <see cref="Query"/> is; null for a SELECT. <see cref="Output"/> is its target.</summary>
     internal WriteStatement? Statement { get; init; }
 
