@@ -188,7 +188,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             {
                 // The statement creates it, or says itself that it is missing.
             }
-            catch (StorageException e) when (!forJob || !e.MayHeal)
+            catch (StorageException e) when (forJob ? !e.MayHeal : !e.IsOutage)
             {
                 faults.Add(new SpecFault(BatchSpec.TablePointer(name), e.Message));
             }

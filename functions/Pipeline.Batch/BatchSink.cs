@@ -24,7 +24,7 @@ internal static class BatchSink
         {
             await (databases ?? throw new StorageException("This app has no PostgreSQL connector.")).CheckAsync(sink, columns, ct);
         }
-        catch (StorageException e) when (jobId is null || !e.MayHeal)
+        catch (StorageException e) when (jobId is null ? !e.IsOutage : !e.MayHeal)
         {
             faults.Add(new SpecFault("/sink", e.Message));
         }

@@ -13,4 +13,7 @@ public class StorageException : Exception
 
     /// <summary>True when it is the store itself that cannot be used, and not one of its objects.</summary>
     public bool IsUnavailable { get; internal init; }
+
+    /// <summary>True for a transient failure of the store. It says nothing about a request, so validation must not catch it.</summary>
+    internal bool IsOutage => IsUnavailable && MayHeal;
 }

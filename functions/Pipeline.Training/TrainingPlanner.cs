@@ -111,7 +111,7 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         {
             faults.AddRange(e.Faults.Where(f => !faults.Contains(f)));
         }
-        catch (StorageException e) when (e is not StorageFullException)
+        catch (StorageException e) when (e is not (StorageFullException or { IsOutage: true }))
         {
             faults.Add(new SpecFault(pointer, e.Message));
         }

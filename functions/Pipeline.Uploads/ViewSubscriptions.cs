@@ -29,7 +29,7 @@ public sealed class ViewSubscriptions(
             {
                 await StartAsync(client, subscription, cancellationToken);
             }
-            catch (Exception e) when (e is SpecException or StorageException)
+            catch (Exception e) when (e is SpecException or StorageException { IsOutage: false })
             {
                 logger.LogWarning("The subscription {Spec} was rejected: {Faults}", subscription.Path, e.Message);
                 var faults = (e as SpecException)?.Faults ?? [new SpecFault("", e.Message)];

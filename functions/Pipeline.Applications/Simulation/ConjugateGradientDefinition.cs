@@ -70,7 +70,7 @@ internal sealed class ConjugateGradientDefinition : ProgramDefinition
             }
             parameters.Fault(name, $"There is no file '{path}' in the datasets container.");
         }
-        catch (StorageException e)
+        catch (StorageException e) when (e is not { IsUnavailable: true, MayHeal: true })
         {
             parameters.Fault(name, e.Message);
         }

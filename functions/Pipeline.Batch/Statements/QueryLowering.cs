@@ -37,7 +37,7 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
         {
             faults.Add(new SpecFault("/query", query.Explain(e)));
         }
-        catch (StorageException e) when (!forJob || !e.MayHeal)
+        catch (StorageException e) when (forJob ? !e.MayHeal : !e.IsOutage)
         {
             faults.Add(new SpecFault("/query", e.Message));
         }

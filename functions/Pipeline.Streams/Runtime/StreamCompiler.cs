@@ -87,7 +87,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
             {
                 tables.Add(Schema(table, await datasets.OpenAsync(dataset, cancellationToken)));
             }
-            catch (StorageException e) when (e is not StorageFullException)
+            catch (StorageException e) when (e is not (StorageFullException or { IsOutage: true }))
             {
                 faults.Add(new SpecFault($"/tables/{table.Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal)}", e.Message));
             }

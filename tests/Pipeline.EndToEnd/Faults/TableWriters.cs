@@ -39,7 +39,7 @@ internal sealed class TableWriters : IAsyncDisposable
 
     public FaultyStore Store { get; }
 
-    private HttpClient Http => _test.Client;
+    public HttpClient Http => _test.Client;
 
     public static async Task<TableWriters> StartAsync()
     {
@@ -157,7 +157,7 @@ internal sealed class TableWriters : IAsyncDisposable
         return await EndAsync((string)(await response.Content.ReadFromJsonAsync<JsonObject>())!["id"]!);
     }
 
-    private async Task<string?> JobAsync(string query, object? output = null)
+    public async Task<string?> JobAsync(string query, object? output = null)
     {
         var (id, spec) = ($"j{Guid.NewGuid():n}", new JsonObject { ["kind"] = "batch", ["name"] = "write", ["query"] = query });
         if (output is not null) spec["output"] = JsonSerializer.SerializeToNode(output);

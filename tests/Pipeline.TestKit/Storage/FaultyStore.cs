@@ -38,6 +38,9 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
     /// acknowledged and lost.</summary>
     public Func<string, byte[], byte[]?>? OnWrite { get; set; }
 
+    /// <summary>Runs before an object is looked for and before a listing; gets the container.</summary>
+    public Action<string> BeforeLook { get; set; } = _ => { };
+
     /// <summary>Runs when an object has been looked for, before the caller learns what was found.</summary>
     public Func<Task> AfterLook { get; set; } = () => Task.CompletedTask;
 
@@ -49,6 +52,7 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
 
     public async Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct)
     {
+        BeforeLook(container);
         var found = await inner.FindAsync(container, path, ct);
         await AfterLook();
         return found;
@@ -56,6 +60,7 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
 
     public async IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, [EnumeratorCancellation] CancellationToken ct)
     {
+        BeforeLook(container);
         await foreach (var found in inner.ListAsync(container, prefix, ct))
         {
             yield return found;

@@ -44,7 +44,8 @@ public sealed class FaultScheduleTests(ITestOutputHelper output)
         foreach (var job in jobs.Where(job => job.Status == JobStatus.Failed))
             output.WriteLine($"{job.Id}: {job.Error}");
         Assert.Contains(jobs, job => job is { Kind: "command", Status: JobStatus.Completed });
-        Assert.DoesNotContain(workload.FailedRequests, failure => failure.Contains(": 4", StringComparison.Ordinal));
+        var rejected = workload.FailedRequests.Where(failure => failure.Split(": ")[1].StartsWith('4')).ToList();
+        Assert.True(rejected.Count == 0, $"Valid requests were rejected:\n{string.Join('\n', rejected)}");
 
         async Task ProgressAsync()
         {
