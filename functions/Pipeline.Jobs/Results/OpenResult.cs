@@ -15,9 +15,11 @@ internal sealed class OpenResult : IDisposable
 
     private readonly TaskFolder _folder;
     private readonly DuckDbSession _session;
+    private readonly IReadOnlyList<ColumnSchema> _declared;
     private readonly IReadOnlyList<ColumnSchema> _columns;
 
-    private OpenResult(TaskFolder folder, DuckDbSession session, IReadOnlyList<ColumnSchema> columns) => (_folder, _session, _columns) = (folder, session, columns);
+    private OpenResult(TaskFolder folder, DuckDbSession session, IReadOnlyList<ColumnSchema> columns) =>
+        (_folder, _session, _declared, _columns) = (folder, session, columns, ParquetCarrier.WithStoredNames(columns));
 
     private string Output => _folder.File("rows");
 
@@ -25,13 +27,21 @@ internal sealed class OpenResult : IDisposable
     /// <param name="folder">Where temporary files go; it belongs to the table from now on.</param>
     /// <param name="columns">The result's columns.</param>
     /// <param name="files">Its files, in their order.</param>
-    public static OpenResult Open(TaskFolder folder, IReadOnlyList<ResultColumn> columns, IReadOnlyList<ParquetFile> files)
+    public static OpenResult Open(TaskFolder folder, IReadOnlyList<ResultColumn> columns, IReadOnlyList<ParquetFile> files) =>
+        Open(folder, [.. columns.Select(c => new ColumnSchema(c.Name, c.Type))], new TableSchema(Table, Stored(columns)), files);
+
+    /// <summary>Opens the files of a dataset in the same way.</summary>
+    public static OpenResult Open(TaskFolder folder, Dataset dataset, IReadOnlyList<ParquetFile> files) =>
+        Open(folder, dataset.Table(Table).Columns, dataset.Table(Table), files);
+
+    private static OpenResult Open(
+        TaskFolder folder, IReadOnlyList<ColumnSchema> columns, TableSchema stored, IReadOnlyList<ParquetFile> files)
     {
         var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
-        var table = new OpenResult(folder, session, Stored(columns));
+        var table = new OpenResult(folder, session, columns);
         try
         {
-            session.AddTable(new TableSchema(Table, table._columns), files);
+            session.AddTable(stored, files);
             session.Confine(table.Output);
             return table;
         }
@@ -78,7 +88,7 @@ internal sealed class OpenResult : IDisposable
                 await _session.WriteResultAsync($"FROM {from}", _columns, Output, "zstd", [], cancellationToken);
                 break;
             case ResultFormat.Arrow:
-                await _session.WriteArrowAsync($"FROM {from}", Output, cancellationToken);
+                await _session.WriteArrowAsync($"FROM {from}", _declared, Output, cancellationToken);
                 break;
             default:
                 await Spreadsheet.WriteAsync(_session, from, _columns, Output, cancellationToken);
@@ -151,27 +161,6 @@ internal sealed class OpenResult : IDisposable
         catch (JsonException) when (JsonDepthScanner.IsTooDeep(Encoding.UTF8.GetBytes(json), RowDepth))
         {
             throw new ConflictException($"A JSON value in the result is {Nesting.TooDeep}. Cast it to VARCHAR, or download a file.");
-        }
-    }
-
-    // Its length is not told, as it is sent from its start, which may lie behind the file's.
-    private sealed class ResultStream : FileStream
-    {
-        private readonly OpenResult? _table;
-
-        public ResultStream(string path, int start, OpenResult table)
-            : base(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.Asynchronous | FileOptions.SequentialScan)
-        {
-            Seek(start, SeekOrigin.Begin);
-            _table = table;
-        }
-
-        public override bool CanSeek => _table is null;
-
-        protected override void Dispose(bool disposing)
-        {
-            base.Dispose(disposing);
-            if (disposing) _table?.Dispose();
         }
     }
 }

@@ -12,14 +12,19 @@ public sealed partial class DuckDbSession
     private const int RowsPerBatch = 1 << 16;
 
     /// <summary>Runs a query into an Arrow IPC file. DuckDB itself makes the columns, so that nested types stay what they are.</summary>
-    /// <param name="sql">A query without parameters.</param>
+    /// <param name="query">A query without parameters.</param>
+    /// <param name="columns">Its result's columns.</param>
     /// <param name="path">The file; replaced if it exists.</param>
     /// <param name="cancellationToken">Interrupts the query; the file is then incomplete.</param>
-    internal Task WriteArrowAsync(string sql, string path, CancellationToken cancellationToken) => Task.Run(() =>
+    /// <returns>The file's length.</returns>
+    internal Task<long> WriteArrowAsync(string query, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken cancellationToken)
     {
-        Guard(sql);
-        using var ceiling = MemoryCeiling.Hold(_options.MemoryLimitBytes);
-        using var interrupt = cancellationToken.UnsafeRegister(static c => NativeMethods.Startup.DuckDBInterrupt((DuckDBNativeConnection)c!), Native);
+        var sql = ArrowColumns.Select(query, columns);
+        return SuperviseAsync(stop => Run(sql, () => WriteArrow(sql, columns, path, stop), stop), cancellationToken);
+    }
+
+    private long WriteArrow(string sql, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken cancellationToken)
+    {
         if (NativeMethods.PreparedStatements.DuckDBPrepare(Native, sql, out var statement) != DuckDBState.Success)
             throw Failed(NativeMethods.PreparedStatements.DuckDBPrepareError(statement));
         using var prepared = statement;
@@ -28,10 +33,11 @@ public sealed partial class DuckDbSession
         {
             if (state != DuckDBState.Success) throw Failed(NativeMethods.Query.DuckDBResultError(ref result));
             using var options = NativeMethods.Arrow.DuckDBResultGetArrowOptions(ref result);
-            var schema = SchemaOf(ref result, options);
+            var schema = ArrowColumns.Describe(SchemaOf(ref result, options), columns);
             using var file = File.Create(path);
             using var writer = new ArrowFileWriter(file, schema);
             writer.WriteStart();
+            var start = file.Position;
             var (batches, rows) = (new List<RecordBatch>(), 0);
             while (BatchOf(result, options, schema) is { } batch)
             {
@@ -43,7 +49,15 @@ public sealed partial class DuckDbSession
 
             if (NativeMethods.Query.DuckDBResultError(ref result) is { Length: > 0 } error) throw Failed(error);
             Flush();
+            if (file.Position == start)
+            {
+                // The file's writer puts the schema before the first batch. Readers of the stream within the file need it without one, too.
+                using var empty = new ArrowStreamWriter(file, schema, leaveOpen: true);
+                empty.WriteStart();
+            }
+
             writer.WriteEnd();
+            return file.Length;
 
             void Flush()
             {
@@ -65,7 +79,7 @@ public sealed partial class DuckDbSession
             cancellationToken.ThrowIfCancellationRequested();
             return Translate(message);
         }
-    }, cancellationToken);
+    }
 
     private static unsafe Schema SchemaOf(ref DuckDBResult result, DuckDBArrowOptions options)
     {

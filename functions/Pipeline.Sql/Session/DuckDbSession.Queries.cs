@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using DuckDB.NET.Data;
+using DuckDB.NET.Native;
 
 namespace Pipeline.Sql;
 
@@ -158,7 +159,10 @@ public sealed partial class DuckDbSession
 
     /// <summary>Runs one statement on a pool thread; cancelling, and running out of time, interrupt DuckDB. A statement that does not hear
     /// it (DuckDB looks up between pieces of work, and a piece can take hours) is left behind, and the session with it.</summary>
-    internal async Task<T> RunAsync<T>(string sql, Func<DbDataReader, T> read, CancellationToken cancellationToken)
+    internal Task<T> RunAsync<T>(string sql, Func<DbDataReader, T> read, CancellationToken cancellationToken) =>
+        SuperviseAsync(stop => Run(sql, read, stop), cancellationToken);
+
+    private async Task<T> SuperviseAsync<T>(Func<CancellationToken, T> statement, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         ObjectDisposedException.ThrowIf(WasLeftBehind, this);
@@ -171,7 +175,7 @@ public sealed partial class DuckDbSession
             var running = Task.Run(() =>
             {
                 cpuAtStart = _options.CpuTime?.Invoke();
-                return Run(sql, read, token);
+                return statement(token);
             }, CancellationToken.None);
             _running = running;
             return await EndAsync(running, _options.Patience, token);
@@ -218,21 +222,27 @@ public sealed partial class DuckDbSession
         }
     }
 
-    private T Run<T>(string sql, Func<DbDataReader, T> read, CancellationToken stop)
+    private T Run<T>(string sql, Func<DbDataReader, T> read, CancellationToken stop) => Run(sql, () =>
     {
-        Guard(sql);
-        using var ceiling = MemoryCeiling.Hold(_options.MemoryLimitBytes);
         using var command = _connection.CreateCommand();
         command.CommandText = sql;
         command.UseStreamingMode = true;
+        using var reader = command.ExecuteReader();
+        return read(reader);
+    }, stop);
+
+    private T Run<T>(string sql, Func<T> execute, CancellationToken stop)
+    {
+        Guard(sql);
+        using var ceiling = MemoryCeiling.Hold(_options.MemoryLimitBytes);
 
         // An interrupt that comes before the statement has begun is lost, so it is repeated until the statement ends.
         Timer? interrupts = null;
-        using var registration = stop.Register(() => interrupts = new Timer(_ => command.Cancel(), null, TimeSpan.Zero, TimeSpan.FromMilliseconds(20)));
+        using var registration = stop.Register(() => interrupts =
+            new Timer(_ => NativeMethods.Startup.DuckDBInterrupt(Native), null, TimeSpan.Zero, TimeSpan.FromMilliseconds(20)));
         try
         {
-            using var reader = command.ExecuteReader();
-            return read(reader);
+            return execute();
         }
         finally
         {

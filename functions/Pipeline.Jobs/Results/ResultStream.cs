@@ -1,0 +1,23 @@
+namespace Pipeline.Jobs;
+
+/// <summary>A temporary file for a response, which disposes of its owner when it is closed.</summary>
+/// <remarks>It hides its length, as it may be sent from an offset.</remarks>
+internal sealed class ResultStream : FileStream
+{
+    private readonly IDisposable? _owner;
+
+    public ResultStream(string path, int start, IDisposable owner)
+        : base(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.Asynchronous | FileOptions.SequentialScan)
+    {
+        Seek(start, SeekOrigin.Begin);
+        _owner = owner;
+    }
+
+    public override bool CanSeek => _owner is null;
+
+    protected override void Dispose(bool disposing)
+    {
+        base.Dispose(disposing);
+        if (disposing) _owner?.Dispose();
+    }
+}
