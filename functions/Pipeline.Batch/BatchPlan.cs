@@ -54,6 +54,10 @@ public sealed record BatchPlan(
     [JsonInclude]
     internal DatabaseSink? Sink { get; init; }
 
+    /// <summary>The file that the final task exports the result to; null for none.</summary>
+    [JsonInclude]
+    internal BatchExport? Export { get; init; }
+
     /// <summary>The statement that the query was lowered from; null for a SELECT.</summary>
     [JsonInclude]
     internal PlannedStatement? Statement { get; init; }

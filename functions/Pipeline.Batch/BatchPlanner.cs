@@ -65,6 +65,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         if (spec.Sink is { } sink && query is not null && (spec.Score is null) == (score is null))
             await BatchSink.CheckAsync(
                 datasets.Databases, sink, [.. query.Result, .. score?.Columns ?? []], jobId, faults, cancellationToken);
+        if (spec.Export is { } export) await export.CheckAsync(datasets, faults, cancellationToken);
         if (faults.Count > 0)
             throw new SpecException([.. faults.Select(spec.Place).Select(InStatement)]);
         var reads = tables.Select(table => table.Incremental).OfType<IncrementalRead>().ToList();
@@ -74,6 +75,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         {
             Statement = lowered.Statement,
             Checks = spec.Checks,
+            Export = spec.Export,
             Notes = lowered.Statement?.Refresh is { } refresh
                 ? [$"Refresh: {refresh.Mode}, because {refresh.Reason}.", .. plan.Notes] : plan.Notes,
             Positions = [.. reads.SelectMany(read => read.Claims.Prepend(read.Position))],

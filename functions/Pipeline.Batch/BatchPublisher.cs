@@ -16,6 +16,9 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     /// <summary>Runs the statements that need no query.</summary>
     internal CatalogCommands Commands => field ??= new CatalogCommands(datasets, tables);
 
+    /// <summary>Writes the files of COPY TO.</summary>
+    internal ConnectionExports Exports => field ??= new ConnectionExports(datasets);
+
     /// <summary>Runs OPTIMIZE.</summary>
     internal TableOptimizer Optimizer => field ??= new TableOptimizer(
         datasets, tables, new Compaction(datasets, tables, footers, new ParquetFetcher(store, footers), time), CompactionOptions);

@@ -48,6 +48,9 @@ public sealed record BatchSpec(
     /// <summary>The database table that the result is upserted into; null for none.</summary>
     internal DatabaseSink? Sink { get; init; }
 
+    /// <summary>The file that the result is exported to; null for none.</summary>
+    internal BatchExport? Export { get; init; }
+
     /// <summary>What its output must pass; null for nothing.</summary>
     internal PlannedChecks? Checks { get; init; }
 
@@ -89,7 +92,8 @@ public sealed record BatchSpec(
             reader.Fault("tables", $"'{twice.Key}' is specified twice; SQL names are not case-sensitive.");
         var query = reader.Read(Fields.Query);
         var parameters = new List<KeyValuePair<string, string>>();
-        foreach (var (name, value) in reader.Read(Fields.Parameters))
+        var values = reader.Read(Fields.Parameters);
+        foreach (var (name, value) in values)
         {
             if (SqlParameters.Constant(value) is { } constant)
                 parameters.Add(KeyValuePair.Create(name, constant));
@@ -103,18 +107,19 @@ public sealed record BatchSpec(
         var checks = reader.Read(Fields.Checks);
         reader.End();
         var read = new BatchSpec(valid, query ?? "", score, output, options) { Parameters = parameters, Name = spec.Name, Sink = sink };
-        read = IncrementalTables.Check(WithStatement(read, faults), faults);
+        read = IncrementalTables.Check(WithStatement(read, values, faults), faults);
         return read with { Checks = PlannedChecks.Read(read, checks, faults) };
     }
 
     /// <summary>The dataset behind a table: the one that <see cref="Tables"/> maps it to, or else the one of its name.</summary>
     internal string DatasetOf(string table) => Tables.FirstOrDefault(own => NameScope.Same(own.Key, table)).Value?.Name ?? table;
 
-    private static BatchSpec WithStatement(BatchSpec spec, List<SpecFault> faults)
+    private static BatchSpec WithStatement(BatchSpec spec, IReadOnlyList<KeyValuePair<string, JsonElement>> values, List<SpecFault> faults)
     {
         WriteStatement? statement;
         try
         {
+            if (CopyStatement.Parse(spec.Query) is { } copy) return BatchExport.Apply(spec, copy, values);
             statement = StatementParser.Parse(spec.Query);
         }
         catch (SqlException e)

@@ -46,6 +46,7 @@ public sealed class QueryPlanner
     /// <exception cref="SqlException">It is not one SELECT in DuckDB's dialect, or does what is not allowed.</exception>
     public static async Task<IReadOnlyList<string>> TablesAsync(string sql, IReadOnlyList<KeyValuePair<string, string>> parameters, CancellationToken cancellationToken)
     {
+        if (CopyStatement.Parse(sql) is { } copy) (sql, parameters) = (copy.Query, copy.OfQuery(parameters));
         using var binder = new QueryBinder([]);
         var names = new List<string>();
         new SqlChecker(sql, []) { Unknown = names.Add, Found = _ => { } }

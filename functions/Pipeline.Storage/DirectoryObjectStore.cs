@@ -39,7 +39,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     /// <summary>The directory, as a full path.</summary>
     public string Root { get; }
 
-    /// <summary>Whether the directory itself is the container, whatever that is called. Such a store is only read.</summary>
+    /// <summary>Whether the directory itself is the container, whatever that is called.</summary>
     internal bool IsOneContainer { get; init; }
 
     /// <summary>Makes a temporary file's stream; tests put a full disk here.</summary>

@@ -16,8 +16,11 @@ public static class StorageServices
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configuration);
         services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton(provider => new StorageConnections(configuration, provider.GetService<IBuckets>()));
         services.TryAddSingleton<IObjectStore>(provider => new PatientStore(
-            new ConnectedStore(ObjectStoreFactory.Create(configuration, provider.GetRequiredService<TimeProvider>()), configuration),
+            new ConnectedStore(
+                ObjectStoreFactory.Create(configuration, provider.GetRequiredService<TimeProvider>()),
+                provider.GetRequiredService<StorageConnections>()),
             provider.GetRequiredService<TimeProvider>()));
         services.TryAddSingleton<IDataPolicy, NoDataPolicy>();
         services.TryAddSingleton<FooterReader>();
@@ -31,6 +34,7 @@ public static class StorageServices
                 provider.GetRequiredService<FooterReader>())
         {
             Databases = provider.GetService<IDatabases>(),
+            Connections = provider.GetRequiredService<StorageConnections>(),
         });
         services.TryAddSingleton<TableCommitter>();
         services.TryAddSingleton(provider => new ParquetFetcher(

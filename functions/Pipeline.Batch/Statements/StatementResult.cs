@@ -20,8 +20,13 @@ internal sealed record StatementResult(long Inserted, long Updated, long Deleted
     private static readonly ColumnSchema[] s_optimizeColumns =
         [new("files_added", "BIGINT"), new("files_removed", "BIGINT"), new("version", "BIGINT")];
 
+    private static readonly ColumnSchema[] s_exportColumns = [new("rows", "BIGINT"), new("bytes", "BIGINT")];
+
     // They need no confinement: their statements select literals.
     private static readonly SessionPool<DuckDbSession> s_writers = new(() => DuckDbSession.Open(), session => session.Dispose());
+
+    /// <summary>The size of an exported file.</summary>
+    public long Bytes { get; init; }
 
     /// <summary>The outcome of a job whose result is stored; null if it is not.</summary>
     public static async Task<BatchOutcome?> FindAsync(
@@ -36,6 +41,7 @@ internal sealed record StatementResult(long Inserted, long Updated, long Deleted
         var path = folder.File("result.parquet");
         string[] values = plan.Statement?.Refresh is { } refresh
             ? [SqlText.Literal(refresh.Mode), SqlText.Literal(refresh.Reason), Sql(Inserted), Sql(Version ?? refresh.Version)]
+            : plan.Export is not null ? [Sql(Inserted), Sql(Bytes)]
             : plan.Graph is [.., CompactStage] ? [Sql(Inserted), Sql(Deleted), Sql(Version)]
             : [Sql(Inserted), Sql(Updated), Sql(Deleted), Sql(Version)];
         var sql = $"SELECT {string.Join(", ", values)}";
@@ -46,6 +52,6 @@ internal sealed record StatementResult(long Inserted, long Updated, long Deleted
         static string Sql(long? value) => value is { } number ? SqlText.Number(number) : "NULL";
     }
 
-    private static ColumnSchema[] ColumnsOf(BatchPlan plan) =>
-        plan.Statement?.Refresh is not null ? s_refreshColumns : plan.Graph is [.., CompactStage] ? s_optimizeColumns : s_columns;
+    private static ColumnSchema[] ColumnsOf(BatchPlan plan) => plan.Export is not null ? s_exportColumns
+        : plan.Statement?.Refresh is not null ? s_refreshColumns : plan.Graph is [.., CompactStage] ? s_optimizeColumns : s_columns;
 }

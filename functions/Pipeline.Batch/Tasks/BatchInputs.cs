@@ -148,6 +148,18 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
         }
     }
 
+    /// <summary>Joins the files of a result into the one of an export.</summary>
+    internal async Task<StatementResult> ExportResultAsync(
+        BatchPlan plan, BatchExport export, IReadOnlyList<string> files, ConnectionExports exports, CancellationToken ct)
+    {
+        var (rows, bytes) = await MeasureAsync(plan.Container(), files, ct);
+        var result = new JobOutput(
+            [.. plan.Written().Select(c => new ResultColumn(c.Name, c.Type))], plan.Container(), files, files.Count, rows, bytes,
+            new Dictionary<string, long>());
+        await using var content = await new JobResultReader(store, footers, fetcher).ExportAsync(result, export.Format, false, null, ct);
+        return new StatementResult(rows, 0, 0, null) { Bytes = await exports.WriteAsync(export.File, content, ct) };
+    }
+
     /// <summary>Makes sure, once a task has read, that every file was all the time as it was planned on.</summary>
     /// <exception cref="ConditionFailedException">One was replaced; the message names it.</exception>
     public async Task EnsureUnchangedAsync(TaskInput input, CancellationToken cancellationToken)

@@ -10,12 +10,13 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
 
     public async Task<BatchOutcome> RunAsync(BatchPlan plan, JobRun run, CancellationToken ct)
     {
-        if (plan.Statement is not null && await EndStatementAsync(plan, run, new TaskReport(), ct) is { } ended)
+        var returnsCounts = plan.Statement is not null || plan.Export is not null;
+        if (returnsCounts && await EndStatementAsync(plan, run, new TaskReport(), ct) is { } ended)
             return ended;
         var hasQuery = !plan.StatesAreResult && plan is not { Statement: not null, Output: null };
         var report = hasQuery ? await queries.RunFinalQueryAsync(plan, run, ct) : new TaskReport();
         sessions.Close(run);
-        if (plan.Statement is not null)
+        if (returnsCounts)
         {
             await (await CommitStatementAsync(plan, run, ct)).WriteAsync(store, plan, run, ct);
             return (await EndStatementAsync(plan, run, report, ct))!;
@@ -54,6 +55,7 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
 
     private async Task<StatementResult> CommitStatementAsync(BatchPlan plan, JobRun run, CancellationToken ct)
     {
+        if (plan.Export is { } export) return await inputs.ExportResultAsync(plan, export, plan.ResultFiles(run), publisher.Exports, ct);
         if (plan.Output is not { } output)
         {
             await publisher.Checks.GuardAsync(plan, null, ct);

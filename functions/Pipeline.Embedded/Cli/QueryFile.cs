@@ -37,7 +37,7 @@ internal static class QueryFile
         var files = new List<(string Dataset, LocalDataset Local)>();
         try
         {
-            if (explained is null && StatementParser.Parse(sql) is null
+            if (explained is null && StatementParser.Parse(sql) is null && CopyStatement.Parse(sql) is null
                 && await LiveQuery.ReadAsync(sql, QuerySpec.Constants(parameters), cancellationToken) is not null)
             {
                 var live = Encoding.UTF8.GetBytes(new JsonObject { ["query"] = sql, ["parameters"] = parameters.DeepClone() }.ToJsonString());

@@ -60,7 +60,7 @@ internal static partial class SqlProject
     {
         try
         {
-            return StatementParser.Parse(sql) is null;
+            return StatementParser.Parse(sql) is null && CopyStatement.Parse(sql) is null;
         }
         catch (SqlException)
         {

@@ -61,11 +61,12 @@ internal static class OutputPrefix
 
         if (FindSink(renamed) is { } sink)
             throw new SpecException(
-                Pointer, $"Step '{sink.Name}' writes to a database, which gets no prefix. Leave it out with \"select\".");
+                Pointer, $"Step '{sink.Name}' writes to a database or a file, which gets no prefix. Leave it out with \"select\".");
     }
 
     private static WorkflowStep? FindSink(WorkflowGraph graph) => graph.Jobs
-        .Select(job => job.Nested is { } nested ? FindSink(nested) : job.Step.Job.TryGetProperty("sink", out _) ? job.Step : null)
+        .Select(job => job.Nested is { } nested ? FindSink(nested)
+            : job.Step.Job.TryGetProperty("sink", out _) || (job.Step.Kind == "batch" && job.Use.LeavesBy.Count > 0) ? job.Step : null)
         .FirstOrDefault(step => step is not null);
 
     // By default, a model is named after its job, and that after its step.

@@ -1,6 +1,3 @@
-using System.Collections.Concurrent;
-using Microsoft.Extensions.Configuration;
-
 namespace Pipeline.Storage;
 
 /// <summary>
@@ -8,10 +5,8 @@ namespace Pipeline.Storage;
 /// <c>sales/orders/part-0.parquet</c> of the connection <c>lake</c>. So a table in any folder is one path segment, like a dataset, and
 /// logs, footers, tasks and policies need not know where it is. The connection's store rejects paths that would lead out of it.
 /// </summary>
-internal sealed class ConnectedStore(IObjectStore inner, IConfiguration configuration) : IObjectStore, IObjectStoreLayer
+internal sealed class ConnectedStore(IObjectStore inner, StorageConnections connections) : IObjectStore, IObjectStoreLayer
 {
-    private readonly ConcurrentDictionary<string, StorageConnection> _connections = new(StringComparer.OrdinalIgnoreCase);
-
     /// <inheritdoc/>
     public IObjectStore Inner => inner;
 
@@ -68,12 +63,12 @@ internal sealed class ConnectedStore(IObjectStore inner, IConfiguration configur
 
     // A database has no objects, and so no policy either.
     private bool IsOfDatabase(string container, string path) =>
-        NameOf(container, path) is { } name && IDatabases.ConnectionString(configuration, name.Connection) is not null;
+        NameOf(container, path) is { } name && connections.IsDatabase(name.Connection);
 
     private Location? Resolve(string container, string path)
     {
         if (NameOf(container, path) is not var (name, rest)) return null;
-        var connection = _connections.GetOrAdd(name, key => StorageConnection.Read(configuration, key));
+        var connection = connections.Get(name);
         var slash = rest.IndexOf('/', StringComparison.Ordinal);
         var inside = slash < 0 ? rest : slash == 0 ? rest[1..] : rest[..slash].Replace(':', '/') + rest[slash..];
         return new Location(connection.Store, connection.Container, connection.Prefix + inside);

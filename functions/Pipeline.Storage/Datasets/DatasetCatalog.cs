@@ -154,6 +154,9 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     /// <summary>The databases; null without a connector.</summary>
     internal IDatabases? Databases { get; init; }
 
+    /// <summary>The storage connections; null for none.</summary>
+    internal StorageConnections? Connections { get; init; }
+
     /// <summary>Datasets that the current flow expects to be missing. Their errors suggest no other name, which takes a listing.</summary>
     internal static AsyncLocal<IReadOnlyCollection<string>?> ExpectedMissing { get; } = new();
 

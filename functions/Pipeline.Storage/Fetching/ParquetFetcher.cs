@@ -24,6 +24,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
     {
         ArgumentNullException.ThrowIfNull(slice);
         ArgumentNullException.ThrowIfNull(folder);
+        if (CsvSource.IsVersion(slice.ETag)) return await CsvSource.FetchAsync(store, slice, folder, ct);
         if (Databases is not null && IDatabases.IsRange(slice.ETag)) return await Databases.FetchAsync(slice, folder, ct);
         var (file, footer) = await OpenAsync(slice, ct);
         var rowGroups = slice.RowGroups.Distinct().Order().ToList();

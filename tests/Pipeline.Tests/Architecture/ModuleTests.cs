@@ -42,6 +42,7 @@ public class ModuleTests
     [InlineData("TorchSharp", "Pipeline.Training")]
     [InlineData("Confluent.Kafka", "Pipeline.Streams.Kafka")]
     [InlineData("Npgsql", "Pipeline.Postgres")]
+    [InlineData("AWSSDK.S3", "Pipeline.S3")]
     [InlineData("Wasmtime.Dotnet", "Pipeline.Volunteer")]
     public void NativeLibrary_IsUsedBy_OneProject(string library, string project) =>
         Assert.Equal([project], s_libraries.Where(user => AssemblyReferences(user).Contains(library)));

@@ -1,0 +1,49 @@
+using System.Text.Json;
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>The file that a <c>COPY TO</c> writes its query's rows to.</summary>
+/// <param name="File">The file, behind a connection.</param>
+/// <param name="Format">Its format.</param>
+internal sealed record BatchExport(ConnectedName File, ResultFormat Format)
+{
+    /// <summary>Turns the spec of a COPY into that of its query with an export.</summary>
+    /// <exception cref="SqlException">The statement is invalid.</exception>
+    public static BatchSpec Apply(BatchSpec spec, CopyStatement copy, IReadOnlyList<KeyValuePair<string, JsonElement>> parameters)
+    {
+        var target = copy.Parameter is not { } name ? copy.Target
+            : parameters.FirstOrDefault(p => NameScope.Same(p.Key, name)).Value is { ValueKind: JsonValueKind.String } value
+                ? value.GetString()! : throw SqlParameters.WithoutValue(name);
+        var file = ConnectedName.Parse(target) is { Table: not ['/', ..] } connected ? connected
+            : throw Invalid("COPY writes only through a connection, as in TO 'lake:exports/sales.csv'. For a local file, use --save.");
+        var format = (copy.Format ?? Path.GetExtension(target).TrimStart('.').ToLowerInvariant()) switch
+        {
+            "csv" => ResultFormat.Csv,
+            "parquet" => ResultFormat.Parquet,
+            _ => throw Invalid("COPY writes one CSV or Parquet file. End its name with .csv or .parquet."),
+        };
+        return spec.Output is not null || spec.Sink is not null ? throw Invalid("COPY writes a file. Remove 'output' and 'sink'.")
+            : spec with { Query = copy.Query, Parameters = copy.OfQuery(spec.Parameters), Export = new BatchExport(file, format) };
+    }
+
+    /// <summary>Checks that the file may be written. A running job retries transient errors.</summary>
+    public async Task CheckAsync(DatasetCatalog datasets, List<SpecFault> faults, CancellationToken ct)
+    {
+        try
+        {
+            await new ConnectionExports(datasets).CheckAsync(File, ct);
+        }
+        catch (StorageException e) when (!e.MayHeal)
+        {
+            faults.Add(new SpecFault("/query", e.Message));
+        }
+    }
+
+    /// <summary>How messages and plans call it.</summary>
+    public override string ToString() => $"the file {File.Connection}:{File.Table}";
+
+    private static SqlException Invalid(string message) => new(SqlErrorKind.Forbidden, message);
+}

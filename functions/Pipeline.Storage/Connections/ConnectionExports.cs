@@ -1,0 +1,32 @@
+namespace Pipeline.Storage;
+
+/// <summary>Writes files through the connections that an operator has made writable. A file appears whole, or not at all.</summary>
+internal sealed class ConnectionExports(DatasetCatalog catalog)
+{
+    /// <exception cref="StorageException">The file may not be written.</exception>
+    public async Task CheckAsync(ConnectedName file, CancellationToken ct)
+    {
+        var connections = catalog.Connections ?? throw new StorageException("This app has no connections.");
+        if (connections.IsDatabase(file.Connection))
+            throw new StorageException($"'{file.Connection}' is a PostgreSQL connection. To write to it, use a spec with 'sink'.");
+        if (!connections.Get(file.Connection).IsWritable)
+        {
+            throw new StorageException($"Connection '{file.Connection}' is read-only. "
+                + $"An operator allows exports with {StorageConnection.Section}__{file.Connection}__writable=true.");
+        }
+
+        ObjectName.CheckPath(file.Table);
+        if (DatasetFolders.IsHiddenFile($"{file.Connection}/{file.Table}"))
+            throw new StorageException($"Readers would not find '{file.Table}'. Use names that do not start with '_' or '.'.");
+        if (await new ConnectedTables(catalog, catalog.Log).FindEnclosingAsync(file, ct) is { } table)
+            throw new StorageException($"'{table.Connection}:{table.Table}' is a Delta table or has a policy. Export to another folder.");
+    }
+
+    /// <summary>Creates or replaces a file, and returns its size.</summary>
+    public async Task<long> WriteAsync(ConnectedName file, Stream content, CancellationToken ct)
+    {
+        await CheckAsync(file, ct);
+        var (store, container, prefix) = catalog.Connections!.Get(file.Connection);
+        return (await store.WriteAsync(container, prefix + file.Table, content, WriteCondition.None, ct)).Length;
+    }
+}
