@@ -103,7 +103,7 @@ param alertEmail string = ''
 @minValue(1)
 param streamLagEvents int
 
-@description('Role of unlisted function keys: reader, submitter, operator or none. Empty means operator.')
+@description('Role of unlisted function keys: reader, analyst, submitter, operator or none. Empty means operator.')
 param defaultRole string = ''
 
 @description('Comma-separated SHA-256 hashes of the operator keys.')

@@ -15,7 +15,7 @@ public sealed partial class HistoryPurge(IConfiguration configuration, JobFileRe
     /// <summary>The most that one call takes away; the next goes on.</summary>
     internal const int MostAtOnce = 5_000;
 
-    private static readonly TimeSpan s_usual = TimeSpan.FromDays(90);
+    internal static readonly TimeSpan DefaultRetention = TimeSpan.FromDays(90);
 
     private static readonly OrchestrationRuntimeStatus[] s_ended = [OrchestrationRuntimeStatus.Completed, OrchestrationRuntimeStatus.Failed, OrchestrationRuntimeStatus.Terminated];
 
@@ -23,7 +23,7 @@ public sealed partial class HistoryPurge(IConfiguration configuration, JobFileRe
     [Function(nameof(HistoryPurge))]
     public async Task RunAsync([TimerTrigger("0 10 * * * *")] TimerInfo timer, [DurableClient] DurableTaskClient client, CancellationToken cancellationToken)
     {
-        var before = time.GetUtcNow() - (Jobs.RetentionSetting.Read(configuration, RetentionSetting) ?? s_usual);
+        var before = time.GetUtcNow() - (Jobs.RetentionSetting.Read(configuration, RetentionSetting) ?? DefaultRetention);
         var old = new List<string>();
         var query = new OrchestrationQuery(CreatedTo: before, Statuses: s_ended, PageSize: 1000);
         await foreach (var instance in client.GetAllInstancesAsync(query).WithCancellation(cancellationToken))

@@ -31,6 +31,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     // Serves the requests that wait for a job to change.
     private JobWait Wait => LazyInitializer.EnsureInitialized(ref field, () => new JobWait(Topology, time));
 
+    /// <summary>The id that the current caller's query must have; null for any.</summary>
+    internal string? NewQueryId() => AnalystJobs.NewId(time.GetUtcNow());
+
     /// <summary>Handles the steps of workflows.</summary>
     internal WorkflowService Workflows => new(this, store, time);
 

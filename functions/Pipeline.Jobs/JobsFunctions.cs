@@ -191,8 +191,9 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     }
 
     /// <summary>Cancels a job: 202. With <c>purge=1</c>, deletes a finished job and its result.</summary>
+    /// <remarks>An analyst may do so only for their own queries.</remarks>
     [Function("CancelJob")]
-    [RequiresRole(Role.Submitter)]
+    [RequiresRole(Role.Analyst)]
     [Query("purge", "1: deletes a finished job and its result. Datasets and models that it created are retained.", 0, 1, 0)]
     [Answers(202, typeof(JobCanceled))]
     [Answers(204)]
@@ -203,6 +204,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
+        AnalystJobs.EnsureOwn(id);
         if (Responses.Number(request.Query, "purge", 0, 1) == 1)
         {
             await jobs.DeleteAsync(client, id, cancellationToken);

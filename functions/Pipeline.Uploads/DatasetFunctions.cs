@@ -96,18 +96,32 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         return new NoContentResult();
     }
 
-    /// <summary>Returns the first rows of a dataset.</summary>
+    /// <summary>Returns the first rows of a dataset, or all of them as a file, which needs the role analyst.</summary>
     [Function("GetDatasetRows")]
     [RequiresRole(Role.Reader)]
     [Audited(AuditedAttribute.Read)]
     [Query("top", "Maximum number of rows.", 1, 1_000, 50)]
+    [Query("format", ResultFile.AboutFormat, Words = typeof(ResultFormat))]
+    [Query("excel", ResultFile.AboutExcel, 0, 1, 0)]
     [Answers(200, typeof(JobResult))]
-    [MayFail(ProblemTypes.Policy)]
+    [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy)]
     public async Task<IActionResult> RowsAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets/{name}/rows")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) =>
-            Responses.Ok(await reader.RowsAsync(name, Responses.Top(request.Query, 50, 1_000), cancellationToken));
+        CancellationToken cancellationToken)
+    {
+        if (ResultFile.FormatOf(request) is not { } format)
+            return Responses.Ok(await reader.RowsAsync(name, Responses.Top(request.Query, 50, 1_000), cancellationToken));
+        if (Caller.Of(request)?.Has(Role.Analyst) == false)
+        {
+            throw new SpecException(
+                "", "Downloading a dataset requires the role Analyst; you have Reader. Ask the app's operator.", ProblemTypes.Forbidden);
+        }
+
+        var top = Responses.Number(request.Query, "top", 1);
+        return ResultFile.Answer(
+            await reader.ExportAsync(name, format, ResultFile.IsForExcel(request), top, cancellationToken), format, name);
+    }
 
     /// <summary>Returns how much of a multipart upload has been received.</summary>
     [Function("GetDatasetParts")]

@@ -8,6 +8,9 @@ namespace Pipeline.Uploads;
 /// <summary>Shows what is in a dataset: its files, and its first rows without fetching more than these need.</summary>
 public sealed class DatasetReader(DatasetCatalog catalog, ParquetFetcher fetcher)
 {
+    // A request on Azure ends after 230 seconds.
+    private const long MaxExportBytes = 1L << 30;
+
     /// <summary>The first files of a dataset, in the order of their paths.</summary>
     /// <inheritdoc cref="DatasetCatalog.OpenAsync" path="/exception"/>
     public async Task<IReadOnlyList<DatasetFileView>> FilesAsync(string name, int top, CancellationToken cancellationToken)
@@ -46,7 +49,7 @@ public sealed class DatasetReader(DatasetCatalog catalog, ParquetFetcher fetcher
         var columns = table.Columns;
         using var folder = TaskFolder.Create();
         using var session = DuckDbSession.Open();
-        session.AddTable(table, await FetchAsync(dataset, top, folder, cancellationToken));
+        session.AddTable(table, await FetchAsync(dataset, top, folder, [], cancellationToken));
         session.Confine();
         var rows = await session.ReadRowsAsync($"SELECT {ResultValues.ForJson(columns)} FROM dataset", columns, top, cancellationToken);
         return new JobResult(
@@ -54,8 +57,39 @@ public sealed class DatasetReader(DatasetCatalog catalog, ParquetFetcher fetcher
             [.. dataset.Files.Take(100).Select(f => $"{DatasetFolders.Container}/{f.Object.Path}")]);
     }
 
+    /// <summary>The rows of a dataset's latest version as a file.</summary>
+    /// <exception cref="ConflictException">It is too large for one request, or for the format.</exception>
+    internal async Task<Stream> ExportAsync(string name, ResultFormat format, bool forExcel, long? top, CancellationToken ct)
+    {
+        var dataset = await catalog.OpenAsync(name, ct);
+        var share = Math.Min(1, (double)(top ?? long.MaxValue) / Math.Max(1, dataset.Files.Sum(file => file.Rows)));
+        if (dataset.Files.Sum(file => file.Object.Length) * share > MaxExportBytes)
+        {
+            throw new ConflictException($"Dataset '{name}' has more than {ByteSize.Format(MaxExportBytes)} of Parquet, which is too much "
+                + "for one request. Add &top=ROWS, query a part of it, or export it with COPY TO.");
+        }
+
+        var (folder, fetched) = (TaskFolder.Create(), new List<(ParquetSlice, LocalSlice)>());
+        IDisposable owner = folder;
+        try
+        {
+            var table = OpenResult.Open(folder, dataset, await FetchAsync(dataset, top ?? long.MaxValue, folder, fetched, ct));
+            owner = table;
+            var file = await table.WriteAsync(format, forExcel, top, ct);
+            owner = file;
+            foreach (var (slice, local) in fetched) await fetcher.EnsureUnchangedAsync(slice, local, ct);
+            return file;
+        }
+        catch
+        {
+            owner.Dispose();
+            throw;
+        }
+    }
+
     // As many files and row groups as hold the rows, and one file at least, by which the columns are known.
-    private async Task<List<ParquetFile>> FetchAsync(Dataset dataset, int top, TaskFolder folder, CancellationToken cancellationToken)
+    private async Task<List<ParquetFile>> FetchAsync(
+        Dataset dataset, long top, TaskFolder folder, List<(ParquetSlice, LocalSlice)> fetched, CancellationToken cancellationToken)
     {
         var files = new List<ParquetFile>();
         var columns = dataset.Table("dataset").Columns;
@@ -64,7 +98,10 @@ public sealed class DatasetReader(DatasetCatalog catalog, ParquetFetcher fetcher
         {
             // Where rows are deleted, nobody knows in which row groups.
             var groups = file.Deletes is null ? file.Footer.RowGroups.TakeWhile(group => group.FirstRow < top - rows).Count() : file.Footer.RowGroups.Count;
-            files.Add((await fetcher.FetchAsync(file.Slice(columns, groups), folder, cancellationToken)).ToFile(dataset.PartitionColumns, file.Partition));
+            var slice = file.Slice(columns, groups);
+            var local = await fetcher.FetchAsync(slice, folder, cancellationToken);
+            fetched.Add((slice, local));
+            files.Add(local.ToFile(dataset.PartitionColumns, file.Partition));
             rows += file.Footer.RowGroups.Take(groups).Sum(group => group.Rows) - (file.Deletes?.Cardinality ?? 0);
         }
         return files;

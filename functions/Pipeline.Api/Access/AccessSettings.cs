@@ -10,7 +10,7 @@ namespace Pipeline.Api;
 /// <param name="AppSignsIn">Whether the app finds out by itself who calls, and the Functions host asks for no key of its own.</param>
 internal sealed record AccessSettings(IReadOnlyList<(byte[] Hash, Role Role, string? Name)> Keys, Role? DefaultRole, bool EntraIsOn, bool EntraIsRequired, bool AppSignsIn)
 {
-    /// <summary>Below it, <c>reader</c>, <c>submitter</c> and <c>operator</c> hold the hashes of keys.</summary>
+    /// <summary>Below it, <c>reader</c>, <c>analyst</c>, <c>submitter</c> and <c>operator</c> hold the hashes of keys.</summary>
     public const string RoleKeys = "PipelineRoleKeys";
 
     /// <summary>The most characters of a key's or user's name.</summary>
@@ -19,7 +19,7 @@ internal sealed record AccessSettings(IReadOnlyList<(byte[] Hash, Role Role, str
     private const string DefaultRoleSetting = "PipelineDefaultRole";
     private const string SignInSetting = "PipelineSignIn";
 
-    private static readonly Role[] s_ofPeople = [Role.Reader, Role.Submitter, Role.Operator];
+    private static readonly Role[] s_ofPeople = [Role.Reader, Role.Analyst, Role.Submitter, Role.Operator];
 
     /// <summary>The roles of people, as settings write them.</summary>
     public static IReadOnlyList<string> RoleWords { get; } = [.. s_ofPeople.Select(Word)];
@@ -75,7 +75,8 @@ internal sealed record AccessSettings(IReadOnlyList<(byte[] Hash, Role Role, str
         if (word.Equals("none", StringComparison.OrdinalIgnoreCase))
             return null;
         return RoleOf(word)
-            ?? throw new InvalidOperationException($"The setting PipelineDefaultRole is '{word}'; it must be reader, submitter, operator or none.");
+            ?? throw new InvalidOperationException(
+                $"The setting PipelineDefaultRole is '{word}'; it must be reader, analyst, submitter, operator or none.");
     }
 
     private static bool Flag(IConfiguration configuration, string setting, bool usual) => configuration[setting]?.Trim().ToUpperInvariant() switch
@@ -85,6 +86,9 @@ internal sealed record AccessSettings(IReadOnlyList<(byte[] Hash, Role Role, str
         "FALSE" or "0" => false,
         var other => throw new InvalidOperationException($"The setting {setting} is '{other}'; it must be true or false."),
     };
+
+    /// <summary>Orders the roles of people by what they may do.</summary>
+    public static int Rank(Role role) => Array.IndexOf(s_ofPeople, role);
 
     /// <summary>Whether a key or a user may be called so.</summary>
     public static bool IsName(string text) => text.Length is > 0 and <= LongestName && text.All(c => char.IsLetterOrDigit(c) || c is '.' or '-' or '_' or '@');

@@ -21,7 +21,8 @@ public sealed record Caller(Role Role, string Name)
 
     /// <summary>Whether the caller may do what asks for a role.</summary>
     public bool Has(Role required) =>
-        required == Role.Volunteer || Role == Role.Volunteer ? Role == required : Role >= required;
+        required == Role.Volunteer || Role == Role.Volunteer ? Role == required
+        : AccessSettings.Rank(Role) >= AccessSettings.Rank(required);
 
     /// <summary>Who makes a request that was let through; null for a request to what is open to all.</summary>
     public static Caller? Of(HttpRequest request)

@@ -39,11 +39,15 @@ internal sealed class Callers
         if (user is null && !_settings.EntraIsRequired && byKey.Caller is not null)
             return byKey;
         if (user is null)
-            return new KeyFinding(null, header.Length > 0 ? "Your account has no role in this app. Ask for one of the app roles Pipeline.Reader, Pipeline.Submitter and Pipeline.Operator in Microsoft Entra." : byKey.Why ?? (key is null ? "Sign in with your organisation's Microsoft account, or a key." : Advice(key)));
+            return new KeyFinding(null, header.Length > 0
+                ? "Your account has no role in this app. Ask for one of the app roles Pipeline.Reader, Pipeline.Analyst, "
+                    + "Pipeline.Submitter and Pipeline.Operator in Microsoft Entra."
+                : byKey.Why ?? (key is null ? "Sign in with your organisation's Microsoft account, or a key." : Advice(key)));
         if (_settings.AppSignsIn && key is null)
             return IsFromElsewhere(http.Request) ? new KeyFinding(null, "This request was sent by a page on another site, not by you.") : new KeyFinding(user, null);
         // Both must let the caller in, and neither gives more than the other.
-        return byKey.Caller is { } other ? new KeyFinding(user with { Role = (Role)Math.Min((int)user.Role, (int)other.Role) }, null) : byKey with { Why = byKey.Why ?? Advice(key) };
+        return byKey.Caller is { } other ? new KeyFinding(other.Has(user.Role) ? user : user with { Role = other.Role }, null)
+            : byKey with { Why = byKey.Why ?? Advice(key) };
     }
 
     /// <summary>The key that a request shows; null where it shows none.</summary>

@@ -27,7 +27,8 @@ internal static class ClientPrincipal
                 .Select(claim => (Type: claim.GetProperty("typ").GetString(), Value: claim.GetProperty("val").GetString() ?? ""))
                 .ToList();
             var named = document.RootElement.TryGetProperty("role_typ", out var type) && type.ValueKind == JsonValueKind.String ? type.GetString() : null;
-            var role = claims.Where(claim => s_roleClaims.Contains(claim.Type) || (named is not null && claim.Type == named)).Select(claim => RoleOf(claim.Value)).Max();
+            var role = claims.Where(claim => s_roleClaims.Contains(claim.Type) || (named is not null && claim.Type == named))
+                .Select(claim => RoleOf(claim.Value)).MaxBy(found => found is { } known ? AccessSettings.Rank(known) : -1);
             var name = s_nameClaims.SelectMany(wanted => claims.Where(claim => claim.Type == wanted)).Select(claim => claim.Value).FirstOrDefault() ?? "?";
             return role is { } given ? new Caller(given, $"entra:{name}") : null;
         }
@@ -40,6 +41,7 @@ internal static class ClientPrincipal
     private static Role? RoleOf(string value) => value switch
     {
         RolePrefix + nameof(Role.Reader) => Role.Reader,
+        RolePrefix + nameof(Role.Analyst) => Role.Analyst,
         RolePrefix + nameof(Role.Submitter) => Role.Submitter,
         RolePrefix + nameof(Role.Operator) => Role.Operator,
         _ => null,

@@ -1,11 +1,15 @@
 namespace Pipeline.Api;
 
-/// <summary>What a caller may do. An operator may do what a submitter may, and a submitter what a reader may; volunteers are apart from
-/// them: theirs are the routes that hand out work, and nothing else is.</summary>
+/// <summary>What a caller may do. Each of reader, analyst, submitter and operator may do what the one before may; volunteers are apart
+/// from them: theirs are the routes that hand out work, and nothing else is.</summary>
 public enum Role
 {
     /// <summary>Looks: jobs, results, datasets, streams, models; asks models for predictions.</summary>
     Reader = 1,
+
+    /// <summary>Runs queries and downloads datasets, but changes nothing.</summary>
+    /// <remarks>Its number is the lowest, so that code which compares numbers grants it too little. Use <see cref="Caller.Has"/>.</remarks>
+    Analyst = -1,
 
     /// <summary>Starts and cancels jobs, and uploads data.</summary>
     Submitter = 2,

@@ -17,15 +17,48 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
     /// <inheritdoc/>
     public void Dispose() => Memory.Dispose();
 
+    /// <summary>The columns of a query's result.</summary>
+    /// <exception cref="SpecException">The query is wrong, or is a statement.</exception>
+    internal async Task<IReadOnlyList<ResultColumn>> DescribeAsync(JobSpec spec, CancellationToken cancellationToken)
+    {
+        var read = BatchSpec.Read(spec);
+        if (read.Statement is not null || read.Export is not null) throw new SpecException("/query", "Only a SELECT can be described.");
+        // As one task, which takes the least planning.
+        spec.Keep(read with { Options = read.Options with { TaskSize = long.MaxValue / 4, ShufflePartitions = null } });
+        return [.. (await planner.CheckAsync(spec, cancellationToken)).Written().Select(c => new ResultColumn(c.Name, c.Type))];
+    }
+
     /// <summary>Runs a query.</summary>
     /// <param name="spec">The spec of a batch job.</param>
     /// <param name="cancellationToken">Interrupts it.</param>
     /// <returns>The rows, and how many there are; null where it is the work of a job.</returns>
     /// <exception cref="SpecException">The query is wrong, or fails on the data.</exception>
-    internal async Task<(OpenResult Table, IReadOnlyList<ResultColumn> Columns, long Rows)?> TryRunAsync(JobSpec spec, CancellationToken cancellationToken)
+    internal async Task<(OpenResult Table, IReadOnlyList<ResultColumn> Columns, long Rows)?> TryRunAsync(
+        JobSpec spec, CancellationToken cancellationToken)
+    {
+        var (columns, rows) = (new List<ResultColumn>(), 0L);
+        var table = await TryRunAsync(spec, WriteAsync, (folder, path) => OpenResult.Open(folder, columns, [new(path)]), cancellationToken);
+        return table is null ? null : (table, columns, rows);
+
+        async Task WriteAsync(DuckDbSession session, BatchPlan plan, string path)
+        {
+            columns.AddRange(plan.ResultColumns.Select(c => new ResultColumn(c.Name, c.Type)));
+            rows = await session.WriteResultAsync(plan.FinalSql, plan.ResultColumns, path, "snappy", [], cancellationToken);
+        }
+    }
+
+    /// <summary>Runs a query straight into an Arrow file, which saves the Parquet file and a second session.</summary>
+    internal Task<Stream?> TryWriteArrowAsync(JobSpec spec, CancellationToken cancellationToken) => TryRunAsync<Stream>(
+        spec, (session, plan, path) => session.WriteArrowAsync(plan.FinalSql, plan.ResultColumns, path, cancellationToken),
+        (folder, path) => new ResultStream(path, 0, folder), cancellationToken);
+
+    private async Task<T?> TryRunAsync<T>(
+        JobSpec spec, Func<DuckDbSession, BatchPlan, string, Task> write, Func<TaskFolder, string, T> open,
+        CancellationToken cancellationToken)
+        where T : class
     {
         var read = BatchSpec.Read(spec);
-        if (read.Statement is not null) return null;
+        if (read.Statement is not null || read.Export is not null) return null;
         spec.Keep(read with { Options = read.Options with { TaskSize = MostBytes } });
         var plan = await planner.CheckAsync(spec, cancellationToken);
         if (plan.Stages.Count > 0 || plan.Output is not null || plan.Sink is not null || plan.Score is not null) return null;
@@ -36,9 +69,7 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         var folder = TaskFolder.Create();
         try
         {
-            var columns = plan.ResultColumns.Select(c => new ResultColumn(c.Name, c.Type)).ToList();
-            var (path, rows) = await RunAsync(plan, folder, memory, cancellationToken);
-            return (OpenResult.Open(folder, columns, [new ParquetFile(path)]), columns, rows);
+            return open(folder, await RunAsync(plan, folder, memory, write, cancellationToken));
         }
         catch (Exception e)
         {
@@ -49,8 +80,9 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         }
     }
 
-    private async Task<(string Path, long Rows)> RunAsync(
-        BatchPlan plan, TaskFolder folder, QueryMemory.Reservation memory, CancellationToken cancellationToken)
+    private async Task<string> RunAsync(
+        BatchPlan plan, TaskFolder folder, QueryMemory.Reservation memory, Func<DuckDbSession, BatchPlan, string, Task> write,
+        CancellationToken cancellationToken)
     {
         using var session = DuckDbSession.Open(new DuckDbSessionOptions
         {
@@ -64,8 +96,8 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         await inputs.AddAsync(input, plan, new JobRun("query", "direct"), plan.FinalInputs, cancellationToken);
         var path = folder.File("result.parquet");
         session.Confine(path);
-        var rows = await session.WriteResultAsync(plan.FinalSql, plan.ResultColumns, path, "snappy", [], cancellationToken);
+        await write(session, plan, path);
         await inputs.EnsureUnchangedAsync(input, cancellationToken);
-        return (path, rows);
+        return path;
     }
 }

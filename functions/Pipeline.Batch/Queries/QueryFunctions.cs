@@ -14,13 +14,15 @@ namespace Pipeline.Batch;
 public sealed class QueryFunctions(DirectQueries queries, JobService jobs, DatasetCatalog datasets, IDataPolicy policy)
 {
     /// <summary>Runs a query or a batch job spec and returns 200 with the rows. A large query becomes a job: 202 with the job's URL.</summary>
+    /// <remarks>Whatever writes a dataset, a table or a file needs the role submitter.</remarks>
     [Function("Query")]
-    [RequiresRole(Role.Submitter)]
+    [RequiresRole(Role.Analyst)]
     [NotAudited(JobsFunctions.AuditedByUse)]
     [Takes(typeof(QueryRequest))]
     [Query("top", "Maximum number of rows.", 1, 100_000, 1_000)]
     [Query("format", ResultFile.AboutFormat, Words = typeof(ResultFormat))]
     [Query("excel", ResultFile.AboutExcel, 0, 1, 0)]
+    [Query("describe", "1: returns the result's columns without running the query.", 0, 1, 0)]
     [Answers(200, typeof(JobResult))]
     [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
@@ -35,15 +37,11 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         if (!QuerySpec.IsWhole(body, out var json))
         {
             var (sql, parameters) = QuerySpec.Read(body);
-            if (QuerySpec.IsShowTables(sql) && await TablesAsync(cancellationToken) is var tables)
-            {
-                if (format is null) return Responses.Ok(tables);
-                sql = AsQuery(tables);
-            }
-
-            var explained = QuerySpec.Explained(sql);
-            json = await SpecAsync(explained ?? sql, parameters, cancellationToken);
-            if (explained is not null) return Responses.Ok(Lines(await jobs.PlanAsync(json, cancellationToken)));
+            var known = QuerySpec.IsShowTables(sql) ? await TablesAsync(cancellationToken)
+                : QuerySpec.Explained(sql) is { } explained
+                    ? Lines(await jobs.PlanAsync(await SpecAsync(explained, parameters, cancellationToken), cancellationToken)) : null;
+            if (known is not null && format is null) return Responses.Ok(known);
+            json = await SpecAsync(known is null ? sql : AsQuery(known), known is null ? parameters : [], cancellationToken);
         }
 
         // What runs now means the dates of now, whether or not it becomes a job.
@@ -51,17 +49,29 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var sent = json;
         if (spec.Kind == "batch") (spec, json) = await jobs.ExpandAsync((spec, json), cancellationToken, isStep: true);
         var use = jobs.Use(json, "query");
+        if (AnalystJobs.IsAnalyst && (spec.Kind != "batch" || use.Outputs.Count + use.LeavesBy.Count > 0))
+            throw AnalystJobs.Forbidden("/query", "Changing or exporting data");
         if (await policy.EnsureAsync(use, cancellationToken)) DataFlow.Enter(use with { IsConfidential = true });
-        if (await queries.TryRunAsync(spec, cancellationToken) is not var (table, columns, rows))
+        if (Responses.Number(request.Query, "describe", 0, 1) == 1)
+            return Responses.Ok(new JobResult(await queries.DescribeAsync(spec, cancellationToken), [], 0, []));
+        if (format == ResultFormat.Arrow && top is null)
         {
-            // Where there is no task hub, as in a command of its own, who asked starts the job.
-            if (client is null) return Responses.Ok(new JobAccepted("", "batch", null, null, null, null, null, null), StatusCodes.Status202Accepted);
-            var (id, kind) = await jobs.SubmitAsync(client, sent, null, cancellationToken);
-            return JobsFunctions.Accepted(request, client, id, kind);
+            return await queries.TryWriteArrowAsync(spec, cancellationToken) is { } arrow
+                ? ResultFile.Answer(arrow, ResultFormat.Arrow, "query") : await SubmitAsync();
         }
 
+        if (await queries.TryRunAsync(spec, cancellationToken) is not var (table, columns, rows)) return await SubmitAsync();
         if (format is { } file) return ResultFile.Answer(await table.WriteAsync(file, ResultFile.IsForExcel(request), top, cancellationToken), file, "query");
         using (table) return Responses.Ok(new JobResult(columns, await table.ReadAsync(0, (int)top!, cancellationToken), rows, []));
+
+        async Task<IActionResult> SubmitAsync()
+        {
+            // Where there is no task hub, as in a command of its own, who asked starts the job.
+            if (client is null)
+                return Responses.Ok(new JobAccepted("", "batch", null, null, null, null, null, null), StatusCodes.Status202Accepted);
+            var (id, kind) = await jobs.SubmitAsync(client, sent, jobs.NewQueryId(), cancellationToken);
+            return JobsFunctions.Accepted(request, client, id, kind);
+        }
     }
 
     private static async Task<byte[]> SpecAsync(string sql, JsonObject parameters, CancellationToken cancellationToken)
@@ -87,9 +97,9 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     }
 
     // Files are written by DuckDB.
-    private static string AsQuery(JobResult tables) =>
-        "SELECT t ->> 0 AS name, CAST(t ->> 1 AS BIGINT) AS files, CAST(t ->> 2 AS BIGINT) AS bytes "
-        + $"FROM unnest(CAST({SqlText.Literal(JsonSerializer.Serialize(tables.Rows))} AS JSON[])) AS u(t)";
+    private static string AsQuery(JobResult known) =>
+        $"SELECT {string.Join(", ", known.Columns.Select((column, i) => $"CAST(t ->> {i} AS {column.Type}) AS {column.Name}"))} "
+        + $"FROM unnest(CAST({SqlText.Literal(JsonSerializer.Serialize(known.Rows))} AS JSON[])) AS u(t)";
 
     private static JobResult Lines(JobPlan plan)
     {

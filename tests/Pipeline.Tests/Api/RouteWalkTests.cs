@@ -14,7 +14,7 @@ namespace Pipeline.Tests.Api;
 [Trait("Tier", "Full")]
 public sealed partial class RouteWalkTests(WholeApp app) : IClassFixture<WholeApp>
 {
-    private static readonly string[] s_callers = ["nobody", "guesser", "reader", "submitter", "operator", "user", "volunteer"];
+    private static readonly string[] s_callers = ["nobody", "guesser", "reader", "analyst", "submitter", "operator", "user", "volunteer"];
 
     [Fact]
     public async Task EveryRoute_EveryRole_IsLetThroughOrRefusedAsItSays()
@@ -26,6 +26,7 @@ public sealed partial class RouteWalkTests(WholeApp app) : IClassFixture<WholeAp
         using var client = app.Client();
         // A user's key opens what a key of the host with the same role does.
         var user = await host.Services.GetRequiredService<UserKeys>().AddAsync("walker", "submitter", null, default);
+        var analyst = await host.Services.GetRequiredService<UserKeys>().AddAsync("looker", "analyst", null, default);
         var faults = new List<string>();
         var walked = 0;
 
@@ -34,7 +35,7 @@ public sealed partial class RouteWalkTests(WholeApp app) : IClassFixture<WholeAp
             foreach (var caller in s_callers)
             {
                 using var request = new HttpRequestMessage(method, new Uri(route, UriKind.Relative));
-                if ((caller == "user" ? user.Key : Key(host, caller)) is { } key)
+                if ((caller == "user" ? user.Key : caller == "analyst" ? analyst.Key : Key(host, caller)) is { } key)
                     request.Headers.Add("x-functions-key", key);
                 if (caller == "volunteer")
                     request.Headers.Authorization = new("Bearer", route == "api/grid/hosts" && method == HttpMethod.Post ? volunteer.Token : computer);
@@ -44,6 +45,9 @@ public sealed partial class RouteWalkTests(WholeApp app) : IClassFixture<WholeAp
                 walked++;
 
                 var (expected, actual) = (Expected(AccessRule.Of(function), caller), await OutcomeAsync(answer));
+                // An analyst may cancel only their own queries.
+                if ((caller, route, method.Method) is ("analyst", "api/jobs/nothing", "DELETE"))
+                    expected = HttpStatusCode.Forbidden;
                 if (expected != actual)
                     faults.Add($"{method} {route} as {caller}: {actual}, not {expected} ({(int)answer.StatusCode})");
                 faults.AddRange(MissingHeaders(answer).Select(header => $"{method} {route} as {caller}: lacks {header}"));
@@ -84,8 +88,9 @@ public sealed partial class RouteWalkTests(WholeApp app) : IClassFixture<WholeAp
         { Role: Role.Volunteer } => caller == "volunteer" ? null : HttpStatusCode.Unauthorized,
         { Role: { } role } => caller switch
         {
-            "reader" => role <= Role.Reader ? null : HttpStatusCode.Forbidden,
-            "submitter" or "user" => role <= Role.Submitter ? null : HttpStatusCode.Forbidden,
+            "reader" => role is Role.Reader ? null : HttpStatusCode.Forbidden,
+            "analyst" => role is Role.Reader or Role.Analyst ? null : HttpStatusCode.Forbidden,
+            "submitter" or "user" => role is not Role.Operator ? null : HttpStatusCode.Forbidden,
             "operator" => null,
             _ => HttpStatusCode.Unauthorized,
         },

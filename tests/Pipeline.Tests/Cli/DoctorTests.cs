@@ -260,7 +260,7 @@ public sealed class DoctorTests : IDisposable
     [Theory]
     [InlineData("""{"Values":{"PipelineGridShards":"many"}}""", "grid", "PipelineGridShards is 'many'")]
     [InlineData("""{"Values":{"PipelineRegion":"?"}}""", "region", "is not a valid region name")]
-    [InlineData("""{"Values":{"PipelineDefaultRole":"boss"}}""", "access", "must be reader, submitter, operator or none")]
+    [InlineData("""{"Values":{"PipelineDefaultRole":"boss"}}""", "access", "must be reader, analyst, submitter, operator or none")]
     [InlineData("""{"Values":{"PipelineHub1":"a","PipelineHub2":"A"}}""", "hubs", "PipelineHub1 and PipelineHub2 both refer to hub 'a'")]
     [InlineData("""{"Values":{"AzureFunctionsJobHost__extensions__durableTask__hubName":"x"}}""", "host.json", "hubName is 'x'")]
     [InlineData("""{"Values":{"PipelineNotifyWebhook":"x"}}""", "notifications", "PipelineNotifyWebhook is not valid")]
@@ -279,7 +279,8 @@ public sealed class DoctorTests : IDisposable
         var known = KnownSettings.Values.Concat(KnownSettings.Sections.Keys).ToHashSet(StringComparer.Ordinal);
         var fixedParts = AppCode.Settings.Where(name => name.StartsWith("Pipeline", StringComparison.Ordinal) || name.StartsWith("EventHubs", StringComparison.Ordinal) || name.StartsWith("AzureWebJobsS", StringComparison.Ordinal));
         Assert.DoesNotContain(fixedParts, name => name is not ("PipelineHub" or "PipelineMeter") && !known.Contains(name));
-        var documented = string.Concat(new[] { "functions/Pipeline.Api/Access/README.md", "infra/README.md", "functions/Pipeline.Embedded.Host/README.md" }.Select(Architecture.Repository.Read)) + Architecture.Repository.Read("local.settings.sample.json") + Architecture.Repository.Read("infra/modules/function-app.bicep");
+        var documented = Architecture.Repository.Read("local.settings.sample.json")
+            + Architecture.Repository.Read("infra/modules/function-app.bicep");
         Assert.DoesNotContain(KnownSettings.Values, name => !AppCode.Settings.Contains(name) && !documented.Contains(name[..^(char.IsDigit(name[^1]) ? 1 : 0)], StringComparison.Ordinal));
     }
 

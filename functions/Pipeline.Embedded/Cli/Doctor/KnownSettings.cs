@@ -27,7 +27,7 @@ internal static class KnownSettings
         ["AzureWebJobsStorage"] = ["accountName", "blobServiceUri", "queueServiceUri", "tableServiceUri", "clientId", "credential"],
         ["PipelineStorage"] = ["accountName", "blobServiceUri", "queueServiceUri", "clientId", "credential"],
         ["EventHubsConnection"] = ["fullyQualifiedNamespace", "clientId", "credential"],
-        ["PipelineRoleKeys"] = ["reader", "submitter", "operator"],
+        ["PipelineRoleKeys"] = ["reader", "analyst", "submitter", "operator"],
         ["Pipeline"] = ["StoreRoot", "EventHubs", "Cluster"],
         ["PipelinePrices"] = ["source", "gigabyteSecond", "millionExecutions", "tenThousandWrites", "tenThousandReads", "tenThousandHubOperations"],
         // The names below are free: regions, connections, and those of host.json.
@@ -80,5 +80,6 @@ internal static class KnownSettings
         || (variable.Length > 8 && NearestName.Find(variable, Values.Concat(Sections.Keys.Where(section => section.Length > 8))) is not null);
 
     private static string Cure(string given, IEnumerable<string> names) =>
-        NearestName.Find(given, names) is { } near ? $"Did you mean '{near}'? Otherwise remove it." : "Remove it, or see the settings in functions/Pipeline.Embedded.Host/README.md.";
+        NearestName.Find(given, names) is { } near ? $"Did you mean '{near}'? Otherwise remove it."
+        : "Remove it, or see functions/docs/settings.md.";
 }
