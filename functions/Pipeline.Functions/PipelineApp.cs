@@ -53,6 +53,7 @@ public static class PipelineApp
         services.AddBatch();
         services.AddStreams(configuration);
         Postgres.PostgresDatabases.Register(services, configuration);
+        services.AddSingleton<IBuckets, S3.S3Buckets>();
         services.AddSimulation();
         services.AddTraining();
         services.AddGrid(configuration);

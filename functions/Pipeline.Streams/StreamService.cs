@@ -121,6 +121,10 @@ public sealed class StreamService
         return View(definition, active?.Compiled) with { Spec = definition.Spec };
     }
 
+    /// <summary>What a stream reads and writes; null if it cannot run.</summary>
+    internal async Task<Storage.DataUse?> FindUseAsync(string name, CancellationToken cancellationToken) =>
+        (await _catalog.StreamsAsync(cancellationToken)).FirstOrDefault(s => s.Name == name)?.Compiled.Use(name);
+
     /// <summary>Removes a stream with its states, alerts and quarantine. What it published stays.</summary>
     /// <returns>False where there is none.</returns>
     public async Task<bool> DeleteAsync(string name, CancellationToken cancellationToken)

@@ -55,6 +55,7 @@ namespace Pipeline.Embedded.Cli;
 [JsonSerializable(typeof(SendOutcome))]
 [JsonSerializable(typeof(StreamList))]
 [JsonSerializable(typeof(HubList))]
+[JsonSerializable(typeof(DataLineage.LineageView))]
 [JsonSerializable(typeof(StreamReport))]
 [JsonSerializable(typeof(StreamAlerts))]
 [JsonSerializable(typeof(DeadLetters))]

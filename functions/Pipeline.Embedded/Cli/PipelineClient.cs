@@ -15,6 +15,10 @@ internal sealed partial class PipelineClient(HttpClient http) : Client.PipelineC
     /// <summary>Follows jobs, with the pauses that suit where the app is.</summary>
     public JobWatcher Watcher(TimeProvider time, bool isNear = false) => new(this, time, isNear ? TimeSpan.FromMilliseconds(100) : TimeSpan.FromSeconds(1));
 
+    /// <summary>What feeds what.</summary>
+    public Task<DataLineage.LineageView> GetLineageAsync(CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Get, "api/lineage", null, CliJson.Default.LineageView, cancellationToken);
+
     /// <summary>Records of the audit log, newest first.</summary>
     /// <param name="top">How many.</param>
     /// <param name="before">Only those before this one; null for the newest.</param>

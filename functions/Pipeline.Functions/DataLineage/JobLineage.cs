@@ -1,0 +1,98 @@
+using System.Text.Json;
+using Microsoft.DurableTask.Client;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.DataLineage;
+
+/// <summary>The lineage in the specs of schedules, of recent jobs, and of the job that last wrote each node.</summary>
+internal sealed class JobLineage(JobService jobs, ScheduleService schedules, DurableTaskClient client)
+{
+    private const int RecentJobs = 200;
+    private const int ParallelReads = 8;
+
+    public async Task AddToAsync(LineageGraph graph, CancellationToken ct)
+    {
+        var recent = (await jobs.ListAsync(client, null, null, RecentJobs, null, ct)).Jobs;
+        var writers = graph.Nodes.Where(node => node.JobId is not null).ToList();
+        var ids = recent.Select(job => job.Id).Union(writers.Select(node => node.JobId!)).ToList();
+        var uses = new List<DataUse>[ids.Count];
+        await Parallel.ForAsync(
+            0, ids.Count, new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct },
+            async (i, token) => uses[i] = await UsesAsync(async () => jobs.Read(await jobs.GetSpecAsync(ids[i], token)).Spec));
+        var usesOf = ids.Zip(uses).ToDictionary();
+
+        foreach (var node in writers)
+        {
+            var use = usesOf[node.JobId!].Find(use => use.Outputs.Contains(node.Id));
+            if (use is null) graph[node.Id] = graph[node.Id] with { JobId = null };
+            else Connect(graph, use, node.Id);
+        }
+
+        var seen = new HashSet<string>();
+        // The steps of a workflow are listed as jobs of their own.
+        foreach (var job in recent.Where(job => job.Kind != WorkflowSpec.Kind && job.Status != JobStatus.Canceled))
+        {
+            foreach (var (use, id) in Outputs(usesOf[job.Id]).Where(output => seen.Add(output.Id))) AddRun(graph, use, id, job);
+        }
+
+        foreach (var schedule in (await schedules.ListAsync(client, ct)).Schedules) await AddScheduleAsync(graph, schedule, ct);
+    }
+
+    private static IEnumerable<(DataUse Use, string Id)> Outputs(List<DataUse> uses) =>
+        uses.SelectMany(use => LineageGraph.OutputsOf(use).Select(id => (use, id)));
+
+    // A view names its own inputs.
+    private static void Connect(LineageGraph graph, DataUse use, string id) =>
+        graph.Connect(graph[id].Kind.EndsWith("view", StringComparison.Ordinal) ? [] : use.Inputs, id);
+
+    // The latest job that writes a node counts, unless the node has changed or was dropped since.
+    private static void AddRun(LineageGraph graph, DataUse use, string id, JobView job)
+    {
+        var node = graph[id];
+        if (node.UpdatedAt > job.UpdatedAt || (node.State == LineageState.Missing && job.Status == JobStatus.Completed)) return;
+        if (job.Status == JobStatus.Completed) graph.RanAt[id] = job.CreatedAt;
+        graph[id] = job.Status switch
+        {
+            JobStatus.Failed => node with { State = LineageState.Failed, Detail = job.Error?.Message, JobId = job.Id },
+            JobStatus.Completed when node.Kind == "external" => node with { UpdatedAt = job.UpdatedAt, JobId = job.Id },
+            JobStatus.Completed => node with { JobId = job.Id },
+            _ => node with { State = LineageState.Running, Detail = null, JobId = job.Id },
+        };
+        Connect(graph, use, id);
+    }
+
+    private async Task AddScheduleAsync(LineageGraph graph, ScheduleView schedule, CancellationToken ct)
+    {
+        var uses = await UsesAsync(async () =>
+        {
+            var json = JsonSerializer.SerializeToUtf8Bytes((await schedules.GetAsync(client, schedule.Name, ct)).Spec);
+            return (await jobs.ExpandAsync(jobs.Read(json), ct, isStep: true)).Spec;
+        });
+        foreach (var (use, id) in Outputs(uses))
+        {
+            Connect(graph, use, id);
+            // A run that was rejected has no job, and one that failed may be older than the recent ones.
+            if (schedule.Last is { Error: { } error } last && !(graph[id].UpdatedAt > last.Time) && graph[id].State != LineageState.Running
+                && (last.JobId is null || graph[id].JobId is null))
+                graph[id] = graph[id] with { State = LineageState.Failed, Detail = error, JobId = last.JobId };
+        }
+    }
+
+    // A spec that was deleted, is no longer valid, or may not be read here, tells nothing.
+    private async Task<List<DataUse>> UsesAsync(Func<Task<JobSpec>> read)
+    {
+        try
+        {
+            var spec = await read();
+            return spec.Kind == WorkflowSpec.Kind ? [.. UsesOf(WorkflowGraph.Of(spec, jobs))] : [jobs.KindOf(spec).Use(spec, "")];
+        }
+        catch (Exception e) when (e is SpecException or NotFoundException or StorageException { IsUnavailable: false })
+        {
+            return [];
+        }
+
+        static IEnumerable<DataUse> UsesOf(WorkflowGraph graph) =>
+            graph.Jobs.SelectMany(step => step.Nested is { } nested ? UsesOf(nested) : [step.Use]);
+    }
+}

@@ -1,0 +1,30 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Azure.Functions.Worker;
+using Microsoft.DurableTask.Client;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+using Pipeline.Streams;
+using Pipeline.Training;
+
+namespace Pipeline.DataLineage;
+
+/// <summary>The lineage of an app's data.</summary>
+public sealed class LineageFunctions(
+    DatasetCatalog datasets, ModelStore models, StreamService streams, JobService jobs, ScheduleService schedules)
+{
+    /// <summary>Lists datasets, views, streams and models with their inputs, how fresh each is, and what has failed.</summary>
+    [Function("GetLineage")]
+    [RequiresRole(Role.Reader)]
+    [Answers(200, typeof(LineageView))]
+    public async Task<IActionResult> GetAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/lineage")] HttpRequest request,
+        [DurableClient] DurableTaskClient client,
+        CancellationToken cancellationToken)
+    {
+        var graph = new LineageGraph();
+        await new StoredLineage(datasets, models, streams).AddToAsync(graph, cancellationToken);
+        await new JobLineage(jobs, schedules, client).AddToAsync(graph, cancellationToken);
+        return Responses.Ok(graph.ToView());
+    }
+}

@@ -1,0 +1,69 @@
+using Pipeline.Storage;
+
+namespace Pipeline.DataLineage;
+
+/// <summary>Collects the nodes of a lineage, and finds out which are stale. Nothing is stored for it.</summary>
+internal sealed class LineageGraph
+{
+    private readonly Dictionary<string, LineageNode> _nodes = new(StringComparer.Ordinal);
+
+    public IReadOnlyCollection<LineageNode> Nodes => _nodes.Values;
+
+    /// <summary>When the last successful job of a node started. It may have found nothing to write.</summary>
+    public Dictionary<string, DateTimeOffset> RanAt { get; } = [];
+
+    /// <summary>A node; one that was not added is outside the app, or missing.</summary>
+    public LineageNode this[string id]
+    {
+        get => _nodes.GetValueOrDefault(id) ?? id.Split('/', 2) switch
+        {
+            ["hubs", var name] => new LineageNode(id, "hub", name),
+            ["models", var name] => new LineageNode(id, "model", name) { State = LineageState.Missing },
+            ["datasets", var name] when !ConnectedName.Is(name) => new LineageNode(id, "dataset", name) { State = LineageState.Missing },
+            var parts => new LineageNode(id, "external", parts[^1]),
+        };
+        set => _nodes[id] = value;
+    }
+
+    /// <summary>The ids of what a job or a stream writes, in the app and outside it.</summary>
+    public static IEnumerable<string> OutputsOf(DataUse use) => use.Outputs.Concat(use.LeavesBy.Select(way => $"external/{way}"));
+
+    public void Connect(IEnumerable<string> inputs, string id) =>
+        this[id] = this[id] with { Inputs = [.. this[id].Inputs.Union(inputs).Where(input => input != id).Order(StringComparer.Ordinal)] };
+
+    public LineageView ToView()
+    {
+        // A plain view changes when its inputs do.
+        var (ordered, changedAt) = (new List<LineageNode>(), new Dictionary<string, DateTimeOffset?>());
+        foreach (var id in InOrder())
+        {
+            var node = this[id];
+            changedAt[id] = node.Kind == "view" ? node.Inputs.Max(changedAt.GetValueOrDefault) : node.UpdatedAt;
+            var cause = node.State != LineageState.Fresh ? null : node.Inputs.Select(input => this[input]).Select(input =>
+                input.State is LineageState.Stale or LineageState.Failed ? $"{input.Name} is {input.State.ToString().ToLowerInvariant()}."
+                : input.State == LineageState.Missing && node.Kind.EndsWith("view", StringComparison.Ordinal) ? $"{input.Name} is missing."
+                : node.Kind is "dataset" or "model" && changedAt.GetValueOrDefault(input.Id) is { } changed
+                    && changed > node.UpdatedAt && changed > RanAt.GetValueOrDefault(id) ? $"{input.Name} is newer."
+                : null).FirstOrDefault(reason => reason is not null);
+            ordered.Add(this[id] = cause is null ? node : node with { State = LineageState.Stale, Detail = cause });
+        }
+
+        return new LineageView(ordered);
+    }
+
+    // Depth first, with a stack of its own, as a chain may be long.
+    private List<string> InOrder()
+    {
+        var (order, seen) = (new List<string>(), new HashSet<string>());
+        var open = new Stack<(string Id, bool IsDone)>(_nodes.Keys.OrderDescending(StringComparer.Ordinal).Select(id => (id, false)));
+        while (open.TryPop(out var next))
+        {
+            if (next.IsDone) order.Add(next.Id);
+            if (next.IsDone || !seen.Add(next.Id)) continue;
+            open.Push((next.Id, true));
+            foreach (var input in this[next.Id].Inputs.Reverse()) open.Push((input, false));
+        }
+
+        return order;
+    }
+}

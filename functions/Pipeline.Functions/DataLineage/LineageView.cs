@@ -1,0 +1,55 @@
+using System.Text.Json.Serialization;
+
+namespace Pipeline.DataLineage;
+
+/// <summary>What feeds what.</summary>
+/// <param name="Nodes">Each after its inputs, unless they form a cycle.</param>
+internal sealed record LineageView(IReadOnlyList<LineageNode> Nodes);
+
+/// <summary>A dataset, view, stream or model, or where their rows come from or go to.</summary>
+/// <param name="Id">Its container and name: <c>datasets/sales</c>, <c>models/churn</c>, <c>streams/vwap</c>, <c>hubs/trades</c>.</param>
+/// <param name="Kind">One of dataset, view, materialized view, stream, model, hub and external.</param>
+/// <param name="Name">Its name.</param>
+internal sealed record LineageNode(string Id, string Kind, string Name)
+{
+    /// <summary>The ids of what it is made from.</summary>
+    public IReadOnlyList<string> Inputs { get; init; } = [];
+
+    /// <summary>How it stands.</summary>
+    public LineageState State { get; init; }
+
+    /// <summary>When it last changed; absent if that is unknown.</summary>
+    public DateTimeOffset? UpdatedAt { get; init; }
+
+    /// <summary>Why it has failed or is stale.</summary>
+    public string? Detail { get; init; }
+
+    /// <summary>The latest job that writes it, if that is known.</summary>
+    public string? JobId { get; init; }
+}
+
+/// <summary>How a node of the lineage stands.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<LineageState>))]
+internal enum LineageState
+{
+    /// <summary>Nothing tells whether it is up to date.</summary>
+    Unknown,
+
+    /// <summary>No input is known to be newer, and its last job has not failed.</summary>
+    Fresh,
+
+    /// <summary>An input has changed since, or is stale or has failed itself.</summary>
+    Stale,
+
+    /// <summary>A job is writing it, or it is a stream that runs.</summary>
+    Running,
+
+    /// <summary>A stream that is paused.</summary>
+    Paused,
+
+    /// <summary>Its last job has failed, it cannot be read, or it is a stream with an alarm.</summary>
+    Failed,
+
+    /// <summary>Something reads or writes it, but it does not exist.</summary>
+    Missing,
+}

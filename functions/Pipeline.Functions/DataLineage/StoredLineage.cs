@@ -1,0 +1,121 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+using Pipeline.Streams;
+using Pipeline.Training;
+
+namespace Pipeline.DataLineage;
+
+/// <summary>The part of the lineage that tables, views, models and streams tell themselves.</summary>
+internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, StreamService streams)
+{
+    private const int ParallelReads = 8;
+
+    public async Task AddToAsync(LineageGraph graph, CancellationToken ct)
+    {
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };
+        await Parallel.ForEachAsync(await datasets.ListAsync(ct), options, async (table, _) => Add(await TableAsync(table, ct)));
+        await Parallel.ForEachAsync(ViewFiles.ListAsync(datasets.Store, ct), options, async (name, _) => Add(await ViewAsync(name, ct)));
+        foreach (var (name, _, versions) in (await models.ListAsync(ct)).Where(model => model.Versions.Count > 0))
+        {
+            var latest = versions.MaxBy(version => version.Version)!;
+            Add(new LineageNode(DataUse.Model(name), "model", name)
+            {
+                State = LineageState.Fresh,
+                UpdatedAt = latest.CreatedAt,
+                JobId = latest.JobId,
+            });
+        }
+
+        var all = await streams.ListAsync(ct);
+        foreach (var (name, reason) in all.Unreadable ?? [])
+            Add(new LineageNode($"streams/{name}", "stream", name) { State = LineageState.Failed, Detail = reason });
+        await Parallel.ForEachAsync(all.Streams, options, async (stream, _) =>
+        {
+            var use = await streams.FindUseAsync(stream.Name, ct) ?? new DataUse("", [DataUse.Hub(stream.Hub)], []);
+            var node = await StreamAsync(stream, ct) with { Inputs = use.Inputs };
+            Add(node);
+            lock (graph)
+            {
+                foreach (var output in LineageGraph.OutputsOf(use)) graph.Connect([node.Id], output);
+            }
+        });
+
+        void Add(LineageNode node)
+        {
+            lock (graph) graph[node.Id] = node;
+        }
+    }
+
+    // The files that a job writes start with its id.
+    private static string? WriterOf(DeltaSnapshot table) =>
+        table.Files.Values.MaxBy(file => file.ModificationTime)?.Path.Split('/')[^1].Split('~') is [var id, _, ..] ? id : null;
+
+    private static async Task<LineageNode> OrFailedAsync(LineageNode node, Func<Task<LineageNode>> read)
+    {
+        try
+        {
+            return await read();
+        }
+        catch (StorageException e) when (!e.IsUnavailable)
+        {
+            return node with { State = LineageState.Failed, Detail = e.Message };
+        }
+    }
+
+    private Task<LineageNode> TableAsync(DatasetView dataset, CancellationToken ct)
+    {
+        var node = new LineageNode(DataUse.Dataset(dataset.Name), "dataset", dataset.Name);
+        return OrFailedAsync(node, async () =>
+        {
+            if (await datasets.Log.FindAsync(dataset.Name, ct) is not { } table) return node;
+            node = node with { State = LineageState.Fresh, UpdatedAt = table.CommittedAt, JobId = WriterOf(table) };
+            if (ViewState.Of(table) is not { } view) return node;
+            var direct = view.Sources.Where(source => !ViewDefinition.IsSourceName(source.Table));
+            node = node with { Kind = "materialized view", Inputs = [.. direct.Select(s => DataUse.Dataset(s.Dataset)).Distinct()] };
+            foreach (var source in view.Sources)
+            {
+                if (await HasChangedAsync(source, ct) is not { } hasChanged) node = node with { State = LineageState.Unknown };
+                else if (hasChanged) return node with { State = LineageState.Stale, Detail = $"{source.Dataset} has changed." };
+            }
+
+            return view.IsVolatile ? node with { State = LineageState.Unknown } : node;
+        });
+    }
+
+    // Null if that is unknown.
+    private async Task<bool?> HasChangedAsync(ViewSource source, CancellationToken ct)
+    {
+        if (ConnectedName.Is(source.Dataset)) return null;
+        if (source.Version is not { } version)
+        {
+            var view = await ViewFiles.FindAsync(datasets.Store, source.Dataset, ct);
+            return view is null ? null : Batch.SourceChanges.SchemaOf(view) != source.Schema;
+        }
+
+        var table = await datasets.Log.FindAsync(source.Dataset, ct);
+        if (table is null || table.Metadata.Id != source.TableId) return true;
+        // A compaction changes no rows, so a refresh records no version for it.
+        return table.Version != version && (await datasets.Log.ActionsSinceAsync(table, version, ct))
+            ?.Any(action => action.Add?.DataChange == true || action.Remove?.DataChange == true) != false;
+    }
+
+    private Task<LineageNode> ViewAsync(string name, CancellationToken ct)
+    {
+        var node = new LineageNode(DataUse.Dataset(name), "view", name) { State = LineageState.Fresh };
+        return OrFailedAsync(node, async () => node with
+        {
+            Inputs = [.. ((await ViewFiles.FindAsync(datasets.Store, name, ct))?.Tables.Values ?? []).Select(DataUse.Dataset).Distinct()],
+        });
+    }
+
+    private Task<LineageNode> StreamAsync(StreamView stream, CancellationToken ct)
+    {
+        var node = new LineageNode($"streams/{stream.Name}", "stream", stream.Name);
+        return OrFailedAsync(node, async () => await streams.StateAsync(stream.Name, ct) is not { } state ? node : node with
+        {
+            State = state.Alarms.Count > 0 ? LineageState.Failed
+                : state.Status == StreamStatus.Paused ? LineageState.Paused : LineageState.Running,
+            Detail = state.Alarms is [var alarm, ..] ? alarm.Message : state.Lag is { } lag ? $"{lag:N0} events behind." : null,
+        });
+    }
+}
