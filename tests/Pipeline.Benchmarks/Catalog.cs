@@ -4,6 +4,7 @@ using Pipeline.Benchmarks.Cluster;
 using Pipeline.Benchmarks.Commands;
 using Pipeline.Benchmarks.Dashboard;
 using Pipeline.Benchmarks.Durable;
+using Pipeline.Benchmarks.Gateway;
 using Pipeline.Benchmarks.Governance;
 using Pipeline.Benchmarks.Grid;
 using Pipeline.Benchmarks.Measuring;
@@ -26,7 +27,7 @@ internal static class Catalog
         new SimulationBenchmark(), new GridBenchmark(), new DashboardBenchmark(), new SubjectsBenchmark(), new ClusterBenchmark(),
         new FlinkBenchmark(), new ChangesBenchmark(), new SuiteBenchmark(), new FlexBenchmark(), new WorkflowBenchmark(),
         new MergeBenchmark(), new IncrementalBenchmark(), new ViewsBenchmark(), new FunctionBenchmark(), new PublishBenchmark(),
-        new CommandBenchmark(), new H2oBenchmark(), new StandaloneBenchmark(), new ClusteringBenchmark(),
+        new CommandBenchmark(), new H2oBenchmark(), new StandaloneBenchmark(), new ClusteringBenchmark(), new GatewayBenchmark(),
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =

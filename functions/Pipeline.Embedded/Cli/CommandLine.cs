@@ -24,9 +24,9 @@ internal sealed class CommandLine
         Verb[] verbs =
         [
             new ServeCommand(_globals), new RunCommand(), new QueryCommand(), new PlanCommand(), new SubmitCommand(), new JobsCommand(), new JobCommand(),
-            new ExecCommand(), new LogsCommand(),
+            new GatewayCommand(), new ExecCommand(), new LogsCommand(),
             new ResultCommand(), new CancelCommand(), new RestartCommand(), new SchedulesCommand(),
-            new BackfillCommand(), new SubscriptionsCommand(),
+            new BackfillCommand(), new SubscriptionsCommand(), new LineageCommand(),
             new TrainCommand(), new PredictCommand(), new ModelsCommand(),
             new DatasetsCommand(), new UploadCommand(), new PreviewCommand(), new GenerateCommand(),
             new StreamCommand(), new SendCommand(), new HubsCommand(), new VolunteerCommand(), new NewCommand(), new UsersCommand(),

@@ -10,7 +10,7 @@ internal sealed class TlsArguments
 {
     private readonly Option<string?> _certificate = new("--certificate")
     {
-        Description = $"Serve HTTPS with this PEM or PKCS #12 file; a password goes in {ServerCertificate.PasswordVariable}",
+        Description = $"Use TLS with this PEM or PKCS #12 file; a password goes in {ServerCertificate.PasswordVariable}",
         HelpName = "FILE",
     };
 
@@ -34,8 +34,15 @@ internal sealed class TlsArguments
 
     public void AddTo(Command command)
     {
-        foreach (var option in new Option[] { _certificate, _key, _publicUrl, _proxies })
-            command.Options.Add(option);
+        AddCertificateTo(command);
+        command.Options.Add(_publicUrl);
+        command.Options.Add(_proxies);
+    }
+
+    public void AddCertificateTo(Command command)
+    {
+        command.Options.Add(_certificate);
+        command.Options.Add(_key);
     }
 
     /// <summary>The certificate; null without one.</summary>

@@ -1,0 +1,24 @@
+using System.Net;
+using System.Net.Security;
+
+namespace Pipeline.Gateway;
+
+/// <summary>Where the SQL endpoint listens, and which app it serves.</summary>
+/// <param name="Address">The address and port; port 0 picks a free one.</param>
+/// <param name="App">The app's URL.</param>
+internal sealed record GatewayOptions(IPEndPoint Address, Uri App)
+{
+    /// <summary>Gives the certificate for a new connection; null for no TLS.</summary>
+    public Func<SslStreamCertificateContext>? Certificate { get; init; }
+
+    /// <summary>Receives unexpected errors.</summary>
+    public Action<string> Log { get; init; } = _ => { };
+
+    public int MaxConnections { get; init; } = 500;
+
+    /// <summary>How long a client may take to sign in.</summary>
+    public TimeSpan StartupTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Whether passwords would cross a network.</summary>
+    public bool RequiresTls => !IPAddress.IsLoopback(Address.Address);
+}

@@ -1,0 +1,107 @@
+namespace Pipeline.Gateway;
+
+/// <summary>The statements that concern only the session: transactions, settings, and what connection pools send to reset it.</summary>
+internal static class SessionCommands
+{
+    private const string NoCursors = "Use the driver's prepared statements and fetch size instead.";
+
+    /// <summary>Whether a statement is one of them.</summary>
+    public static bool Concerns(SqlTokenList sql) => sql.Word(0) is "BEGIN" or "START" or "COMMIT" or "END" or "ROLLBACK" or "ABORT"
+        or "SAVEPOINT" or "RELEASE" or "SET" or "RESET" or "DISCARD" or "DEALLOCATE" or "CLOSE" or "UNLISTEN"
+        or "DECLARE" or "FETCH" or "MOVE" or "PREPARE" or "EXECUTE" or "LISTEN" or "NOTIFY";
+
+    /// <summary>Runs it, and returns its command tag.</summary>
+    public static string Run(SqlTokenList sql, Session session)
+    {
+        var (verb, transaction) = (sql.Word(0), session.Transaction);
+        if (verb is "COMMIT" or "END" or "ROLLBACK" or "ABORT") return End(sql, session);
+        transaction.EnsureUsable();
+        var name = sql.Name(sql.Count - 1);
+        switch (verb)
+        {
+            case "BEGIN" or "START":
+                transaction.IsReadOnly = ReadModes(sql) ?? transaction.IsReadOnly;
+                transaction.Begin();
+                return "BEGIN";
+            case "SAVEPOINT":
+                transaction.Save(name);
+                break;
+            case "RELEASE":
+                transaction.Release(name);
+                break;
+            case "SET":
+                Set(sql, session);
+                break;
+            case "RESET" when name == "all":
+                session.Settings.ResetAll();
+                break;
+            case "RESET":
+                session.Settings.Set(name, null);
+                break;
+            case "DISCARD" or "DEALLOCATE" when name == "all":
+                session.Statements.Clear();
+                if (verb == "DISCARD") session.Settings.ResetAll();
+                return $"{verb} ALL";
+            case "DEALLOCATE":
+                session.Statements.Remove(name);
+                break;
+            case "LISTEN" or "NOTIFY":
+                throw PgException.Unsupported($"{verb} is not supported.");
+            case not ("DISCARD" or "CLOSE" or "UNLISTEN"):
+                throw PgException.Unsupported($"{verb} is not supported. {NoCursors}");
+        }
+
+        return verb;
+    }
+
+    private static string End(SqlTokenList sql, Session session)
+    {
+        var transaction = session.Transaction;
+        if (sql.Word(1) == "PREPARED" || sql.Has("AND", "CHAIN")) throw PgException.Unsupported("Each statement commits by itself.");
+        if (sql.Word(0) is "COMMIT" or "END" && transaction.Status != 'E')
+        {
+            transaction.Commit();
+            return "COMMIT";
+        }
+
+        if (sql.Has("TO")) transaction.RollbackTo(sql.Name(sql.Count - 1));
+        else transaction.Rollback();
+        return "ROLLBACK";
+    }
+
+    private static void Set(SqlTokenList sql, Session session)
+    {
+        var at = sql.Word(1) is "SESSION" or "LOCAL" ? 2 : 1;
+        if (sql.Word(at) == "TRANSACTION")
+        {
+            session.Transaction.IsReadOnly = ReadModes(sql) ?? session.Transaction.IsReadOnly;
+            return;
+        }
+
+        if (sql.Word(at) == "CHARACTERISTICS")
+        {
+            if (ReadModes(sql) is { } isReadOnly) session.Settings.Set("default_transaction_read_only", isReadOnly ? "on" : "off");
+            return;
+        }
+
+        var (name, first) = sql.Word(at) switch
+        {
+            "TIME" => ("TimeZone", at + 2),
+            "NAMES" => ("client_encoding", at + 1),
+            "SCHEMA" => ("search_path", at + 1),
+            "AUTHORIZATION" or "ROLE" when sql.Word(at + 1) is not ("=" or "TO") => ("role", at + 1),
+            _ when sql.Word(at + 1) == "." => ($"{sql.Name(at)}.{sql.Name(at + 2)}", at + 4),
+            _ => (sql.Name(at), at + 2),
+        };
+        if (first >= sql.Count) throw new PgException(SqlState.Syntax, "Write SET name = value.");
+        if (sql.Word(1) == "LOCAL" && name is "statement_timeout" or "transaction_read_only" or "default_transaction_read_only")
+            throw PgException.Unsupported($"SET LOCAL {name} is not supported. Use SET.");
+        var value = string.Concat(Enumerable.Range(first, sql.Count - first).Select(i => sql.Word(i) == "," ? ", " : sql.Name(i)));
+        session.Settings.Set(name, sql.Word(first) == "DEFAULT" ? null : value);
+    }
+
+    // Returns whether it is read-only; null if that is not said.
+    private static bool? ReadModes(SqlTokenList sql) => sql.Has("SERIALIZABLE") || sql.Has("REPEATABLE") || sql.Has("SNAPSHOT")
+        ? throw PgException.Unsupported("Each statement reads the latest data. Use the isolation level READ COMMITTED.")
+        : sql.Has("READ", "ONLY") ? true : sql.Has("READ", "WRITE") ? false : null;
+}

@@ -1,0 +1,89 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+using Pipeline.EndToEnd.Fixtures;
+using Pipeline.Gateway;
+
+namespace Pipeline.EndToEnd.Gateway;
+
+/// <summary>An app with a table and two views, a user of each role, and the SQL endpoint in front of it.</summary>
+public sealed class GatewaySite : IAsyncLifetime
+{
+    private readonly Dictionary<string, string> _keys = [];
+    private readonly ConcurrentQueue<string> _bugs = new();
+
+    public RunningApp App { get; private set; } = null!;
+
+    internal GatewayServer Server { get; private set; } = null!;
+
+    /// <summary>What the endpoint has logged as unexpected.</summary>
+    public IReadOnlyCollection<string> Bugs => _bugs;
+
+    public string KeyOf(string role) => _keys[role];
+
+    public async Task InitializeAsync()
+    {
+        App = await RunningApp.StartAsync();
+        foreach (var role in AccessSettings.RoleWords)
+            _keys[role] = (await App.Services.GetRequiredService<UserKeys>().AddAsync(role, role, null, default)).Key;
+        Server = new GatewayServer(new GatewayOptions(new(IPAddress.Loopback, 0), App.Http.BaseAddress!) { Log = _bugs.Enqueue });
+        await using var connection = await OpenAsync("submitter");
+        await connection.ExecuteAsync("""
+            create table sales as select range::int as id, ['north', 'south'][range % 2 + 1] as region,
+              (range * 1.25)::decimal(10, 2) as amount, date '2026-01-01' + range::int as day, ['a', 'b c'] as tags from range(10);
+            create view north as select id, amount from sales where region = 'north';
+            create materialized view totals as select region, sum(amount) as amount from sales group by region
+            """);
+    }
+
+    public async Task<NpgsqlConnection> OpenAsync(string role = "analyst")
+    {
+        var connection = new NpgsqlConnection(
+            $"Host=127.0.0.1;Port={Server.Address.Port};Database=pipeline;Username={role};Password={_keys.GetValueOrDefault(role, role)};"
+            + "Timeout=120;Command Timeout=180;Pooling=false;Include Error Detail=true");
+        await connection.OpenAsync();
+        return connection;
+    }
+
+    public async Task DisposeAsync()
+    {
+        await Server.DisposeAsync();
+        await App.DisposeAsync();
+        Assert.Empty(_bugs);
+    }
+}
+
+/// <summary>The tests that share the endpoint.</summary>
+[CollectionDefinition(Name)]
+public sealed class GatewayTests : ICollectionFixture<GatewaySite>
+{
+    public const string Name = "gateway";
+}
+
+/// <summary>Short ways to run a statement.</summary>
+internal static class NpgsqlStatements
+{
+    public static NpgsqlCommand Command(this NpgsqlConnection connection, string sql, params object[] values)
+    {
+        var command = connection.CreateCommand();
+        command.CommandText = sql;
+        foreach (var value in values) command.Parameters.Add(value as NpgsqlParameter ?? new NpgsqlParameter { Value = value });
+        return command;
+    }
+
+    public static async Task<int> ExecuteAsync(this NpgsqlConnection connection, string sql, params object[] values)
+    {
+        await using var command = connection.Command(sql, values);
+        return await command.ExecuteNonQueryAsync();
+    }
+
+    public static async Task<object?> ScalarAsync(this NpgsqlConnection connection, string sql, params object[] values)
+    {
+        await using var command = connection.Command(sql, values);
+        return await command.ExecuteScalarAsync();
+    }
+
+    public static Task<PostgresException> FailsAsync(this NpgsqlConnection connection, string sql) =>
+        Assert.ThrowsAsync<PostgresException>(() => connection.ExecuteAsync(sql));
+}
