@@ -18,9 +18,12 @@ public sealed class DashboardSite : IAsyncLifetime
     /// <param name="view">The view, for instance <c>/jobs</c>.</param>
     /// <param name="withKey">Whether the key was given before.</param>
     /// <param name="prepare">Is done before the page is opened.</param>
-    internal async Task<DashboardPage> OpenAsync(string view, bool withKey = true, Func<IPage, Task>? prepare = null)
+    /// <param name="app">Another app than the shared one.</param>
+    internal async Task<DashboardPage> OpenAsync(
+        string view, bool withKey = true, Func<IPage, Task>? prepare = null, RunningApp? app = null)
     {
         var started = await _started.Value;
+        app ??= started.App;
         var context = await started.Chromium.Browser.NewContextAsync(new BrowserNewContextOptions
         {
             ViewportSize = new ViewportSize { Width = 1280, Height = 800 },
@@ -32,10 +35,11 @@ public sealed class DashboardSite : IAsyncLifetime
         var page = await context.NewPageAsync();
         var tab = new DashboardPage(context, page).Listening();
         if (withKey)
-            await page.AddInitScriptAsync($"localStorage.setItem('pipeline-key', '{started.App.Http.DefaultRequestHeaders.GetValues("x-functions-key").Single()}')");
+            await page.AddInitScriptAsync(
+                $"localStorage.setItem('pipeline-key', '{app.Http.DefaultRequestHeaders.GetValues("x-functions-key").Single()}')");
         if (prepare is not null)
             await prepare(page);
-        await page.GotoAsync($"{started.App.Http.BaseAddress}#{view}");
+        await page.GotoAsync($"{app.Http.BaseAddress}#{view}");
         return tab;
     }
 

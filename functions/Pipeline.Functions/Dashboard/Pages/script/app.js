@@ -7,11 +7,12 @@ import * as jobs from "./views/jobs.js";
 
 const views = [
   { name: "jobs", title: "Jobs", routes: { "": "jobs", new: "submit", "*": "job" } },
-  { name: "query", title: "Query", routes: { "": "query", "*": "query" } },
+  { name: "query", title: "Query", routes: { "": "query", view: "save-view", "*": "query" } },
   { name: "datasets", title: "Datasets", routes: { "": "datasets", "*": "dataset" } },
-  // No stream can be called "+".
+  { name: "lineage", title: "Lineage", routes: { "": "lineage", "*": "lineage" } },
+  // No stream or model can have a "+" in its name.
   { name: "streams", title: "Streams", routes: { "": "streams", "+": "stream-edit", "*": "stream" } },
-  { name: "training", title: "Training", routes: { "": "training", "*": "model" } },
+  { name: "training", title: "Training", routes: { "": "training", "+": "train", "+score": "score", "*": "model" } },
   { name: "simulation", title: "Simulation", routes: { "": "simulation", "*": "simulation" } },
   { name: "grid", title: "Grid", routes: { "": "grid", "*": "grid" } },
   { name: "cluster", title: "Cluster", routes: { "": "cluster", "*": "cluster" } },

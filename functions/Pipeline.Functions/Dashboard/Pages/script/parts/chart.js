@@ -125,19 +125,35 @@ export const lines = (series, options) => {
   return responsive(`${options.label}:${all.length}:${all[0]}:${all.at(-1)}:${series.map(one => one.name)}:${y0}:${y1}`, paint);
 };
 
-/** Bars: [[name, value], …]. */
-export const bars = (values, options) => {
-  const H = options.height ?? 240, shown = values.slice(0, 60);
-  const most = Math.max(0, ...shown.map(([, value]) => value)), least = Math.min(0, ...shown.map(([, value]) => value));
+/** Bars, side by side for each category. Series: [{ name, points: [[category, value], …] }]. */
+export const bars = (series, options) => {
+  const H = options.height ?? 240, names = [], all = [];
+  for (const [index, one] of series.entries()) {
+    for (const [name, value] of one.points) {
+      // A category that repeats within a series gets another place, or one bar would hide the other.
+      const free = names.findIndex((other, at) => other === name && !all.some(bar => bar.index === index && bar.at === at));
+      const text = `${series.length > 1 ? `${one.name}, ` : ""}${name} ${measure(value)}`;
+      all.push({ index, at: free < 0 ? names.push(name) - 1 : free, value, text });
+    }
+  }
+  const most = Math.max(0, ...all.map(bar => bar.value)), least = Math.min(0, ...all.map(bar => bar.value));
   const paint = W => {
     const ticks = steps(least, most, 4), texts = labels(ticks), left = 14 + LETTER * Math.max(...texts.map(text => text.length));
-    const Y = y => H - BOTTOM - (y - least) / (most - least || 1) * (H - TOP - BOTTOM), step = (W - left - RIGHT) / shown.length;
-    const longest = Math.min(12, Math.max(...shown.map(([name]) => name.length))), every = Math.max(1, Math.ceil(longest * LETTER * 1.3 / step)), gap = Math.min(8, step * 0.16);
-    return [s("svg", { viewBox: `0 0 ${W} ${H}`, width: W, height: H, role: "img", "aria-label": `${options.label}: ${shown.slice(0, 12).map(([name, value]) => `${name} ${measure(value)}`).join(", ")}` },
-      s("g", { class: "axis" }, rows(ticks, texts, Y, left, W), shown.map(([name], i) => i % every ? null : s("text", { x: left + (i + 0.5) * step, y: H - 6, "text-anchor": "middle" }, name.length > 12 ? `${name.slice(0, 11)}…` : name))),
-      shown.map(([name, value], i) => s("rect", { x: left + i * step + gap, width: Math.max(1, step - 2 * gap), y: Math.min(Y(value), Y(0)), height: Math.max(1, Math.abs(Y(value) - Y(0))), rx: Math.min(3, step / 4), css: { fill: "var(--c1)" } }, s("title", {}, `${name}: ${measure(value)}`))))];
+    const Y = y => H - BOTTOM - (y - least) / (most - least || 1) * (H - TOP - BOTTOM), step = (W - left - RIGHT) / names.length;
+    const longest = Math.min(12, Math.max(...names.map(name => name.length)));
+    const every = Math.max(1, Math.ceil(longest * LETTER * 1.3 / step));
+    const gap = Math.min(8 * series.length, step * 0.16), width = (step - 2 * gap) / series.length;
+    const name = (text, i) => i % every ? null
+      : s("text", { x: left + (i + 0.5) * step, y: H - 6, "text-anchor": "middle" }, text.length > 12 ? `${text.slice(0, 11)}…` : text);
+    const rect = ({ index, at, value, text }) => s("rect", {
+      x: left + at * step + gap + index * width, width: Math.max(1, width), y: Math.min(Y(value), Y(0)),
+      height: Math.max(1, Math.abs(Y(value) - Y(0))), rx: Math.min(3, width / 4), css: { fill: colour(index) },
+    }, s("title", {}, text));
+    const words = `${options.label}: ${all.slice(0, 12).map(bar => bar.text).join(", ")}`;
+    return [s("svg", { viewBox: `0 0 ${W} ${H}`, width: W, height: H, role: "img", "aria-label": words },
+      s("g", { class: "axis" }, rows(ticks, texts, Y, left, W), names.map(name)), all.map(rect)), series.length > 1 ? legend(series) : ""];
   };
-  return responsive(`${options.label}:${shown.length}:${most}:${least}`, paint);
+  return responsive(`${options.label}:${series.map(one => one.name)}:${all.length}:${most}:${least}`, paint);
 };
 
 const describe = (series, options) => `${options.label}. ${series.slice(0, 6).map(one => {

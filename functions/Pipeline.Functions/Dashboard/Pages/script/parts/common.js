@@ -4,7 +4,8 @@ import { h, icon } from "../dom.js";
 import { Gone } from "../api.js";
 
 const tones = { Pending: "warn", Running: "busy", Suspended: "warn", Completed: "good", Failed: "bad", Canceled: "", Paused: "warn",
-  Up: "good", Draining: "warn", Down: "bad", Interrupted: "warn", Retrying: "warn", Reused: "good" };
+  Up: "good", Draining: "warn", Down: "bad", Interrupted: "warn", Retrying: "warn", Reused: "good",
+  Fresh: "good", Stale: "warn", Missing: "bad" };
 
 export const hasEnded = status => status === "Completed" || status === "Failed" || status === "Canceled";
 

@@ -19,11 +19,12 @@ export const matrix = ({ classes, counts }) => {
     }))))));
 };
 
-/** Charts of runs: [{ name, epochs }]. One of the losses, one a metric. */
+/** Charts of runs with the same label: [{ name, epochs, colour }]. One of the losses, one a metric. */
 export const curves = runs => {
   const metrics = [...new Set(runs.flatMap(run => Object.keys(run.epochs[0]?.metrics ?? {})))].slice(0, 3);
   const alone = runs.length === 1;
-  const series = pick => runs.map(run => ({ name: run.name, points: run.epochs.map(epoch => [epoch.epoch, pick(epoch)]) }));
+  const series = pick =>
+    runs.map(run => ({ name: run.name, colour: run.colour, points: run.epochs.map(epoch => [epoch.epoch, pick(epoch)]) }));
   const losses = alone
     ? [{ name: "training", points: runs[0].epochs.map(epoch => [epoch.epoch, epoch.trainLoss]) }, { name: "validation", points: runs[0].epochs.map(epoch => [epoch.epoch, epoch.loss]) }]
     : series(epoch => epoch.loss);

@@ -1,28 +1,36 @@
-// Specs to begin with, in the words of the README: one a kind of job, and streams.
+// Specs to begin with: one for each kind of job, and streams. They need no data, so they work in an empty app.
+
+const deliveries = [
+  "select range as id, date '2026-01-01' + (range % 90)::int as day, ['north', 'south', 'west'][range % 3 + 1] as depot,",
+  "  1 + range * 7 % 40 as km, 10 + 2 * km + range * 13 % 9 as minutes",
+  "from range(1000)",
+];
+
+export const sampleData = { kind: "batch", name: "sample-data", query: ["create table if not exists sample_deliveries as", ...deliveries] };
 
 export const examples = {
   batch: {
-    kind: "batch", name: "flights-by-month", tables: { flights: "flights" },
-    query: ["select month, count(*) as flights, avg(delay) as mean_delay", "from flights", "group by month order by month"],
+    kind: "batch", name: "minutes-by-depot",
+    query: ["with deliveries as (", ...deliveries, ")",
+      "select depot, count(*) as trips, avg(minutes) as minutes from deliveries group by depot"],
   },
-  "batch with a join": {
-    kind: "batch", name: "late-by-state", tables: { flights: "flights", airports: "airports" },
-    query: ["select a.state, count(*) as flights, median(f.delay) as median_delay", "from flights f join airports a on a.iata = f.origin", "group by a.state order by median_delay desc limit 10"],
-    output: { dataset: "late-by-state", mode: "replace" },
-  },
+  "sample data": sampleData,
   training: {
-    kind: "training", name: "digits", data: { dataset: "digits", image: { column: "pixels", width: 28, height: 28 }, label: { column: "label", classes: 10 }, validation: 0.1 },
-    model: "lenet", loss: "cross-entropy", optimizer: { type: "adam", learningRate: 0.002 }, batchSize: 128, epochs: 6, workers: 2,
+    kind: "workflow", name: "sample-model",
+    steps: {
+      data: { query: sampleData.query },
+      "sample-minutes": { kind: "training", data: { dataset: "sample_deliveries", label: "minutes", features: ["km", "depot"] } },
+    },
   },
   simulation: {
     kind: "simulation", name: "mountain", program: "shallow-water", parameters: { case: 5, rows: 64, columns: 128, days: 5 },
     ranks: 2, outputs: { every: 300, fields: false, images: true },
   },
   grid: {
-    kind: "grid", name: "gene-search", project: "genomes", application: "alignment",
+    kind: "grid", name: "signal-search", project: "sky", application: "signal",
     parameters: {
-      reference: "genomics/lambda_phage_NC_001416.fasta", scoring: { matrix: "dna", match: 2, mismatch: -3, gapOpen: 5, gapExtend: 2 },
-      reads: { count: 2000, length: 120, seed: 7, substitutions: 0.03, insertions: 0.01, deletions: 0.01 }, readsPerUnit: 100, minScore: 60,
+      rate: 8192, block: 131072, drift: { from: -2, to: 2, step: 0.25 },
+      recording: { samples: 524288, seed: 42, signals: [{ frequency: 1420.4, drift: -1.25, power: 0.008 }] },
     },
     minQuorum: 2, delayBound: "10m",
   },

@@ -7,7 +7,7 @@ import { bars, lines } from "./chart.js";
 import { act, tabs } from "./common.js";
 import { numeric, rowsView } from "./rows.js";
 
-const CHARTED = 2000, BARS = 60, PAGE = 10000;
+const CHARTED = 2000, BARS = 60, SERIES = 8, PAGE = 10000;
 /** How many rows a page shows at most; a file has all. */
 export const MOST = 100000;
 const timely = /^(DATE|TIMESTAMP)/;
@@ -17,7 +17,7 @@ const formats = [["csv", "CSV"], ["xlsx", "Excel"], ["jsonl", "JSON lines"], ["p
 
 const quick = columns => {
   const y = columns.findIndex((column, i) => numeric.test(column.type) && i > 0), one = y < 0 ? columns.findIndex(column => numeric.test(column.type)) : y;
-  return one < 0 ? null : { x: 0, y: one };
+  return one < 0 ? null : { x: 0, ys: [one], by: -1 };
 };
 
 /** The rows of a job: those that follow the first page, and all of them as a file. */
@@ -58,14 +58,28 @@ export const resultBody = (label, name, result, source = {}) => {
   // Dates and many numbers are a line, all else is bars.
   const isLine = () => timely.test(columns[state.x].type) || (numeric.test(columns[state.x].type) && rows.length > 12);
   const inSight = () => state.mode === "chart" ? Math.min(rows.length, isLine() ? CHARTED : BARS) : source.more ? MOST : rows.length;
+  // One for each chosen column, and for each value of the column that splits them.
+  const series = () => [...Map.groupBy(rows.slice(0, inSight()), row => state.by < 0 ? "" : String(row[state.by]))]
+    .flatMap(([group, own]) => state.ys.map(y => ({
+      name: state.by < 0 ? columns[y].name : state.ys.length > 1 ? `${columns[y].name}, ${group}` : group,
+      points: own.filter(row => row[y] !== null).map(row => [row[state.x], Number(row[y])]),
+    })));
   const chart = () => {
-    const points = rows.slice(0, inSight()).filter(row => row[state.y] !== null);
-    const [x, y] = [columns[state.x], columns[state.y]];
-    const what = { label: `${y.name} by ${x.name}`, height: 260 };
-    if (timely.test(x.type)) return lines([{ name: y.name, points: points.map(row => [timeOf(row[state.x]), Number(row[state.y])]).sort((a, b) => a[0] - b[0]) }], { ...what, x: "time" });
-    if (isLine()) return lines([{ name: y.name, points: points.map(row => [Number(row[state.x]), Number(row[state.y])]).sort((a, b) => a[0] - b[0]) }], { ...what, x: x.name });
-    return bars(points.map(row => [String(row[state.x]), Number(row[state.y])]), what);
+    const x = columns[state.x], isTime = timely.test(x.type), all = series();
+    if (all.length === 0) return h("p", { class: "hint" }, rows.length ? "Choose a column for the Y axis." : "There are no rows.");
+    const what = { label: `${state.ys.map(y => columns[y].name).join(", ")} by ${x.name}`, height: 260 };
+    const placed = place => all.slice(0, SERIES).map(one => ({ ...one, points: one.points.map(([at, y]) => [place(at), y]) }));
+    const sorted = one => ({ ...one, points: one.points.sort((a, b) => a[0] - b[0]) });
+    return [
+      isLine() ? lines(placed(isTime ? timeOf : Number).map(sorted), { ...what, x: isTime ? "time" : x.name }) : bars(placed(String), what),
+      all.length > SERIES && h("p", { class: "hint" }, `The first ${SERIES} of ${count(all.length)} series.`),
+    ];
   };
+  const toggle = ({ column, i }) => h("label", { class: "check" },
+    h("input", { type: "checkbox", checked: state.ys.includes(i), onchange: () => {
+    state.ys = state.ys.includes(i) ? state.ys.filter(y => y !== i) : [...state.ys, i];
+    draw();
+  } }), column.name);
   const pick = (axis, text, options) => h("label", { class: "check" }, text, h("select", { onchange: event => { state[axis] = Number(event.target.value); draw(); } },
     options.map(({ column, i }) => h("option", { value: i, selected: i === state[axis] }, column.name))));
   const downloads = () => h("div", { class: "downloads", role: "group", "aria-label": "Download all rows" }, h("span", { class: "hint" }, "Download"),
@@ -80,7 +94,9 @@ export const resultBody = (label, name, result, source = {}) => {
       h("div", { class: "body actions", key: "actions" },
         chosen ? tabs("Show as", [["table", "Table"], ["chart", "Chart"]], state.mode, mode => { state.mode = mode; draw(); table.grown(); }) : null,
         state.mode === "chart" ? [pick("x", "X axis", options),
-          pick("y", "Y axis", options.filter(({ column }) => numeric.test(column.type)))] : null,
+          pick("by", "Split by", [{ column: { name: "nothing" }, i: -1 }, ...options]),
+          h("span", { class: "actions", role: "group", "aria-label": "Y axis" }, "Y axis",
+            options.filter(({ column }) => numeric.test(column.type)).map(toggle))] : null,
         inSight() < result.rowCount ? h("span", { class: "hint" }, `the first ${count(inSight())} of ${count(result.rowCount)} rows`) : null,
         source.file && downloads()),
       state.mode === "chart" ? h("div", { class: "body", key: "chart" }, chart()) : table,

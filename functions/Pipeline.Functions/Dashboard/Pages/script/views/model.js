@@ -71,7 +71,9 @@ export default async (root, context, { id }) => {
     const { model, document: made } = known;
     morph(root, [
       h("p", { class: "crumb" }, h("a", { href: "#/training" }, "Training")),
-      head(id, made ? `version ${made.version} of ${count(model.versions.length)} · ${made.imported ? "ONNX" : made.loss}` : known.failure ? null : "Loading"),
+      head(id,
+        made ? `version ${made.version} of ${count(model.versions.length)} · ${made.imported ? "ONNX" : made.loss}` : known.failure ? null : "Loading",
+        made && h("a", { class: "button primary", href: `#/training/+score?model=${encodeURIComponent(id)}` }, "Score a dataset")),
       known.failure && (known.failure.status === 404 ? h("div", { class: "card" }, empty("training", "Model not found", known.failure.message)) : fault(known.failure)),
       made && h("div", { class: "stack" },
         card(made.data.image ? "Draw and predict" : "Try it", null, h("div", { class: "body" }, tryIt())),

@@ -113,6 +113,7 @@ export default (root, context, { query }) => {
         h("div", { class: "actions" },
           running ? h("button", { type: "button", key: "stop", onclick: () => running?.abort() }, "Stop") : h("button", { type: "button", key: "run", class: "primary", onclick: () => run() }, "Run"),
           h("button", { type: "button", onclick: () => run(true) }, "Show plan"), h("button", { type: "button", onclick: saveAs }, "Save"),
+          h("a", { class: "button", href: "#/query/view" }, "Save as view"),
           running && h("span", { class: "hint", role: "status" }, "Running …"))))),
       h("div", { key: "outcome", class: "stack" },
         known.failure && h("div", { class: "fault", role: "alert" }, h("strong", {}, known.failure.message)),

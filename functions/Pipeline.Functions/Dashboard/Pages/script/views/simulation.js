@@ -15,7 +15,8 @@ export default (root, context, { id }) => {
   const draw = () => {
     const job = jobs?.find(one => one.id === chosen);
     morph(root, [
-      head("Simulation", jobs ? plural(jobs.length, "run") : "Loading", h("a", { class: "button primary", href: "#/jobs/new" }, "New simulation")),
+      head("Simulation", jobs ? plural(jobs.length, "run") : "Loading",
+        h("a", { class: "button primary", href: "#/jobs/new?example=simulation" }, "New simulation")),
       failure && fault(failure),
       jobs?.length === 0 && h("div", { class: "card" }, empty("simulation", "No simulations yet", "A simulation runs on many ranks that exchange messages at every step. This one simulates 15 days of flow over a mountain:", h("p", {}, h("code", {}, "dotnet run -c Release --project functions/Pipeline.Embedded -- run samples/climate/mountain.json")))),
       jobs?.length > 0 && h("div", { class: "stack" },

@@ -25,7 +25,11 @@ const planCard = plan => card("Plan", plural(plan.stages.length, "stage"), dag(p
 
 export default (root, context, { query }) => {
   const from = query.get("from");
-  const text = from ? call(`api/jobs/${path(from)}/spec`, { as: "text", signal: context.signal }).then(anew) : draft.get() ?? JSON.stringify(examples.batch, null, 2);
+  const example = Object.hasOwn(examples, query.get("example")) ? examples[query.get("example")] : null;
+  // Once: who reloads finds what was written since.
+  if (example) history.replaceState(null, "", "#/jobs/new");
+  const text = from ? call(`api/jobs/${path(from)}/spec`, { as: "text", signal: context.signal }).then(anew)
+    : (example ? null : draft.get()) ?? JSON.stringify(example ?? examples.batch, null, 2);
   return specEditor(root, context, text, {
     back: h("a", { href: "#/jobs" }, "Jobs"), title: "New job", sub: "A spec is a JSON document. It is validated against its datasets before the job starts.", action: "Start job",
     examples, draft,

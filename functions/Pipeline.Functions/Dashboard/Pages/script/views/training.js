@@ -12,7 +12,7 @@ const RUNS = 50, FIRST = 3;
 
 export default (root, context, { query }) => {
   let jobs = null, models = null, failure = null, chosen = query.get("runs")?.split(",") ?? null;
-  const histories = new Map();
+  const histories = new Map(), targets = new Map();
   const ask = where => call(where, { signal: context.signal });
 
   const toggle = id => {
@@ -23,7 +23,20 @@ export default (root, context, { query }) => {
   };
 
   const runs = () => jobs.filter(job => chosen.includes(job.id) && histories.has(job.id))
-    .map((job, _, all) => ({ name: all.filter(other => other.name === job.name).length > 1 ? `${job.name} ${job.id.slice(-4)}` : job.name, epochs: histories.get(job.id).epochs }));
+    .map((job, _, all) => ({
+      name: all.filter(other => other.name === job.name).length > 1 ? `${job.name} ${job.id.slice(-4)}` : job.name,
+      epochs: histories.get(job.id).epochs, target: targets.get(job.id),
+      colour: colour(jobs.filter(other => chosen.includes(other.id)).indexOf(job)),
+    }));
+
+  // Losses and metrics can be compared only for the same label and the same kind of loss.
+  const targetOf = async job => {
+    const spec = await ask(`api/jobs/${path(job.id)}/spec`).catch(error => { if (!error.status) throw error; });
+    const label = spec?.data?.label, loss = spec?.loss?.type ?? spec?.loss;
+    return label ? `Label: ${label.column ?? label}${loss ? ` (${loss})` : ""}` : `Run ${job.id}`;
+  };
+  const charts = () => [...Map.groupBy(runs(), run => run.target)].map(([target, alike]) =>
+    h("section", { class: "stack", key: target, "aria-label": target }, h("h2", {}, target), curves(alike)));
 
   const row = job => {
     const at = chosen.filter(id => jobs.some(other => other.id === id)).length ? jobs.filter(other => chosen.includes(other.id)).indexOf(job) : -1;
@@ -40,14 +53,15 @@ export default (root, context, { query }) => {
 
   const draw = () => morph(root, [
     head("Training", jobs ? `${plural(jobs.length, "run")}, ${plural(models?.length ?? 0, "model")}` : "Loading",
-      h("a", { class: "button primary", href: "#/jobs/new" }, "New training job")),
+      h("a", { class: "button primary", href: "#/training/+" }, "New training job"),
+      h("a", { class: "button", href: "#/training/+score" }, "Score a dataset")),
     failure && fault(failure),
     jobs?.length === 0 && h("div", { class: "card" },
       empty("training", "No training jobs yet",
       "A training job trains a network on a dataset, with as many workers as you like. This one recognises handwritten digits:",
       h("p", {}, h("code", {}, "dotnet run --project functions/Pipeline.Embedded -- run samples/digits/digits.json")))),
     jobs?.length > 0 && h("div", { class: "stack" },
-      runs().length ? curves(runs()) : h("p", { class: "card body hint" }, "Select runs below to compare their curves."),
+      runs().length ? charts() : h("p", { class: "card body hint" }, "Select runs below to compare their curves."),
       card("Runs", "select runs to compare",
         table("Runs", [{ text: "Plot" }, { text: "Run" }, { text: "Status" }, { text: "Progress" }, { text: "Loss", num: true },
         { text: "Metric", num: true }, { text: "Duration", num: true }], jobs.map(row)))),
@@ -64,7 +78,10 @@ export default (root, context, { query }) => {
       chosen ??= jobs.filter(job => job.status !== "Failed" && job.status !== "Canceled").slice(0, FIRST).map(job => job.id);
       failure = null;
       draw();
-      await Promise.all(jobs.filter(job => chosen.includes(job.id) && !histories.get(job.id)?.isWhole).map(async job => histories.set(job.id, { ...await ask(`api/jobs/${path(job.id)}/epochs`), isWhole: hasEnded(job.status) })));
+      await Promise.all(jobs.filter(job => chosen.includes(job.id) && !histories.get(job.id)?.isWhole).map(async job => {
+        if (!targets.has(job.id)) targets.set(job.id, await targetOf(job));
+        histories.set(job.id, { ...await ask(`api/jobs/${path(job.id)}/epochs`), isWhole: hasEnded(job.status) });
+      }));
     } catch (error) {
       if (error.name === "AbortError") throw error;
       failure = error.status ? error : null;

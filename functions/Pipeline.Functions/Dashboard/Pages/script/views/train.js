@@ -1,0 +1,52 @@
+// Trains a model on a dataset: one column is the label, and the others are features.
+
+import { call, path } from "../api.js";
+import { h } from "../dom.js";
+import { toast } from "../parts/common.js";
+import { jobForm, noData, shellWord, slug, submitStep } from "../parts/job-form.js";
+
+export default async (root, context, { query }) => {
+  const values = { dataset: query.get("dataset") ?? "", label: "", name: "" }, excluded = new Set();
+  let datasets = [], columns = [], form = null;
+
+  const loadColumns = async () => {
+    const { dataset } = values;
+    [columns, values.label, values.name] = [[], "", slug(dataset)];
+    excluded.clear();
+    const found = dataset ? (await call(`api/datasets/${path(dataset)}`, { signal: context.signal })).columns : [];
+    if (dataset === values.dataset) columns = found;
+    form?.changed();
+  };
+  const load = async () => {
+    datasets = (await call("api/datasets", { signal: context.signal })).map(one => one.name);
+    if (!datasets.includes(values.dataset)) values.dataset = datasets[0] ?? "";
+    await loadColumns();
+  };
+  await load();
+
+  const feature = ({ name }) => h("label", { class: "check", key: name },
+    h("input", { type: "checkbox", checked: !excluded.has(name), onchange: () => {
+      if (!excluded.delete(name)) excluded.add(name);
+      form.changed();
+    } }), name);
+
+  form = jobForm(root, context, {
+    title: "New training job", sub: "The model learns to predict one column from the others.", action: "Train", values,
+    instead: () => datasets.length === 0 && noData(context, load),
+    fields: ({ choice, text }) => [
+      choice("dataset", "Dataset", datasets.map(name => [name, name]), () => loadColumns().catch(error => toast(error.message, true))),
+      choice("label", "Label", [["", "Choose the column to predict"], ...columns.map(({ name, type }) => [name, `${name} (${type})`])]),
+      h("fieldset", { key: "features" }, h("legend", {}, "Features"),
+        h("div", { class: "actions" }, columns.filter(({ name }) => name !== values.label).map(feature))),
+      text("name", "Model name"),
+    ],
+    steps: () => {
+      const { dataset, label } = values, name = values.name.trim(), exclude = [...excluded].filter(column => column !== label);
+      if (!label || !name) return null;
+      const spec = { kind: "training", name, output: name, data: { dataset, label, ...exclude.length ? { exclude } : {} } };
+      const words = [dataset, "--label", label, "--name", name, ...exclude.length ? ["--exclude", exclude.join(",")] : []];
+      return [exclude.some(column => column.includes(",")) ? submitStep(spec)
+        : { spec, command: `pipeline train ${words.map(shellWord).join(" ")}` }];
+    },
+  });
+};
