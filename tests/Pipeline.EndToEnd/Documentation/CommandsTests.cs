@@ -53,7 +53,8 @@ public sealed class CommandsTests(ITestOutputHelper output)
         Requires.That(!OperatingSystem.IsWindows(), "The commands are for a Unix shell.");
         await NodeTools.InstallAsync();
         await using Newcomer one = new(), other = new();
-        var blocks = Documents.Blocks.Where(block => block.Language is "sh" or "bash").ToLookup(block => s_apart.Any(folder => block.File.StartsWith(folder, StringComparison.Ordinal)));
+        var blocks = Documents.Blocks.Where(block => block.Language is "sh" or "bash" && block.File != TutorialTests.Page)
+            .ToLookup(block => s_apart.Any(folder => block.File.StartsWith(folder, StringComparison.Ordinal)));
         await Task.WhenAll(ExecuteAsync(one, blocks[false]), ExecuteAsync(other, blocks[true]));
         // The data that they name has come with the commands, to one of the two.
         foreach (var block in Documents.Blocks.Where(block => block.Language == "json"))

@@ -104,6 +104,9 @@ internal sealed class Newcomer : IAsyncDisposable
         _key = keys.RootElement.GetProperty("function").GetString();
     }
 
+    /// <summary>The line of <c>serve</c> that starts like this.</summary>
+    public Task<string> ServedLineAsync(string text) => _app!.OutLineAsync(text);
+
     /// <summary>Ends a <c>serve</c> of one block, and starts the usual one again.</summary>
     public async Task ServeAsUsualAsync()
     {

@@ -72,7 +72,8 @@ public partial class LocalSettingsTests
         var names = Read(AzuriteOnly).Keys.Union(Read(WithHubs).Keys)
             .Select(name => name.Split('.') is [_, var function, _] ? function : name);
 
-        Assert.All(names, name => Assert.Contains($"`{name}`", guide[guide.IndexOf("## Local testing", StringComparison.Ordinal)..]));
+        var pages = guide[guide.IndexOf("## Local testing", StringComparison.Ordinal)..] + Repository.Read("functions/docs/settings.md");
+        Assert.All(names, name => Assert.Contains($"`{name}`", pages));
     }
 
     [Fact]

@@ -1,0 +1,45 @@
+using System.Text.RegularExpressions;
+using Pipeline.EndToEnd.Fixtures;
+
+namespace Pipeline.EndToEnd.Documentation;
+
+/// <summary>The tutorial is followed in a new clone. A text block is what the command before it prints; an ellipsis is any text.</summary>
+public sealed class TutorialTests
+{
+    public const string Page = "functions/docs/tutorial.md";
+
+    private const string Port = "5433";
+
+    [SkippableFact]
+    public async Task Steps_InOrder_PrintWhatThePageShows()
+    {
+        Requires.That(!OperatingSystem.IsWindows(), "The commands are for a Unix shell.");
+        await using var newcomer = new Newcomer();
+        newcomer.Prepare();
+        var (printed, address) = ("", "");
+        foreach (var block in Documents.Blocks.Where(block => block.File == Page))
+        {
+            if (block.Language == "text")
+            {
+                var pattern = $"^{Regex.Escape(block.Text).Replace("…", ".*", StringComparison.Ordinal)}$";
+                Assert.True(Regex.IsMatch(printed.ReplaceLineEndings(), pattern), $"{Page}:{block.Line} is not the output:\n{printed}");
+            }
+            else if (block.Language == "python")
+            {
+                var script = block.Text.Replace($"KEY@127.0.0.1:{Port}", $"{printed.Trim()}@{address}", StringComparison.Ordinal);
+                printed = (await ClientPrograms.RunAsync("python", "-c", script)).Expect(0).Out;
+            }
+            else if (ShellCommand.In(block) is [{ Pipeline: ["serve", ..] } serve])
+            {
+                await newcomer.ServeAsync(serve.Text.Replace(Port, "0", StringComparison.Ordinal));
+                address = (await newcomer.ServedLineAsync("SQL endpoint: ")).Split('/')[2];
+            }
+            else
+            {
+                foreach (var command in ShellCommand.In(block))
+                    printed = (await newcomer.RunAsync(command.Text)).Expect(0).Out;
+            }
+        }
+        Assert.StartsWith("latitude", printed, StringComparison.Ordinal);
+    }
+}
