@@ -165,7 +165,7 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
     [InlineData("select shop,\n  from from sales", "line 2")]
     [InlineData("select * from read_csv('/etc/passwd')", "read_csv")]
     [InlineData("select * from '/etc/passwd'", "/etc/passwd")]
-    [InlineData("copy sales to 'sales.csv'", "SELECT")]
+    [InlineData("copy sales to 'sales.csv'", "only through a connection")]
     [InlineData("attach 'x.db'", "SELECT")]
     [InlineData("set threads = 9", "SELECT")]
     [InlineData("install httpfs", "SELECT")]
