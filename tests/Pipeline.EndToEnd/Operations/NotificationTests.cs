@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 using Pipeline.Jobs;
 using Pipeline.Monitoring;
 using Pipeline.Streams;
+using Pipeline.Tests.Hosting;
 using Pipeline.Tests.Storage;
 using Pipeline.Tests.Streams.Sinks;
 
@@ -116,13 +117,4 @@ public sealed class NotificationTests
 
     private static IEnumerable<Notification> Sent(Receiver receiver) =>
         receiver.Taken.Select(call => JsonSerializer.Deserialize<Notification>(call.Body, Responses.Json)!);
-
-    private sealed class FixedCluster(ClusterView view) : IClusterDirectory
-    {
-        public Task<ClusterView> GetAsync(CancellationToken cancellationToken) => Task.FromResult(view);
-
-        public Task<MemberTaskList> ListTasksAsync(string jobId, int top, CancellationToken ct) => throw new NotSupportedException();
-
-        public Task MoveHubsAsync(string member, CancellationToken cancellationToken) => throw new NotSupportedException();
-    }
 }

@@ -3,6 +3,7 @@ using Pipeline.Batch;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
+using Pipeline.Tests.Hosting;
 
 namespace Pipeline.Tests.Batch;
 
@@ -35,21 +36,12 @@ public sealed class ClusterSlotsTests : IDisposable
         var planner = new BatchPlanner(
             _bed.Get<DatasetCatalog>(), _bed.Get<QueryPlanner>(), _bed.Get<BatchScoring>(), _bed.Get<BatchPublisher>())
         {
-            Slots = new ClusterSlots(new TaskPlacement(cluster: new FixedCluster(members)), TimeProvider.System),
+            Slots = new ClusterSlots(new TaskPlacement(cluster: new FixedCluster(new ClusterView(members, []))), TimeProvider.System),
         };
         var spec = $$"""
             { "kind": "batch", "name": "n", "tables": { "d": "d" }, "query": "select max(h % 7) from d", "options": {{options}} }
             """;
         var plan = await planner.CheckAsync(JobSpec.Parse(Encoding.UTF8.GetBytes(spec), null), default);
         return Assert.Single(plan.Stages).TaskCount;
-    }
-
-    private sealed class FixedCluster(ClusterMember[] members) : IClusterDirectory
-    {
-        public Task<ClusterView> GetAsync(CancellationToken cancellationToken) => Task.FromResult(new ClusterView(members, []));
-
-        public Task<MemberTaskList> ListTasksAsync(string jobId, int top, CancellationToken ct) => throw new NotSupportedException();
-
-        public Task MoveHubsAsync(string member, CancellationToken cancellationToken) => throw new NotSupportedException();
     }
 }
