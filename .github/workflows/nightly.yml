@@ -1,4 +1,4 @@
-# The full tier with every kill point and a new seed, on three systems. Repeat a failure with the seed that its output names.
+# The long run with every kill point, on three systems. Repeat a failure with the seed that its output names.
 name: nightly
 on:
   schedule:
@@ -15,7 +15,7 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 240
     env:
-      PIPELINE_TESTS: full
+      PIPELINE_TESTS: long
       PIPELINE_KILLS: all
       PIPELINE_TEST_TIMEOUT: 3600
       PIPELINE_SEED: ${{ github.run_number }}
@@ -31,7 +31,7 @@ jobs:
         if: runner.os == 'Linux'
       - name: Test
         if: runner.os == 'Linux'
-        run: bash .ci/run
+        run: bash .ci/run --long
       - uses: actions/upload-artifact@v4
         if: always() && runner.os == 'Linux'
         with:

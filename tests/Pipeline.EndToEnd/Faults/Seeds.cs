@@ -11,7 +11,7 @@ internal static class Seeds
     /// <param name="place">Which case of the test it is: each makes other choices.</param>
     public static int Next(ITestOutputHelper output, int place = 0)
     {
-        var seed = int.TryParse(Environment.GetEnvironmentVariable("PIPELINE_SEED"), CultureInfo.InvariantCulture, out var given) ? given : 2001;
+        var seed = TestTier.Seed(2001);
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"PIPELINE_SEED={seed}"));
         return unchecked(seed + (place * 7919));
     }

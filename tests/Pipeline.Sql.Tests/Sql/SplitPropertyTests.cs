@@ -7,7 +7,7 @@ namespace Pipeline.Tests.Sql;
 /// <summary>For random queries over random partitioned data, the split query's answer is DuckDB's own.</summary>
 public sealed class SplitPropertyTests(ITestOutputHelper output)
 {
-    private readonly Dictionary<string, int> _split = [];
+    private readonly FeatureCoverage _coverage = new(QueryGen.Features);
     private readonly Dictionary<string, int> _notSplit = [];
     private List<string> _parts = [];
     private int _failedAlone;
@@ -16,14 +16,11 @@ public sealed class SplitPropertyTests(ITestOutputHelper output)
     [Fact]
     public async Task Split_RandomQueriesOverRandomParts_GiveDuckDbsAnswer()
     {
-        await Gen.Select(TableGen.Parts, QueryGen.Query.Array[20], Gen.Int[2, 4]).SampleAsync(80, output, c => CheckAsync(c.Item1, c.Item2, c.Item3));
+        await Gen.Select(TableGen.Parts, QueryGen.Query.Array[20], Gen.Int[2, 4])
+            .SampleAsync(80, output, c => CheckAsync(c.Item1, c.Item2, c.Item3), _coverage.Missing);
 
         output.WriteLine($"{_queries} queries, of which DuckDB itself refused {_failedAlone}");
-        foreach (var (feature, count) in _split.OrderBy(p => p.Key))
-        {
-            output.WriteLine($"{count,5} split: {feature}");
-        }
-
+        output.WriteLine($"{_coverage}");
         foreach (var (reason, count) in _notSplit)
         {
             output.WriteLine($"{count,5} not split: {reason}");
@@ -31,8 +28,6 @@ public sealed class SplitPropertyTests(ITestOutputHelper output)
 
         // Falling back to one task always gives the right answer, so it must not hide that nothing was tested.
         Assert.True(_notSplit.Values.Sum() <= _queries / 50, $"{_notSplit.Values.Sum()} of {_queries} queries were not split: {string.Join("; ", _notSplit.Keys)}");
-        var missing = QueryGen.Features.Except(_split.Keys).ToList();
-        Assert.True(missing.Count == 0 || !RandomRuns.IsDefault, $"no query was split that has: {string.Join(", ", missing)}");
         Assert.True(_failedAlone <= _queries / 20, $"DuckDB refused {_failedAlone} of {_queries} queries");
     }
 
@@ -79,11 +74,15 @@ public sealed class SplitPropertyTests(ITestOutputHelper output)
         }
         catch (Exception e) when (e is SqlException or SqlExecutionException)
         {
-            output.WriteLine($"DuckDB refused: {e.Message}\n  {query.Sql}");
+            // The planner and its checks are ours, so only the query as it was written tells what DuckDB makes of it.
+            var refusal = await Record.ExceptionAsync(() => runner.AsWrittenAsync(query.Sql));
+            Assert.True(refusal is SqlException or SqlExecutionException, $"DuckDB answers {query.Sql}\nbut we refuse it: {e.Message}");
+            output.WriteLine($"DuckDB refused: {refusal.Message}\n  {query.Sql}");
             _failedAlone++;
             return;
         }
 
+        _coverage.Add(query.Features, isCovered: plan.Split is not null);
         if (plan.Split is null)
         {
             output.WriteLine($"not split, {plan.Reason}:\n  {query.Sql}");
@@ -98,11 +97,6 @@ public sealed class SplitPropertyTests(ITestOutputHelper output)
         catch (Exception e)
         {
             throw new InvalidOperationException($"{query.Sql}\n{e.Message}\nparts:\n{string.Join("\n", _parts)}\npartial: {string.Join('\n', plan.Split.Blocks.Select(b => b.PartialSql))}\nfinal: {plan.Split.FinalSql}", e);
-        }
-
-        foreach (var feature in query.Features)
-        {
-            _split[feature] = _split.GetValueOrDefault(feature) + 1;
         }
     }
 }

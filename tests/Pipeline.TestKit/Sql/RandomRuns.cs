@@ -1,31 +1,42 @@
 using System.Globalization;
 using CsCheck;
+using Pipeline.TestKit;
 using Xunit.Abstractions;
 
 namespace Pipeline.Tests.Sql;
 
 /// <summary>
-/// Random cases that are the same in every run: CsCheck's generators, drawn from one printed seed. Set PIPELINE_SEED and
-/// PIPELINE_ITERATIONS to draw others, and more. The quick tier draws only the first few.
+/// Random cases from CsCheck's generators, drawn from one printed seed. The long run draws all of them, the gate the first fifth, and the
+/// quick tier the first few. Set PIPELINE_SEED and PIPELINE_ITERATIONS to draw others, and more.
 /// </summary>
 internal static class RandomRuns
 {
+    private const int GateShare = 5;
     private const int QuickTierShare = 40;
 
-    private static readonly bool s_isFullTier = Environment.GetEnvironmentVariable("PIPELINE_TESTS") == "full";
+    // How many times its cases a test may draw until it has seen what it must.
+    private const int MaxRounds = 4;
 
-    /// <summary>Whether this run draws all default cases, which are known to cover every generated feature.</summary>
-    public static bool IsDefault => s_isFullTier
-        && Environment.GetEnvironmentVariable("PIPELINE_SEED") is null && Environment.GetEnvironmentVariable("PIPELINE_ITERATIONS") is null;
-
-    public static async Task SampleAsync<T>(this Gen<T> gen, int iterations, ITestOutputHelper output, Func<T, Task> check)
+    /// <summary>Checks random cases.</summary>
+    /// <param name="gen">The generator.</param>
+    /// <param name="iterations">The number of cases in the long run.</param>
+    /// <param name="output">The test's output.</param>
+    /// <param name="check">Checks a case.</param>
+    /// <param name="missing">
+    /// What the cases so far have not covered. Beyond the quick tier, more are drawn until that is nothing, and otherwise the test fails.
+    /// So the check holds with any seed.
+    /// </param>
+    public static async Task SampleAsync<T>(
+        this Gen<T> gen, int iterations, ITestOutputHelper output, Func<T, Task> check, Func<IEnumerable<string>>? missing = null)
     {
-        var seed = uint.Parse(Environment.GetEnvironmentVariable("PIPELINE_SEED") ?? "124", CultureInfo.InvariantCulture);
-        iterations = s_isFullTier ? iterations : (iterations + QuickTierShare - 1) / QuickTierShare;
-        iterations = int.Parse(Environment.GetEnvironmentVariable("PIPELINE_ITERATIONS") ?? $"{iterations}", CultureInfo.InvariantCulture);
-        output.WriteLine($"seed {seed}, {iterations} cases");
+        var seed = (uint)TestTier.Seed(124);
+        var share = TestTier.IsQuick ? QuickTierShare : TestTier.Count(gate: GateShare, inLongRun: 1);
+        var given = Environment.GetEnvironmentVariable("PIPELINE_ITERATIONS");
+        var count = given is null ? (iterations + share - 1) / share : int.Parse(given, CultureInfo.InvariantCulture);
+        var uncovered = missing is null || TestTier.IsQuick ? () => [] : missing;
+        output.WriteLine($"seed {seed}, {count} cases");
         var random = new PCG(1, seed);
-        for (var i = 0; i < iterations; i++)
+        for (var i = 0; i < count || (i < MaxRounds * iterations && uncovered().Any()); i++)
         {
             var value = gen.Generate(random, null, out _);
             try
@@ -37,5 +48,7 @@ internal static class RandomRuns
                 throw new InvalidOperationException($"case {i} of PIPELINE_SEED={seed}: {e.Message}", e);
             }
         }
+
+        Assert.False(uncovered().Any(), $"No case of PIPELINE_SEED={seed} has covered: {string.Join(", ", uncovered())}");
     }
 }

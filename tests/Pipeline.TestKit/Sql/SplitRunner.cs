@@ -19,6 +19,10 @@ internal sealed class SplitRunner(
     /// <summary>The rows of a query by DuckDB alone, over all files.</summary>
     public Task<QueryRows> AloneAsync(QueryPlan plan) => ReadAsync(plan.Sql, plan.Result, Tables());
 
+    /// <summary>The rows of a query that no planner has seen.</summary>
+    public Task<QueryRows> AsWrittenAsync(string sql) => InSessionAsync(Tables(), async session =>
+        await session.ReadRowsAsync(sql, await session.DescribeAsync(sql, default), 1_000_000, default));
+
     /// <summary>The files that the final step of a plan has read, after <see cref="SplitAsync"/>.</summary>
     public IEnumerable<string> FinalFiles(SplitQuery split) =>
         split.FinalInputs.SelectMany(input => _made.GetValueOrDefault(input) ?? files[input]);

@@ -10,7 +10,7 @@ public sealed class LargeTablePropertyTests(ITestOutputHelper output)
 {
     private const long TaskBytes = 10_000;
 
-    private readonly HashSet<string> _seen = [];
+    private readonly FeatureCoverage _coverage = new(LargeTableQueryGen.Features.Append(RuntimeFilter.Title));
 
     [Fact]
     public async Task Plan_RandomQueriesOverTablesOfAnySize_GiveDuckDbsAnswerInBoundedTasks()
@@ -18,10 +18,7 @@ public sealed class LargeTablePropertyTests(ITestOutputHelper output)
         var sizes = Gen.Frequency((1, Gen.Const(new[] { 100, 100, 100 })), (2, Gen.OneOf(1, 3, 100).Array[3]));
         var queries = Gen.Select(LargeTableQueryGen.Query, sizes, Gen.OneOf(3, 100_000)).Array[20];
 
-        await Gen.Select(ShuffleTables.Any, queries).SampleAsync(20, output, c => CheckAsync(c.Item1, c.Item2));
-
-        var missing = LargeTableQueryGen.Features.Append(RuntimeFilter.Title).Except(_seen).ToList();
-        Assert.True(missing.Count == 0 || !RandomRuns.IsDefault, $"no query was split that has: {string.Join(", ", missing)}");
+        await Gen.Select(ShuffleTables.Any, queries).SampleAsync(20, output, c => CheckAsync(c.Item1, c.Item2), _coverage.Missing);
     }
 
     private async Task CheckAsync(ShuffleTables tables, (GeneratedQuery Query, int[] Tasks, int Values)[] cases)
@@ -53,6 +50,7 @@ public sealed class LargeTablePropertyTests(ITestOutputHelper output)
         if (plan.Split is not { } split)
         {
             Assert.Matches($"{QueryPlanner.TooSmall}|fits? in one task", plan.Reason);
+            _coverage.Add(query.Features, isCovered: false);
             return;
         }
 
@@ -60,8 +58,8 @@ public sealed class LargeTablePropertyTests(ITestOutputHelper output)
             .Append(split.FinalInputs);
         Assert.All(stages, inputs => Assert.True(inputs.Sum(input => sizes.Of(input).Bytes) <= 3 * TaskBytes));
         RowSets.AssertSame(await runner.AloneAsync(plan), await runner.SplitAsync(plan, "", [], () => 2), query.InOrder);
-        _seen.UnionWith(query.Features);
-        _seen.UnionWith(plan.Split.Blocks.SelectMany(block => block.Description).Select(line => line.Split(':')[0]));
+        _coverage.Add(query.Features, isCovered: true);
+        _coverage.Add(plan.Split.Blocks.SelectMany(block => block.Description).Select(line => line.Split(':')[0]), isCovered: true);
     }
 
     private static TableSize Size(TableSchema table, int tasks, int values) =>

@@ -7,20 +7,21 @@ namespace Pipeline.Tests.Sql.Shuffling;
 /// <summary>For random joins, correlated subqueries and windows over random tables, partitions give DuckDB's own answer.</summary>
 public sealed class ShufflePropertyTests(ITestOutputHelper output)
 {
-    private readonly Dictionary<string, int> _shuffled = [];
-    private readonly Dictionary<string, int> _others = [];
+    private const string ShuffledAgain = "joined rows shuffled again";
+
+    private readonly FeatureCoverage _coverage = new(ShuffleQueryGen.Features.Append(ShuffledAgain));
+    private int _queries;
+    private int _shuffled;
 
     [Fact]
     public async Task Shuffle_RandomQueriesOverRandomTables_GiveDuckDbsAnswer()
     {
-        await Gen.Select(ShuffleTables.Any, ShuffleQueryGen.Query.Array[20], Gen.Int[1, 4]).SampleAsync(80, output, c => CheckAsync(c.Item1, c.Item2, c.Item3));
+        await Gen.Select(ShuffleTables.Any, ShuffleQueryGen.Query.Array[20], Gen.Int[1, 4])
+            .SampleAsync(80, output, c => CheckAsync(c.Item1, c.Item2, c.Item3), _coverage.Missing);
 
-        foreach (var (feature, count) in _shuffled.OrderBy(p => p.Key))
-            output.WriteLine($"{count,5} shuffled: {feature}");
-        foreach (var (feature, count) in _others.OrderBy(p => p.Key))
-            output.WriteLine($"{count,5} not shuffled: {feature}");
-        var missing = ShuffleQueryGen.Features.Append("joined rows dealt out again").Except(_shuffled.Keys).ToList();
-        Assert.True(missing.Count == 0 || !RandomRuns.IsDefault, $"no query was shuffled that has: {string.Join(", ", missing)}");
+        output.WriteLine($"{_shuffled} of {_queries} queries were shuffled:\n{_coverage}");
+        // A planner that never shuffles would give the right answers, too.
+        Assert.True(_shuffled >= _queries / 2, $"Only {_shuffled} of {_queries} queries were shuffled.");
     }
 
     private async Task CheckAsync(ShuffleTables tables, GeneratedQuery[] queries, int partitions)
@@ -47,8 +48,9 @@ public sealed class ShufflePropertyTests(ITestOutputHelper output)
         var isShuffled = plan.Split?.Blocks.Any(b => b.Shuffled.Count > 0) == true;
         var isDealtAgain = plan.Split?.Blocks.Any(b =>
             b.Shuffled.Any(s => plan.Split.Blocks.Any(o => o.Name == s.Read.Table && o.Shuffled.Count > 0))) == true;
-        foreach (var feature in query.Features.Concat(isDealtAgain ? ["joined rows dealt out again"] : Array.Empty<string>()))
-            (isShuffled ? _shuffled : _others)[feature] = (isShuffled ? _shuffled : _others).GetValueOrDefault(feature) + 1;
+        _coverage.Add(isDealtAgain ? query.Features.Append(ShuffledAgain) : query.Features, isShuffled);
+        _queries++;
+        _shuffled += isShuffled ? 1 : 0;
         if (!isShuffled)
         {
             output.WriteLine($"not shuffled, {plan.Reason}:\n  {query.Sql}");

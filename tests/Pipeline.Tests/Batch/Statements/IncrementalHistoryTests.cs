@@ -61,12 +61,12 @@ public sealed class IncrementalHistoryTests(ITestOutputHelper output)
                 else if (await history.RunAsync()) _completed++;
                 else _rejected++;
             }
-        });
+        }, missing: () => SawBoth() ? [] : [$"mostly completed runs beside rejected ones ({_completed} and {_rejected})"]);
 
         output.WriteLine($"{_completed} runs completed, {_rejected} were rejected");
+
         // To reject everything would pass, too. An upsert is hardly ever rejected, as it can read any row twice.
-        var sawBoth = _completed > _rejected && (_rejected > 0 || job == Job.Upsert);
-        Assert.True(!RandomRuns.IsDefault || sawBoth, $"{_completed} completed, {_rejected} rejected");
+        bool SawBoth() => _completed > _rejected && (_rejected > 0 || job == Job.Upsert);
     }
 
     private sealed class History(Job job) : IDisposable

@@ -44,10 +44,10 @@ public sealed class PlannerQueryViewTests(ITestOutputHelper output)
     {
         var parts = TableGen.Parts.Array[4].Select(all => all.SelectMany(some => some).Where(rows => rows.Length > 0).ToArray());
         await Gen.Select(parts.Where(all => all.Length >= 6), s_query.Array[10], Gen.Select(s_change, Gen.Bool, Gen.Int[1, 6]))
-            .SampleAsync(3, output, c => CheckAsync(c.Item1[..6], c.Item2, c.Item3));
+            .SampleAsync(3, output, c => CheckAsync(c.Item1[..6], c.Item2, c.Item3),
+                missing: () => _incremental >= TestTier.Count(gate: 2, inLongRun: 6) ? [] : ["enough incremental refreshes"]);
 
         output.WriteLine($"{_incremental} refreshes were incremental");
-        Assert.True(!RandomRuns.IsDefault || _incremental >= 6, $"{_incremental} refreshes were incremental");
     }
 
     private async Task CheckAsync(string[][] parts, string[] queries, (string Change, bool IsStacked, int CrashAt) history)

@@ -50,6 +50,8 @@ public sealed class ViewHistoryTests(ITestOutputHelper output)
     public async Task Refresh_InARandomHistory_EqualsTheQuery()
     {
         var histories = Gen.Select(ViewGen.Over("t"), ViewGen.Over("t"), ViewGen.Over("a"), s_step.Array[5], Gen.Bool);
+        // To recompute everything would pass, too.
+        var enough = TestTier.Count(gate: 2, inLongRun: 10);
         await histories.SampleAsync(14, output, async history =>
         {
             var (a, b, stacked, steps, isPartitioned) = history;
@@ -63,12 +65,9 @@ public sealed class ViewHistoryTests(ITestOutputHelper output)
                 output.WriteLine($"{step}: {string.Join("; ", results)}");
                 foreach (var result in results) _modes[result.Split(',')[0]]++;
             }
-        });
+        }, missing: () => _modes.Where(mode => mode.Value < enough).Select(mode => $"{enough} times {mode.Key}"));
 
-        var counts = string.Join(", ", _modes.Select(mode => $"{mode.Value} {mode.Key}"));
-        output.WriteLine(counts);
-        // To recompute everything would pass, too.
-        Assert.True(!RandomRuns.IsDefault || _modes.Values.All(count => count >= 10), counts);
+        output.WriteLine(string.Join(", ", _modes.Select(mode => $"{mode.Value} {mode.Key}")));
     }
 
     private sealed record Step(Change Change, string Table, int Number, Refresh Refresh);

@@ -19,16 +19,14 @@ public sealed class DatasetModelTests(ITestOutputHelper output)
     [Fact]
     public async Task Dataset_AfterRandomStepsAndFaults_HasEveryAcknowledgedRowOnce()
     {
+        string[] situations = ["compacted repeat", "conflict", "fault", "job", "rejected", "widened"];
         var seen = new HashSet<string>();
         await Gen.Int.SampleAsync(20, output, async seed =>
         {
             using var dataset = new GrowingDataset();
             var history = new History(dataset, new Random(seed), seen);
             await history.RunAsync();
-        });
-
-        if (RandomRuns.IsDefault)
-            Assert.Equal(["compacted repeat", "conflict", "fault", "job", "rejected", "widened"], seen.Order(StringComparer.Ordinal));
+        }, missing: () => situations.Except(seen));
     }
 
     private sealed class History(GrowingDataset dataset, Random random, HashSet<string> seen)

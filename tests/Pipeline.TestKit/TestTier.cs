@@ -1,0 +1,22 @@
+using System.Globalization;
+
+namespace Pipeline.TestKit;
+
+/// <summary>How thorough this run is: <c>PIPELINE_TESTS</c> is <c>full</c> in the gate, and <c>long</c> in the long run.</summary>
+internal static class TestTier
+{
+    private static readonly string? s_name = Environment.GetEnvironmentVariable("PIPELINE_TESTS");
+
+    /// <summary>Whether this is the long run, which draws all cases.</summary>
+    public static bool IsLong => s_name == "long";
+
+    /// <summary>Whether this is the quick tier, which draws only the first few.</summary>
+    public static bool IsQuick => s_name is not ("full" or "long");
+
+    /// <summary>The number of cases, rounds or kills in this run.</summary>
+    public static int Count(int gate, int inLongRun) => IsLong ? inLongRun : gate;
+
+    /// <summary>The seed in <c>PIPELINE_SEED</c>, or else the test's own.</summary>
+    public static int Seed(int fallback) =>
+        int.TryParse(Environment.GetEnvironmentVariable("PIPELINE_SEED"), CultureInfo.InvariantCulture, out var seed) ? seed : fallback;
+}
