@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Pipeline.Sql;
 using SpreadCheetah;
 using SpreadCheetah.Styling;
@@ -7,8 +8,9 @@ using SpreadCheetah.Worksheets;
 
 namespace Pipeline.Jobs;
 
-/// <summary>Writes rows to an Excel workbook with one sheet. Texts are text cells, whatever they begin with; numbers with more digits than Excel keeps are texts, too.</summary>
-internal static class Spreadsheet
+/// <summary>Writes rows to an Excel workbook with one sheet. Texts are text cells, whatever they begin with; numbers with more digits than
+/// Excel keeps are texts, too, and so are times that it cannot hold.</summary>
+internal static partial class Spreadsheet
 {
     private const int MostRows = 1_048_576;
     private const int MostColumns = 16_384;
@@ -18,6 +20,7 @@ internal static class Spreadsheet
     private const long LargestWhole = 999_999_999_999_999;
 
     private static readonly DateTime s_first = new(1900, 3, 1);
+    private static readonly string[] s_timeFormats = ["yyyy-MM-dd", "yyyy-MM-dd HH:mm:ss.FFF"];
 
     /// <summary>Writes a table.</summary>
     /// <param name="session">Has the table.</param>
@@ -47,14 +50,24 @@ internal static class Spreadsheet
         await workbook.StartWorksheetAsync("Result", new WorksheetOptions { FrozenRows = 1 }, cancellationToken);
         var bold = new Style();
         bold.Font.Bold = true;
-        await workbook.AddHeaderRowAsync([.. columns.Select(c => c.Name)], workbook.AddStyle(bold), cancellationToken);
+        await workbook.AddHeaderRowAsync([.. columns.Select(c => Escape(c.Name))], workbook.AddStyle(bold), cancellationToken);
         var day = workbook.AddStyle(new Style { Format = NumberFormat.Custom("yyyy-mm-dd") });
         var time = workbook.AddStyle(new Style { Format = NumberFormat.Custom("yyyy-mm-dd hh:mm:ss") });
         var cells = new Cell[columns.Count];
         for (var row = 2; reader.Read(); row++)
         {
             if (row > MostRows) throw TooLarge($"{MostRows - 1:N0} rows below its header", "more");
-            for (var i = 0; i < cells.Length; i++) cells[i] = reader.IsDBNull(i) ? default : CellOf(reader.GetValue(i), types[i] == "DATE" ? day : time, columns[i].Name, row);
+            for (var i = 0; i < cells.Length; i++)
+            {
+                cells[i] = reader.IsDBNull(i) ? default : (types[i], reader.GetValue(i)) switch
+                {
+                    ("DECIMAL", string number) => DecimalCell(number),
+                    ("DATE", string date) => TimeCell(date, day),
+                    ("TIMESTAMP" or "TIMESTAMP_S" or "TIMESTAMP_MS", string timestamp) => TimeCell(timestamp, time),
+                    var (_, value) => CellOf(value, columns[i].Name, row),
+                };
+            }
+
             await workbook.AddRowAsync(cells, cancellationToken);
         }
 
@@ -62,20 +75,33 @@ internal static class Spreadsheet
     }
 
     private static bool IsTyped(string type) => type is "BOOLEAN" or "TINYINT" or "SMALLINT" or "INTEGER" or "BIGINT" or "UTINYINT" or "USMALLINT" or "UINTEGER" or "FLOAT" or "DOUBLE"
-        or "DECIMAL" or "DATE" or "TIMESTAMP" or "TIMESTAMP_S" or "TIMESTAMP_MS" or "VARCHAR";
+        or "VARCHAR";
 
-    private static Cell CellOf(object value, StyleId time, string column, int row) => value switch
+    private static Cell CellOf(object value, string column, int row) => value switch
     {
         bool truth => new Cell(truth),
         double number => double.IsFinite(number) ? new Cell(number) : TextOf(number),
         float number => float.IsFinite(number) ? new Cell(number) : TextOf(number),
-        decimal number => HasFewDigits(number) ? new Cell(number) : TextOf(number),
-        DateOnly date => date.ToDateTime(default) is var at && at >= s_first ? new Cell(at, time) : new Cell(date.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)),
-        DateTime at => at >= s_first ? new Cell(at, time) : new Cell(at.ToString("yyyy-MM-dd HH:mm:ss.FFFFFF", CultureInfo.InvariantCulture)),
-        string text => text.Length <= MostCharacters ? new Cell(text) : throw TooLarge($"{MostCharacters:N0} characters in a cell", $"{text.Length:N0} in column '{column}', row {row:N0}"),
+        string text => text.Length <= MostCharacters ? new Cell(Escape(text))
+            : throw TooLarge($"{MostCharacters:N0} characters in a cell", $"{text.Length:N0} in column '{column}', row {row:N0}"),
         IConvertible whole => whole.ToInt64(CultureInfo.InvariantCulture) is var number and >= -LargestWhole and <= LargestWhole ? new Cell(number) : TextOf(whole),
         _ => TextOf(value),
     };
+
+    private static Cell DecimalCell(string text) =>
+        decimal.TryParse(text, CultureInfo.InvariantCulture, out var number) && HasFewDigits(number)
+            && number.ToString(CultureInfo.InvariantCulture) == text ? new Cell(number) : new Cell(text);
+
+    // Excel has neither infinity nor microseconds.
+    private static Cell TimeCell(string text, StyleId style) =>
+        DateTime.TryParseExact(text, s_timeFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var at) && at >= s_first
+            ? new Cell(at, style) : new Cell(text);
+
+    // XML lacks control characters, so Excel writes them as _x0001_, and reads whatever looks so in the same way.
+    private static string Escape(string text) => NeedsEscape().Replace(text, match => $"_x{(int)match.Value[0]:X4}_");
+
+    [GeneratedRegex(@"[\x00-\x08\x0B-\x1F\uFFFE\uFFFF]|_(?=x[0-9A-Fa-f]{4}[_\x00-\x08\x0B-\x1F\uFFFE\uFFFF])")]
+    private static partial Regex NeedsEscape();
 
     private static Cell TextOf(object value) => new(Convert.ToString(value, CultureInfo.InvariantCulture));
 
