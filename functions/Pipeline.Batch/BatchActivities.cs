@@ -66,7 +66,12 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     [Function(nameof(RunFinalTask))]
     public Task<BatchOutcome> RunFinalTask([ActivityTrigger] JobRun run, CancellationToken cancellationToken) =>
         GuardAsync(run, plan => Enumerable.Range(0, plan.Stages.Count),
-            (plan, token) => runner.RunFinalTaskAsync(plan, run, token), "final",
+            async (plan, token) =>
+            {
+                var warnings = ReadWarnings.Collect();
+                var outcome = await runner.RunFinalTaskAsync(plan, run, token);
+                return outcome with { Report = outcome.Report with { Warnings = warnings.All } };
+            }, "final",
             error => new BatchOutcome(new TaskReport(Error: error), [], []), cancellationToken);
 
     /// <summary>Removes what the tasks of a job that failed have left for each other.</summary>
@@ -76,13 +81,15 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
 
     private Task<TaskReport> GuardAsync(BatchTaskRef task, Func<BatchPlan, BatchTaskRef, CancellationToken, Task<TaskReport>> work, CancellationToken cancellationToken) =>
         GuardAsync(new JobRun(task.JobId, task.Run), plan =>
-            plan.StageOf(task) is RewriteStage ? [] : plan.AncestorsOf(task.Stage).Append(task.Stage), (plan, token) =>
+            plan.StageOf(task) is RewriteStage ? [] : plan.AncestorsOf(task.Stage).Append(task.Stage), async (plan, token) =>
         {
             var (container, path) = plan.OutputOf(task);
             var attempts = 0;
-            return OvertakenTask.RunAsync(
+            var warnings = ReadWarnings.Collect();
+            var report = await OvertakenTask.RunAsync(
                 t => work(plan, task with { SkipsLookup = attempts++ == 0 && IsRemote(task.JobId) }, t),
                 async t => await store.FindAsync(container, path, t) is not null, time, token);
+            return report with { Warnings = warnings.All };
         }, task.ToString(), error => new TaskReport(Error: error), cancellationToken, sharesLooks: IsRemote(task.JobId));
 
     private bool IsRemote(string jobId) => store.LocalPath(JobFiles.Container, JobFiles.Spec(jobId)) is null;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.DurableTask;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
@@ -96,7 +97,10 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
             statistics["version"] = version;
         return new JobOutput(
             final.Columns, final.Container ?? JobFiles.Results, [.. final.Files.Take(BatchOutcome.MaxFiles)],
-            final.FileCount ?? final.Files.Count, final.Report.Rows, final.Report.Bytes, statistics);
+            final.FileCount ?? final.Files.Count, final.Report.Rows, final.Report.Bytes, statistics)
+        {
+            Warnings = ReadWarnings.Join(_sum.Warnings, final.Report.Warnings),
+        };
     }
 
     private void Show() => context.SetCustomStatus(new JobState(_progress, Tasks: Tasks()));

@@ -37,9 +37,11 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     /// <param name="cancellationToken">Gives up.</param>
     public async Task CheckAsync(BatchOutputSpec output, IReadOnlyList<ColumnSchema>? columns, string? jobId, List<SpecFault> faults, CancellationToken cancellationToken)
     {
-        if (output.Mode == BatchOutputSpec.Replace || !(await listing.ReadAsync(output.Dataset, null, cancellationToken)).Any(f => !IsOf(jobId, f.Path)))
-            return;
-        if (output.Mode == BatchOutputSpec.Fail)
+        if (output.Mode == BatchOutputSpec.Replace) return;
+        var files = await listing.ReadAsync(output.Dataset, null, cancellationToken);
+        var isOccupied = files.Any(file => !IsOf(jobId, file.Path));
+        if (!isOccupied && !KeepsSchema(await listing.Log.FindAsync(output.Dataset, cancellationToken), output)) return;
+        if (isOccupied && output.Mode == BatchOutputSpec.Fail)
         {
             faults.Add(Occupied(output));
             return;
@@ -50,7 +52,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
             var dataset = await datasets.FindAsync(output.Dataset, cancellationToken);
             if (PartitionFault(output, dataset.PartitionColumns, columns) is { } fault)
                 faults.Add(fault);
-            if (columns is not null)
+            if (columns is not null && !dataset.HasDeclaredTypes)
                 TableRules.Merge(output.Dataset, [.. dataset.Columns.Select(c => DeltaColumn.Of(c.Name, c.Type))], ParquetCarrier.WithStoredNames(columns));
         }
         catch (StorageException e) when (!e.MayHeal)
@@ -155,10 +157,11 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         if (plan.HasNothingNew) return new TableChange("WRITE") { Transactions = positions };
         var others = live.Where(f => !IsRepeated(f)).ToList();
         if (output.Mode == BatchOutputSpec.Fail && others.Count > 0) throw new SpecException([Occupied(output)]);
-        if (table is not null && others.Count > 0 && output.Mode != BatchOutputSpec.Replace && !table.Metadata.PartitionColumns.SequenceEqual(partitionBy))
+        var keepsSchema = output.Mode != BatchOutputSpec.Replace && (others.Count > 0 || KeepsSchema(table, output));
+        if (table is not null && keepsSchema && !table.Metadata.PartitionColumns.SequenceEqual(partitionBy))
             throw new SpecException([PartitionFault(output, table.Metadata.PartitionColumns, null) ?? Occupied(output)]);
         // What an earlier run of this job has written goes in any mode: a job that is started again does not double its rows.
-        var whole = output.Mode == BatchOutputSpec.Replace || (others.Count == 0 && !(plan.KeepsCommit && table is not null));
+        var whole = output.Mode == BatchOutputSpec.Replace || (!keepsSchema && !(plan.KeepsCommit && table is not null));
         var values = added.Select(file => Partition(file.PartitionValues)).ToHashSet(StringComparer.Ordinal);
         if (plan.OutputRead is { } read)
             await read.CheckAsync(listing.Log, table, output, IsReplaced, cancellationToken);
@@ -178,6 +181,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
             PartitionBy = partitionBy,
             ClusterBy = plan.Statement?.ClusterBy,
             IsWhole = whole,
+            DeclaresTypes = whole ? plan.Statement?.DeclaresTypes ?? false : null,
             Transactions = [.. positions.UnionBy(invalidated, txn => txn.AppId)],
         };
 
@@ -191,6 +195,10 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         string Partition(IReadOnlyDictionary<string, string?> partition) =>
             string.Join('\0', partitionBy.Select(p => SqlText.LiteralOrNull(partition.GetValueOrDefault(p))));
     }
+
+    // Whether a table has a schema of its own although no other writer's rows are in it: it is declared, or was emptied.
+    private static bool KeepsSchema(DeltaSnapshot? table, BatchOutputSpec output) =>
+        DeclaredTypes.AreOf(table) || (table is { HasSchema: true, Files.Count: 0 } && output.Mode != BatchOutputSpec.Fail);
 
     private async Task<IReadOnlyList<string>> PartitionColumnsAsync(BatchOutputSpec output, CancellationToken cancellationToken) =>
         output.Mode == BatchOutputSpec.Fail || (await listing.ReadFolderAsync(output.Dataset, null, cancellationToken)).Count == 0

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
@@ -42,6 +43,10 @@ public sealed record TaskReport(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal long RowsOutsideRange { get; init; }
 
+    /// <summary>What was guessed, skipped or changed in files that were read in place; null if nothing was.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal IReadOnlyList<string>? Warnings { get; init; }
+
     /// <summary>How long the task took.</summary>
     internal long Milliseconds => FetchMs + QueryMs + WriteMs;
 
@@ -62,6 +67,7 @@ public sealed record TaskReport(
         BytesSpilled + other.BytesSpilled)
     {
         RowsOutsideRange = RowsOutsideRange + other.RowsOutsideRange,
+        Warnings = ReadWarnings.Join(Warnings, other.Warnings),
     };
 
     /// <summary>The report with the task's name and time, for sums to compare.</summary>

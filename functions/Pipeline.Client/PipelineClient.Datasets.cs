@@ -15,23 +15,39 @@ public partial class PipelineClient
     // Azure ends a request after 230 seconds, in which a part takes 0.6 Mbit/s.
     private const int PartBytes = 16 << 20;
 
-    /// <summary>Creates a dataset from a file, or appends the file to it, and waits until its rows are available.</summary>
+    /// <summary>Creates a dataset from a file, or adds the file to it, and waits until its rows are available. They replace those of an
+    /// earlier file with the same name; <see cref="DatasetView.Upload"/> says how many.</summary>
     /// <param name="dataset">The dataset's name.</param>
     /// <param name="file">A Parquet, CSV, TSV, JSON, Excel or Arrow file.</param>
     /// <param name="text">Options for parsing a text file; null to detect them.</param>
     /// <param name="replace">Whether the file replaces all existing files.</param>
     /// <param name="cancellationToken">Cancels the upload; no partial file is stored.</param>
     /// <exception cref="PipelineException">The app rejected the file; the message gives the reason.</exception>
-    public async Task<DatasetView> UploadAsync(string dataset, string file, TextOptions? text = null, bool replace = false, CancellationToken cancellationToken = default)
+    public Task<DatasetView> UploadAsync(
+        string dataset, string file, TextOptions? text = null, bool replace = false, CancellationToken cancellationToken = default) =>
+        UploadAsync(new DatasetUpload(dataset, text ?? TextOptions.None, replace), file, cancellationToken);
+
+    /// <summary>Adds the rows of a file to a dataset, and keeps those of any earlier file with the same name.</summary>
+    /// <inheritdoc cref="UploadAsync(string, string, TextOptions, bool, CancellationToken)"/>
+    public Task<DatasetView> AppendAsync(
+        string dataset, string file, TextOptions? text = null, CancellationToken cancellationToken = default) =>
+        UploadAsync(new DatasetUpload(dataset, text ?? TextOptions.None) { Appends = true }, file, cancellationToken);
+
+    private async Task<DatasetView> UploadAsync(DatasetUpload upload, string file, CancellationToken cancellationToken)
     {
-        var upload = new DatasetUpload(dataset, text ?? TextOptions.None, replace);
-        await SendFileAsync(upload, Path.GetFileName(file), file, _ => { }, cancellationToken).ConfigureAwait(false);
+        var sent = await SendFileAsync(upload, Path.GetFileName(file), file, _ => { }, cancellationToken).ConfigureAwait(false);
         var (view, job) = await CompleteUploadAsync(upload, cancellationToken).ConfigureAwait(false);
         if (job is null)
-            return view!;
+        {
+            return sent.Hint is { } hint && view!.Upload is { } summary
+                ? view with { Upload = summary with { Warnings = [hint, .. summary.Warnings] } } : view!;
+        }
+
         var ended = await WaitAsync(job.Id, cancellationToken: cancellationToken).ConfigureAwait(false);
-        return ended.Status == JobStatus.Completed ? await GetDatasetAsync(dataset, cancellationToken).ConfigureAwait(false)
-            : throw new PipelineException(ended.Error?.Message ?? $"The import job {ended.Id} is {ended.Status}.");
+        if (ended is not { Status: JobStatus.Completed, Output: { } output })
+            throw new PipelineException(ended.Error?.Message ?? $"The import job {ended.Id} is {ended.Status}.");
+        view = await GetDatasetAsync(upload.Dataset, cancellationToken).ConfigureAwait(false);
+        return view with { Upload = UploadSummary.FromImport(output) };
     }
 
     /// <summary>Writes one file of a dataset, a large one in parts: an attempt goes on where an earlier one has ended.</summary>
@@ -78,6 +94,8 @@ public partial class PipelineClient
     {
         // Version 1.0 of the app knows only 'wait'.
         var own = new[] { upload.Replaces ? "wait=1" : null, sha256 is null ? null : $"sha256={sha256}" }.OfType<string>();
+        if (upload.Appends)
+            own = own.Append("append=1");
         if (upload.Overwrites is { } etag)
             own = own.Append($"overwrite={Uri.EscapeDataString(etag)}");
         var query = Query([.. upload.ToQuery(), .. own, .. upload.Text.ToQuery()]);

@@ -83,13 +83,27 @@ public partial class PipelineClient
 
     /// <summary>Writes the rows of a query to a stream.</summary>
     /// <returns>The job that computes the rows; null if they have already been written.</returns>
-    public Task<JobAccepted?> SaveQueryAsync(ReadOnlyMemory<byte> query, ResultFormat format, Stream target, bool forExcel = false, int? top = null, CancellationToken cancellationToken = default) =>
+    public Task<JobAccepted?> SaveQueryAsync(
+        ReadOnlyMemory<byte> query, ResultFormat format, Stream target, bool forExcel = false, int? top = null,
+        CancellationToken cancellationToken = default) =>
+        SaveQueryAsync(query, format, target, forExcel, top, _ => { }, cancellationToken);
+
+    /// <summary>The same, with a receiver of the query's warnings.</summary>
+    internal Task<JobAccepted?> SaveQueryAsync(
+        ReadOnlyMemory<byte> query, ResultFormat format, Stream target, bool forExcel, int? top, Action<string> onWarning,
+        CancellationToken cancellationToken) =>
         ExchangeAsync(HttpMethod.Post, $"api/query?{FormatQuery(format, forExcel, top)}", Json(query), async (response, token) =>
         {
             if (response.StatusCode == HttpStatusCode.Accepted) return await ReadAsync(response, ClientJson.Default.JobAccepted, token).ConfigureAwait(false);
             await CopyAsync(response, target, token).ConfigureAwait(false);
+            foreach (var warning in WarningsOf(response)) onWarning(warning);
             return null;
         }, cancellationToken);
+
+    /// <summary>The warnings of a query that has run without a job.</summary>
+    internal static IEnumerable<string> WarningsOf(HttpResponseMessage response) =>
+        response.Headers.TryGetValues(JobResult.WarningHeader, out var values)
+            ? values.SelectMany(value => value.Split(',', StringSplitOptions.TrimEntries)).Select(Uri.UnescapeDataString) : [];
 
     /// <summary>Writes a job's artifact to a stream, for example <c>confusion.png</c>.</summary>
     public Task SaveArtifactAsync(string id, string file, Stream target, CancellationToken cancellationToken = default) =>

@@ -19,6 +19,15 @@ internal sealed record DuckDbType(string Name, string Text, IReadOnlyList<(strin
     /// <summary>Whether the text is one type and nothing else, so that it is safe in a statement.</summary>
     public bool IsWellFormed => Name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or ' ') && s_wellFormed.IsMatch(Text);
 
+    /// <summary>Whether it is an integer type, signed or not.</summary>
+    public bool IsInteger => Name.TrimStart('U') is "TINYINT" or "SMALLINT" or "INTEGER" or "BIGINT" or "HUGEINT";
+
+    /// <summary>Whether it is an integer, decimal or floating-point type.</summary>
+    public bool IsNumber => IsInteger || Name is "DECIMAL" or "FLOAT" or "DOUBLE";
+
+    /// <summary>Whether it is DATE or one of the timestamp types.</summary>
+    public bool IsDateOrTimestamp => Name == "DATE" || Name.StartsWith("TIMESTAMP", StringComparison.Ordinal);
+
     /// <summary>Reads a type; a text that DuckDB would not print gives a type of that name without children.</summary>
     /// <exception cref="SqlException">It is nested too deeply.</exception>
     public static DuckDbType Parse(string text)

@@ -176,7 +176,8 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     [RequiresRole(Role.Submitter)]
     [Query("sha256", "The checksum of a file whose parts have been uploaded; the request then has no body.")]
     [Query("upload", UploadId.Description + " The file is added when that upload is completed.")]
-    [Query("replace", "1: the upload will replace the dataset, so a text file is not read with the dataset's types.", 0, 1, 0)]
+    [Query("replace", "1: the upload will replace the dataset, so a text file is read only with its declared types.", 0, 1, 0)]
+    [Query("append", "1: keeps the rows of an earlier file with this path; the file gets the upload's id into its name.", 0, 1, 0)]
     [Query("overwrite", "For a raw file: 409 if it exists with other content, unless it has this ETag. Pass 'none' to overwrite nothing.")]
     [Query("wait",
         "1: the file is added only when the upload is completed. Always so once a job, a stream or a replacement has written the dataset.",
@@ -228,12 +229,12 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         await receipts.ReleaseAsync(name, cancellationToken);
         if (client is not null && (await receipts.FindAsync(name, cancellationToken)).Count > 0)
         {
-            var hasOthers = await writer.Completer.CompleteAsync(name, upload, replace, cancellationToken) > 0;
+            var hasOthers = await writer.Completer.CompleteAsync(name, upload, replace, cancellationToken) is not null;
             if (await imports.StartAsync(client, name, replace && !hasOthers, cancellationToken) is { } id) return JobsFunctions.Accepted(request, client, id, ImportJobKind.Name);
         }
 
-        await writer.CompleteAsync(name, upload, replace, cancellationToken);
-        return Responses.Ok(await datasets.DescribeAsync(name, cancellationToken));
+        var summary = await writer.CompleteAsync(name, upload, replace, cancellationToken);
+        return Responses.Ok(await datasets.DescribeAsync(name, cancellationToken) with { Upload = summary });
     }
 
     /// <summary>Aborts an upload: deletes its files, unless it has been completed.</summary>

@@ -5,8 +5,10 @@ namespace Pipeline.Uploads;
 
 /// <summary>Stores one uploaded file, from a request's body or from its parts.</summary>
 internal sealed class FileReceiver(
-    DatasetWriter writer, FileParts parts, ImportReceipts receipts, string dataset, string path, IQueryCollection query)
+    DatasetWriter writer, FileParts parts, ImportReceipts receipts, string dataset, string name, IQueryCollection query)
 {
+    private readonly string _path = Responses.Number(query, "append", 0, 1) == 1 ? AppendedPath(name, query) : name;
+
     private readonly UploadOptions _options = new(TakesTableAttribute.Read(query), Responses.Number(query, "wait", 0, 1) == 1, null)
     {
         Id = UploadId.Read(query),
@@ -22,7 +24,7 @@ internal sealed class FileReceiver(
 
     /// <summary>Stores a file that is the body of a request.</summary>
     public Task<UploadedFile> WriteAsync(Stream body, CancellationToken cancellationToken) =>
-        DescribeAsync(options => writer.WriteAsync(dataset, path, body, options, cancellationToken));
+        DescribeAsync(options => writer.WriteAsync(dataset, _path, body, options, cancellationToken));
 
     /// <summary>Stores a file from its parts, which the caller then removes.</summary>
     /// <param name="canImport">Whether a job can convert a text file when the upload is completed.</param>
@@ -33,32 +35,52 @@ internal sealed class FileReceiver(
         await using var whole = await parts.OpenAsync(dataset, Sha256!, cancellationToken);
         try
         {
-            if (!canImport || !TableFile.Is(path))
-                return await DescribeAsync(options => writer.WriteLargeAsync(dataset, path, whole, options, cancellationToken));
-            await receipts.ExpectAsync(DatasetWriter.TargetOf(dataset, path), _options.Text, _options.IsHeld, cancellationToken);
-            return await DescribeAsync(_ => writer.KeepAsync(dataset, path, whole, cancellationToken));
+            if (!canImport || !TableFile.Is(_path))
+                return await DescribeAsync(options => writer.WriteLargeAsync(dataset, _path, whole, options, cancellationToken));
+            await receipts.ExpectAsync(DatasetWriter.TargetOf(dataset, _path), _options.Text, _options.IsHeld, cancellationToken);
+            return await DescribeAsync(_ => writer.KeepAsync(dataset, _path, whole, cancellationToken));
         }
         catch (InvalidDataException e)
         {
             await parts.RemoveAsync(dataset, Sha256!, cancellationToken);
             throw new SpecException("",
-                $"The parts of '{path}' could not be assembled: {e.Message} Upload them again.", ProblemTypes.InvalidRequest);
+                $"The parts of '{name}' could not be assembled: {e.Message} Upload them again.", ProblemTypes.InvalidRequest);
         }
+    }
+
+    // The upload's id makes the name unique, and the same in each attempt.
+    private static string AppendedPath(string path, IQueryCollection query)
+    {
+        if (UploadId.Read(query) is not { } id || Responses.Number(query, "replace", 0, 1) == 1)
+            throw new SpecException("", "'append' needs an 'upload' id, and excludes 'replace'.", ProblemTypes.InvalidRequest);
+        if (DatasetFolders.IsFileByName(path) || path.Split('/').Contains(DeltaPath.Log))
+            throw new SpecException("", $"Cannot append '{path}', which is found by its name.", ProblemTypes.InvalidRequest);
+        var extension = path.IndexOf('.', path.LastIndexOf('/') + 1);
+        return path.Insert(extension < 0 ? path.Length : extension, $"-{id}");
     }
 
     private async Task<UploadedFile> DescribeAsync(Func<UploadOptions, Task<ObjectInfo>> write)
     {
         string? hint = null;
         IReadOnlyList<string>? columns = null;
+        UploadSummary? summary = null;
         try
         {
-            var file = await write(
-                _options with { OnHint = found => hint = hint is null ? found : $"{hint} {found}", OnColumns = names => columns = names });
-            return new UploadedFile(file.Container, file.Path, file.Length, file.ETag, file.LastModified, hint) { Columns = columns };
+            var file = await write(_options with
+            {
+                OnHint = found => hint = hint is null ? found : $"{hint} {found}",
+                OnColumns = names => columns = names,
+                OnAdded = added => summary = added,
+            });
+            return new UploadedFile(file.Container, file.Path, file.Length, file.ETag, file.LastModified, hint)
+            {
+                Columns = columns,
+                Upload = summary,
+            };
         }
         catch (ConditionFailedException) when (_options.Overwrites is not null)
         {
-            throw new ConflictException($"The app already has a file '{dataset}/{path}' with other content.");
+            throw new ConflictException($"The app already has a file '{dataset}/{name}' with other content.");
         }
     }
 }

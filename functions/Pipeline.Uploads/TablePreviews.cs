@@ -31,10 +31,11 @@ internal static class TablePreviews
                 if (isPart) CutLastLine(copy);
             }
 
-            var (parquet, facts) = isParquet ? (file, new TableFacts("Parquet")) : await TableFile.ConvertAsync(file, name, options, folder, cancellationToken);
+            var (parquet, facts) = isParquet && options.Types.Count == 0 ? (file, new TableFacts("Parquet"))
+                : await TableFile.ConvertAsync(file, name, options, folder, cancellationToken);
             var footer = await FooterReader.ReadAsync(parquet, name, cancellationToken);
             await VariantGuard.CheckAsync(parquet, name, footer, cancellationToken);
-            var columns = footer.Columns.Select(c => new ResultColumn(c.Name, c.Type)).ToList();
+            var columns = footer.Columns.Select(c => new ResultColumn(c.Name, footer.OriginalType(c))).ToList();
             using var table = OpenResult.Open(folder, columns, [new ParquetFile(parquet)]);
             return new TablePreview(facts, columns, await table.ReadAsync(0, top, cancellationToken), isPart ? null : footer.Rows);
         }

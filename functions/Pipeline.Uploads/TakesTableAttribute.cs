@@ -17,6 +17,7 @@ internal sealed class TakesTableAttribute : Attribute, IQueryParameters
         new("header", "The line number of a text file's header; 0 if there is none.", 0, int.MaxValue),
         new("types", "SQL types of columns, for instance amount=DECIMAL(12,2),id=VARCHAR."),
         new("sheet", "The sheet of an Excel workbook, if several contain rows."),
+        new("keep", "What a text file keeps as written: empty-rows, spaces, apostrophes or all, separated by commas."),
     ];
 
     /// <summary>Reads the parameters.</summary>
@@ -33,6 +34,7 @@ internal sealed class TakesTableAttribute : Attribute, IQueryParameters
                 Separator = Text("separator")?[0],
                 Header = (int?)Responses.Number(query, "header", 0, int.MaxValue),
                 Types = Text("types") is { } types ? TextOptions.ReadTypes(types) : [],
+                Keep = TextOptions.ReadKeep(Text("keep") ?? ""),
             };
         }
         catch (FormatException e)

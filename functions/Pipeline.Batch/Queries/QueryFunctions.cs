@@ -54,15 +54,27 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         if (await policy.EnsureAsync(use, cancellationToken)) DataFlow.Enter(use with { IsConfidential = true });
         if (Responses.Number(request.Query, "describe", 0, 1) == 1)
             return Responses.Ok(new JobResult(await queries.DescribeAsync(spec, cancellationToken), [], 0, []));
+        var warnings = ReadWarnings.Collect();
         if (format == ResultFormat.Arrow && top is null)
         {
             return await queries.TryWriteArrowAsync(spec, cancellationToken) is { } arrow
-                ? ResultFile.Answer(arrow, ResultFormat.Arrow, "query") : await SubmitAsync();
+                ? AsFile(arrow, ResultFormat.Arrow) : await SubmitAsync();
         }
 
         if (await queries.TryRunAsync(spec, cancellationToken) is not var (table, columns, rows)) return await SubmitAsync();
-        if (format is { } file) return ResultFile.Answer(await table.WriteAsync(file, ResultFile.IsForExcel(request), top, cancellationToken), file, "query");
-        using (table) return Responses.Ok(new JobResult(columns, await table.ReadAsync(0, (int)top!, cancellationToken), rows, []));
+        if (format is { } file) return AsFile(await table.WriteAsync(file, ResultFile.IsForExcel(request), top, cancellationToken), file);
+        using (table)
+        {
+            var first = await table.ReadAsync(0, (int)top!, cancellationToken);
+            return Responses.Ok(new JobResult(columns, first, rows, []) { Warnings = warnings.All });
+        }
+
+        IActionResult AsFile(Stream content, ResultFormat type)
+        {
+            foreach (var warning in warnings.All ?? [])
+                request.HttpContext.Response.Headers.Append(JobResult.WarningHeader, Uri.EscapeDataString(warning));
+            return ResultFile.Answer(content, type, "query");
+        }
 
         async Task<IActionResult> SubmitAsync()
         {

@@ -17,6 +17,9 @@ internal sealed record PlannedStatement(string Operation, string? Target = null,
     /// <summary>For CREATE TABLE, the columns that the table is clustered by.</summary>
     public IReadOnlyList<string>? ClusterBy { get; init; }
 
+    /// <summary>For CREATE TABLE, whether it has column definitions; null for other statements.</summary>
+    public bool? DeclaresTypes { get; init; }
+
     /// <summary>For a MERGE with schema evolution, the columns that the target gains or widens; null for none.</summary>
     public IReadOnlyList<ColumnSchema>? Evolved { get; init; }
 }

@@ -71,7 +71,8 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
     private async Task<LoweredQuery> CreateAsync(LoweredQuery query, CreateStatement create, CancellationToken ct)
     {
         await ViewFiles.EnsureIsNoViewAsync(datasets.Store, query.Spec.Output!.Dataset, ct);
-        query = With(query, create.Query) with { Statement = new PlannedStatement(create.Operation) { ClusterBy = create.ClusterBy } };
+        var planned = new PlannedStatement(create.Operation) { ClusterBy = create.ClusterBy, DeclaresTypes = create.DeclaresTypes };
+        query = With(query, create.Query) with { Statement = planned };
         if (create.ClusterBy.Count > 0)
         {
             var dataset = query.Spec.Output!.Dataset;

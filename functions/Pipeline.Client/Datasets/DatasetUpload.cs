@@ -11,6 +11,9 @@ internal sealed record DatasetUpload(string Dataset, TextOptions Text, bool Repl
     /// <summary>The value of <see cref="Overwrites"/> that matches no ETag.</summary>
     public const string Nothing = "none";
 
+    /// <summary>Whether the files are added beside earlier ones of the same names, instead of replacing those.</summary>
+    public bool Appends { get; init; }
+
     /// <summary>The ETag of the only version of a raw file that may be overwritten; null for any.</summary>
     public string? Overwrites { get; init; }
 

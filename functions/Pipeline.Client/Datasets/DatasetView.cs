@@ -24,6 +24,9 @@ public sealed record DatasetView(
 {
     /// <summary>The columns of its CLUSTER BY; null if it has none, and in a list.</summary>
     public IReadOnlyList<string>? ClusterColumns { get; init; }
+
+    /// <summary>In the response that completes an upload, what it has done; null elsewhere, and if it had no files left to add.</summary>
+    public UploadSummary? Upload { get; init; }
 }
 
 /// <summary>A version of a dataset (<c>GET /api/datasets/{name}/history</c>).</summary>

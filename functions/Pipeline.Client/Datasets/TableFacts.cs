@@ -8,6 +8,13 @@ namespace Pipeline.Storage;
 /// <param name="Decimal">The decimal separator.</param>
 /// <param name="DateOrder">The order of day and month in numeric dates.</param>
 /// <param name="Sheet">The workbook sheet.</param>
-/// <param name="Hint">A warning about something that may be unintended.</param>
+/// <param name="Hint">What was guessed, skipped or changed, or may be unintended.</param>
 public sealed record TableFacts(
-    string Format, string? Encoding = null, string? Separator = null, int? Header = null, DecimalMark? Decimal = null, DateOrder? DateOrder = null, string? Sheet = null, string? Hint = null);
+    string Format, string? Encoding = null, string? Separator = null, int? Header = null, DecimalMark? Decimal = null, DateOrder? DateOrder = null, string? Sheet = null, string? Hint = null)
+{
+    /// <summary>The hint without the values that it quotes, one finding each.</summary>
+    internal IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The decimal marks of the columns that have fractions.</summary>
+    internal IReadOnlyDictionary<string, DecimalMark>? Marks { get; init; }
+}

@@ -25,6 +25,24 @@ public sealed partial record TextOptions(DecimalMark? Decimal = null, DateOrder?
     /// <summary>SQL types for specific columns, by column name.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Types { get; init; } = [];
 
+    /// <summary>What is kept as it was written, instead of being cleaned up and reported.</summary>
+    public KeepOptions Keep { get; init; }
+
+    /// <summary>Parses a list such as <c>spaces,empty-rows</c>.</summary>
+    /// <exception cref="FormatException">A word is unknown.</exception>
+    internal static KeepOptions ReadKeep(string text)
+    {
+        var keep = KeepOptions.None;
+        foreach (var word in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        {
+            var name = word.Replace("-", "", StringComparison.Ordinal);
+            keep |= char.IsLetter(word[0]) && Enum.TryParse<KeepOptions>(name, ignoreCase: true, out var one) ? one
+                : throw new FormatException($"Cannot keep '{word}'. Use empty-rows, spaces, apostrophes or all.");
+        }
+
+        return keep;
+    }
+
     /// <summary>Parses a list of column types such as <c>amount=DECIMAL(12,2),id=VARCHAR</c>.</summary>
     /// <exception cref="FormatException">A type is missing or invalid.</exception>
     public static IReadOnlyList<KeyValuePair<string, string>> ReadTypes(string text)
@@ -58,10 +76,31 @@ public sealed partial record TextOptions(DecimalMark? Decimal = null, DateOrder?
         ("header", Header?.ToString(CultureInfo.InvariantCulture)),
         ("types", Types.Count > 0 ? string.Join(',', Types.Select(t => $"{t.Key}={t.Value}")) : null),
         ("sheet", Sheet),
+        ("keep", Keep == KeepOptions.None ? null : Keep.ToString()),
     }.Where(o => o.Value is not null).Select(o => $"{o.Name}={Uri.EscapeDataString(o.Value!)}");
 
     /// <summary>The type that a column is to have; null where it is told from its values.</summary>
     internal string? TypeOf(string column) => Types.FirstOrDefault(t => string.Equals(t.Key, column, StringComparison.OrdinalIgnoreCase)).Value;
+}
+
+/// <summary>What a text file keeps that is otherwise removed from it.</summary>
+[Flags]
+public enum KeepOptions
+{
+    /// <summary>Nothing: all of it is removed, and reported.</summary>
+    None = 0,
+
+    /// <summary>Rows without any value, as rows of nulls.</summary>
+    EmptyRows = 1,
+
+    /// <summary>Spaces around strings that are not quoted.</summary>
+    Spaces = 2,
+
+    /// <summary>The apostrophe before <c>=</c>, <c>+</c>, <c>-</c> or <c>@</c> that hides a formula from Excel.</summary>
+    Apostrophes = 4,
+
+    /// <summary>All of these.</summary>
+    All = EmptyRows | Spaces | Apostrophes,
 }
 
 /// <summary>The decimal separator.</summary>

@@ -31,4 +31,7 @@ public sealed record UploadedFile(string Container, string Path, long Length, st
 {
     /// <summary>The names of the file's columns; null if it is not a table, or is converted later by an import job.</summary>
     public IReadOnlyList<string>? Columns { get; init; }
+
+    /// <summary>What the file has done to its dataset; null if it waits until its upload is completed.</summary>
+    public Storage.UploadSummary? Upload { get; init; }
 }

@@ -15,7 +15,14 @@ public sealed record JobResult(
     IReadOnlyList<JsonElement> Rows,
     long RowCount,
     IReadOnlyList<string> Files,
-    string? ContinuationToken = null);
+    string? ContinuationToken = null)
+{
+    /// <summary>The response header with a warning of a query, percent-encoded. It occurs once for each.</summary>
+    internal const string WarningHeader = "Pipeline-Warning";
+
+    /// <summary>For a query that ran without a job, what was guessed, skipped or changed in its files; null if nothing was.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
+}
 
 /// <summary>A column of a result.</summary>
 /// <param name="Name">The column name.</param>

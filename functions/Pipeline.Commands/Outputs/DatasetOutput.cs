@@ -9,10 +9,10 @@ internal sealed class DatasetOutput(IObjectStore store, DatasetCatalog catalog, 
     /// <summary>Converts a table file, or checks a Parquet file.</summary>
     /// <returns>A Parquet file.</returns>
     public static async Task<string> ToParquetAsync(
-        string file, string path, TypedConversion conversion, TaskFolder scratch, CancellationToken ct)
+        string file, string path, KnownColumns known, TaskFolder scratch, CancellationToken ct)
     {
         if (TableFile.Is(path))
-            file = (await conversion.ConvertAsync(file, path, TextOptions.None, scratch, ct)).Parquet;
+            file = (await TableFile.ConvertAsync(file, path, TextOptions.None, scratch, ct, known)).Parquet;
         else if (!path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase))
             throw new InvalidDataException($"The output '{path}' is no table file ({TableFile.Formats}). Narrow output.files.");
         await FooterReader.ReadAsync(file, path, ct);
@@ -20,12 +20,9 @@ internal sealed class DatasetOutput(IObjectStore store, DatasetCatalog catalog, 
         return file;
     }
 
-    /// <summary>Reads text files with the types that the dataset has.</summary>
-    public async Task<TypedConversion> ConversionAsync(OutputSpec output, CancellationToken ct) => new(
-        catalog,
-        output.Mode == OutputSpec.Append && await tables.FindAsync(output.Dataset!, ct) is { Files.Count: > 0 } table
-            ? DatasetCatalog.SnapshotOf(table) : null,
-        (await tables.Pseudonyms.FindAsync(output.Dataset!, ct)).Columns);
+    /// <summary>The types with which text files are read.</summary>
+    public Task<KnownColumns> ColumnsAsync(OutputSpec output, CancellationToken ct) =>
+        DatasetTypes.ColumnsOfAsync(catalog, tables, output.Dataset!, replaces: output.Mode != OutputSpec.Append, ct);
 
     /// <exception cref="SpecException">The dataset has data that the job may not touch.</exception>
     public async Task CheckAsync(OutputSpec output, CancellationToken ct)
@@ -55,10 +52,10 @@ internal sealed class DatasetOutput(IObjectStore store, DatasetCatalog catalog, 
         };
         try
         {
-            var (_, rows, _) = await committer.CommitAsync(dataset, copies, replace: output.Mode != OutputSpec.Append, ct);
+            var (_, summary, _) = await committer.CommitAsync(dataset, copies, replace: output.Mode != OutputSpec.Append, ct);
             await store.WriteAsync(
                 DatasetFolders.Container, $"{dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, ct);
-            return rows;
+            return summary.RowsAdded;
         }
         catch (Exception e) when (e is SpecException or StorageException { MayHeal: false })
         {

@@ -10,7 +10,7 @@ internal sealed class OutputCollector(IObjectStore store, DatasetOutput dataset,
 {
     private readonly string _id = Guid.NewGuid().ToString("n")[..12];
     private readonly Lazy<TaskFolder> _folder = new(TaskFolder.Create);
-    private TypedConversion? _conversion;
+    private KnownColumns? _columns;
     private TarWriter? _tar;
     private string? _archive;
 
@@ -74,8 +74,7 @@ internal sealed class OutputCollector(IObjectStore store, DatasetOutput dataset,
             using var scratch = TaskFolder.Create();
             var file = folder.File(path);
             if (output.Dataset is not null)
-                file =
-                    await DatasetOutput.ToParquetAsync(file, path, _conversion ??= await dataset.ConversionAsync(output, ct), scratch, ct);
+                file = await DatasetOutput.ToParquetAsync(file, path, _columns ??= await dataset.ColumnsAsync(output, ct), scratch, ct);
             var name = $"{CommandFiles.Number(task)}-{_id}-{staged.Count}.{(output.Dataset is null ? "onnx" : "parquet")}";
             await using var content = LocalFiles.OpenRead(file);
             await store.WriteAsync(JobFiles.Container, run.Staged() + name, content, WriteCondition.None, ct);

@@ -38,7 +38,9 @@ internal static class QueryRunner
         await NearbyData.UploadMissingAsync(context, app.Client, spec);
         await QueryCopies.ExpireAsync(context, app.Client);
         var rows = new QueryRows(app.Client, spec.Json);
-        if (await target.WriteAsync(rows)) return;
+        var isDone = await target.WriteAsync(rows);
+        JobText.Warn(context, rows.Warnings);
+        if (isDone) return;
         if (rows.Job is { Id.Length: > 0 } job)
             await JobRunner.FinishAsync(context, app, job.Id, target);
         else
@@ -51,15 +53,19 @@ internal static class QueryRunner
         /// <summary>The job that finds them instead.</summary>
         public JobAccepted? Job { get; private set; }
 
+        /// <summary>What was guessed, skipped or changed in the files that the query read.</summary>
+        public List<string> Warnings { get; } = [];
+
         public async Task<JobResult?> ReadAsync(int top, string? continuationToken, CancellationToken cancellationToken)
         {
             (var rows, Job) = await client.QueryAsync(query, top, cancellationToken);
+            Warnings.AddRange(rows?.Warnings ?? []);
             return rows;
         }
 
         public async Task<bool> SaveAsync(ResultFormat format, bool forExcel, int? top, Stream target, CancellationToken cancellationToken)
         {
-            Job = await client.SaveQueryAsync(query, format, target, forExcel, top, cancellationToken);
+            Job = await client.SaveQueryAsync(query, format, target, forExcel, top, Warnings.Add, cancellationToken);
             return Job is null;
         }
     }

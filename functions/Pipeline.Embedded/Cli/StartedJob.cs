@@ -14,6 +14,7 @@ internal static class StartedJob
             JobText.Answer(context, ended);
             await WorkflowText.ShowAsync(context, app.Client, ended);
             await ModelText.NoteAsync(context, app.Client, ended);
+            JobText.Warn(context, ended.Output?.Warnings);
             return;
         }
         context.Answer(

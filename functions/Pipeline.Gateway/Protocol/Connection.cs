@@ -76,6 +76,7 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
         try
         {
             await DispatchAsync(message, running, closed);
+            while (session.Warnings.TryDequeue(out var warning)) _out.Warning(warning);
         }
         catch (Exception e) when (!closed.IsCancellationRequested)
         {

@@ -94,6 +94,10 @@ internal sealed class MessageWriter
         return Byte('\0').End();
     }
 
+    public MessageWriter Warning(string message) =>
+        Begin('N').Byte('S').String("WARNING").Byte('V').String("WARNING").Byte('C').String("01000").Byte('M').String(message)
+            .Byte('\0').End();
+
     /// <summary>Appends bytes for the caller to fill.</summary>
     public Span<byte> Take(int count)
     {

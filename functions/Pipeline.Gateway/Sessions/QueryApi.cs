@@ -17,6 +17,9 @@ internal sealed class QueryApi : IDisposable
 
     private QueryApi(HttpClient http) => (_http, _client) = (http, new PipelineClient(http));
 
+    /// <summary>The warnings of queries and jobs that the client has not been sent yet.</summary>
+    public Queue<string> Warnings { get; } = [];
+
     /// <summary>Checks that a key may run queries.</summary>
     public static async Task<QueryApi> SignInAsync(Uri app, string key, CancellationToken ct)
     {
@@ -52,6 +55,7 @@ internal sealed class QueryApi : IDisposable
             response = await SendAsync($"api/jobs/{Uri.EscapeDataString(id)}/result?format=arrow", null, ct);
         }
 
+        foreach (var warning in PipelineClient.WarningsOf(response)) Warnings.Enqueue(warning);
         return new SpooledResponse(response);
     }
 
@@ -98,6 +102,7 @@ internal sealed class QueryApi : IDisposable
         if (job.Error is { IsCancellation: false } error)
             throw new PgException(SqlState.Of(error.Message, SqlState.DataException), $"{error.Message} {error.Advice}".TrimEnd());
         if (job.Status != JobStatus.Completed) throw new PgException(SqlState.Canceled, $"Job {id} was cancelled.");
+        foreach (var warning in job.Output?.Warnings ?? []) Warnings.Enqueue(warning);
     }
 
     private async Task<HttpResponseMessage> SendAsync(string path, string? sql, CancellationToken ct)

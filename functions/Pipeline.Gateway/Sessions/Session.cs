@@ -9,6 +9,8 @@ internal sealed class Session(QueryApi api, SessionSettings settings) : IDisposa
 
     public SessionSettings Settings => settings;
 
+    public Queue<string> Warnings => api.Warnings;
+
     public Transaction Transaction { get; } = new();
 
     public NamedObjects<Statement> Statements { get; } =

@@ -117,6 +117,17 @@ public sealed partial class DuckDbSession
         return CopyAsync(sql, stored, stored.Select(c => c.Type), path, options, cancellationToken);
     }
 
+    /// <summary>
+    /// Runs a query into one Parquet file, as <see cref="WriteResultAsync"/> does. The footer names the types that Parquet lacks.
+    /// </summary>
+    internal async Task<long> WriteTypedAsync(string sql, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken ct)
+    {
+        var stored = ParquetCarrier.StoredColumns(columns);
+        var lacking = ParquetCarrier.WithStoredNames(columns).Except(stored).Select(c => (ParquetCarrier.TypeKey(c.Name), c.Type)).ToList();
+        var options = $"COMPRESSION zstd, USE_TMP_FILE false{(lacking.Count == 0 ? "" : $", KV_METADATA {SqlText.Struct(lacking)}")}";
+        return (await CopyAsync(sql, stored, stored.Select(c => c.Type), path, options, ct)).Sum(file => file.Rows);
+    }
+
     /// <summary>Plans <see cref="WriteExactAsync"/> once, for running it often over one file.</summary>
     internal PreparedSql PrepareExact(string sql, IReadOnlyList<ColumnSchema> columns, string path) =>
         Prepare(CopySql(sql, columns, columns.Select(c => ParquetCarrier.Exact(c.Type)!), path, SmallFiles));

@@ -9,6 +9,9 @@ internal static class ParquetCarrier
     /// <summary>The type to write values as, so that casting them back to <paramref name="type"/> gives the same values; null if there is none.</summary>
     public static string? Exact(string type) => Carry(DuckDbType.Parse(type), hugeint: "VARCHAR");
 
+    /// <summary>The key under which a Parquet file's metadata has the type of a column that is stored as another one.</summary>
+    public static string TypeKey(string column) => $"pipeline.type.{column}";
+
     /// <summary>How a result's columns are stored for people and other programs: exactly where possible, with unique names.</summary>
     public static IReadOnlyList<ColumnSchema> StoredColumns(IReadOnlyList<ColumnSchema> columns) =>
         [.. WithStoredNames(columns).Select(c => c with { Type = Carry(DuckDbType.Parse(c.Type), hugeint: "DECIMAL(38,0)") ?? "VARCHAR" })];

@@ -36,7 +36,11 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         var clusterBy = tokens.Accept("CLUSTER BY") ? tokens.List(tokens.ColumnName) : [];
         if (columns is null) tokens.Expect("AS");
         var query = columns is null ? $"{tokens.Until("a query")}" : $"SELECT {string.Join(", ", columns)} WHERE false";
-        return new CreateStatement(target, query, partitionBy, orReplace, ifNotExists) { ClusterBy = clusterBy };
+        return new CreateStatement(target, query, partitionBy, orReplace, ifNotExists)
+        {
+            ClusterBy = clusterBy,
+            DeclaresTypes = columns is not null,
+        };
     }
 
     private ViewStatement CreateMaterializedView(ViewAction action)

@@ -28,12 +28,26 @@ internal static class LosslessCast
         return $"list_transform([{value}], lambda {Value}: CASE WHEN {isLossy} THEN error({message}) ELSE {cast} END)[1]";
     }
 
+    /// <summary>The condition under which the cast of a value fails: it is true or false, and never an error.</summary>
+    /// <param name="value">An expression, which is evaluated more than once.</param>
+    /// <param name="from">Its type.</param>
+    /// <param name="to">The column's type.</param>
+    public static string Rejects(string value, DuckDbType from, DuckDbType to)
+    {
+        var cast = $"TRY_CAST({Value} AS {to.Text})";
+        var isRejected = $"({Value} IS NOT NULL AND {cast} IS NULL)";
+        if (LossCondition(from, to, cast) is { } isLossy) isRejected += $" OR coalesce({isLossy}, false)";
+        // Most strings are spelled as the type prints them, and need no further look.
+        if (from.Name == "VARCHAR") isRejected = $"CASE WHEN CAST({cast} AS VARCHAR) = {Value} THEN false ELSE {isRejected} END";
+        return $"({isRejected.Replace(Value, value, StringComparison.Ordinal)})";
+    }
+
     // Null where the cast keeps every value, or fails by itself.
     private static string? LossCondition(DuckDbType from, DuckDbType to, string cast)
     {
         if (from.Text == to.Text || to.Name is "VARCHAR" or "JSON" or "BLOB" || from.Name is "BOOLEAN" or "DATE") return null;
         if (from.Name is "VARCHAR" or "ENUM") return StringLoss(to, $"CAST({Value} AS VARCHAR)", cast);
-        if (IsInteger(from) && to.Name is not ("FLOAT" or "DOUBLE" or "BOOLEAN")) return null;
+        if (from.IsInteger && to.Name is not ("FLOAT" or "DOUBLE" or "BOOLEAN")) return null;
         if ((from.Name, to.Name) is ("FLOAT", "DOUBLE") || (IsDecimal(from) && IsDecimal(to) && Scale(to) >= Scale(from))) return null;
         // 0.1 has no exact binary form, but is printed as it was written.
         return to.Name is "FLOAT" or "DOUBLE" ? $"{Differs(cast)} AND {Differs($"CAST({cast} AS VARCHAR)")}" : Differs(cast);
@@ -44,7 +58,7 @@ internal static class LosslessCast
     {
         // Postcodes and phone numbers are no quantities.
         var isCode = Matches(@"^\s*(\+|-?0\d)");
-        if (IsInteger(to) || IsDecimal(to))
+        if (to.IsInteger || IsDecimal(to))
         {
             var hasOtherValue = $"TRY_CAST({text} AS DOUBLE) <> CAST(CAST({cast} AS VARCHAR) AS DOUBLE)";
             return $"{isCode} OR {Matches($@"{MoreDigitsThan(Scale(to))}\d*\s*$")} OR {hasOtherValue}";
@@ -56,7 +70,10 @@ internal static class LosslessCast
             "DATE" => $"TRY_CAST({text} AS TIMESTAMP) <> {cast}",
             // The cast would drop an offset such as +02.
             "TIMESTAMP" => $"{Matches(MoreDigitsThan(6))} OR CAST(TRY_CAST({text} AS TIMESTAMPTZ) AS TIMESTAMP) <> {cast}",
-            "TIMESTAMP WITH TIME ZONE" => Matches(MoreDigitsThan(6)),
+            "TIMESTAMP WITH TIME ZONE" or "TIME" or "INTERVAL" => Matches(MoreDigitsThan(6)),
+            "TIMESTAMP_S" => Matches(MoreDigitsThan(0)),
+            "TIMESTAMP_MS" => Matches(MoreDigitsThan(3)),
+            "TIMESTAMP_NS" => Matches(MoreDigitsThan(9)),
             _ => null,
         };
 
@@ -68,9 +85,6 @@ internal static class LosslessCast
     private static string MoreDigitsThan(int decimals) => $@"\.\d{{{SqlText.Number(decimals)},}}[1-9]";
 
     private static string Differs(string converted) => $"TRY(cast_to_type({converted}, {Value})) IS DISTINCT FROM {Value}";
-
-    private static bool IsInteger(DuckDbType type) =>
-        type.Name.TrimStart('U') is "TINYINT" or "SMALLINT" or "INTEGER" or "BIGINT" or "HUGEINT";
 
     private static bool IsDecimal(DuckDbType type) => type.Name == "DECIMAL";
 

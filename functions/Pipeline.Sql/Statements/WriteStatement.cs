@@ -20,6 +20,9 @@ internal sealed record CreateStatement(string Target, string Query, IReadOnlyLis
 {
     /// <summary>The columns that compactions sort it by.</summary>
     public IReadOnlyList<string> ClusterBy { get; init; } = [];
+
+    /// <summary>Whether it has column definitions.</summary>
+    public bool DeclaresTypes { get; init; }
 }
 
 /// <summary><c>CREATE MATERIALIZED VIEW</c> or <c>REFRESH MATERIALIZED VIEW</c>.</summary>

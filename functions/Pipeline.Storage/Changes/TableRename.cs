@@ -79,6 +79,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
             PartitionBy = table.Metadata.PartitionColumns,
             ClusterBy = Clustering.Of(table),
             IsWhole = true,
+            DeclaresTypes = DeclaredTypes.AreOf(table),
             Transactions = [.. table.Transactions.Values, new DeltaTransaction { AppId = AppId + run, Version = table.Version }],
         };
         return (await tables.CommitAsync(

@@ -35,6 +35,7 @@ internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, T
             Columns = isSameSchema ? null : DatasetCatalog.SnapshotOf(past, []).Table("t").Columns,
             PartitionBy = past.Metadata.PartitionColumns,
             IsWhole = !isSameSchema,
+            DeclaresTypes = DeclaredTypes.AreOf(past),
             IsValidated = isSameSchema && !TableRules.Constraints(latest).Except(TableRules.Constraints(past)).Any(),
             Transactions = [.. latest.Transactions.Values.Where(txn => txn.AppId.StartsWith(ReadPosition.Prefix, StringComparison.Ordinal))
                 .Select(txn => txn with { Version = ReadPosition.Stored(past, txn.AppId) })

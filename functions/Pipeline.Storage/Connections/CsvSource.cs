@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Pipeline.Sql;
 
 namespace Pipeline.Storage;
@@ -8,7 +10,7 @@ namespace Pipeline.Storage;
 /// upload does, since only a reader that starts at the top knows where a quoted value ends. A value that does not fit its column's type
 /// fails the query.
 /// </summary>
-internal static class CsvSource
+internal static partial class CsvSource
 {
     private const int SampleBytes = 4 << 20;
     private const int MaxCompressedSampleBytes = 64 << 20;
@@ -32,8 +34,13 @@ internal static class CsvSource
                 ["types", var types] => all with { Types = TextOptions.ReadTypes(types) },
                 ["decimal", ("point" or "comma") and var mark] => all with { Decimal = Enum.Parse<DecimalMark>(mark, ignoreCase: true) },
                 ["dateOrder", ("dmy" or "mdy") and var order] => all with { DateOrder = Enum.Parse<DateOrder>(order, ignoreCase: true) },
-                _ => throw new FormatException(
-                    $"'{one}' is not a valid option. Use types=COLUMN=TYPE,…, decimal=point or comma, or dateOrder=dmy or mdy."),
+                ["keep", var keep] => all with { Keep = TextOptions.ReadKeep(keep) },
+                ["header", var line] when int.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out var header) =>
+                    all with { Header = header },
+                ["separator", "tab"] => all with { Separator = '\t' },
+                ["separator", [var separator]] => all with { Separator = separator },
+                _ => throw new FormatException($"'{one}' is not a valid option. Use types=COLUMN=TYPE,…, decimal=point or comma, "
+                    + "dateOrder=dmy or mdy, header=LINE, separator=CHARACTER or keep=all."),
             });
         }
         catch (FormatException e)
@@ -59,7 +66,14 @@ internal static class CsvSource
         List<DatasetColumn> columns = [.. sample.Columns.Select(column => new DatasetColumn(column.Name, column.Type, Nullable: true))];
         var version = new CsvVersion(
             "", 0, columns.ToDictionary(column => column.Name, column => column.Type), [.. options.Types.Select(type => type.Key)],
-            options.Decimal ?? facts.Decimal, options.DateOrder ?? facts.DateOrder);
+            options.Decimal, options.DateOrder)
+        {
+            Keep = options.Keep,
+            Header = options.Header,
+            Separator = options.Separator,
+            Marks = facts.Marks,
+            DetectedOrder = facts.DateOrder,
+        };
         var (partitionColumns, partitions) = PartitionColumns.Read(name, files);
         List<DatasetFile> planned =
         [
@@ -82,17 +96,12 @@ internal static class CsvSource
         using var scratch = TaskFolder.Create();
         var (local, target) = (scratch.File("rows"), folder.File($"{Guid.NewGuid():N}{DatasetFolders.Extension}"));
         await DownloadAsync(store, slice.Path, version.Csv, version.Length, local, ct);
-        // Strings keep their spelling, also in a file where they all look like numbers.
-        var options = new TextOptions(version.Decimal, version.DateOrder)
-        {
-            Types = [.. version.Types
-                .Where(t => t.Value == "VARCHAR" || version.Declared.Contains(t.Key, StringComparer.OrdinalIgnoreCase))],
-        };
-        var (parquet, _) = await TableFile.ConvertAsync(local, slice.Path, options, scratch, ct);
+        var (parquet, facts) = await TableFile.ConvertAsync(local, slice.Path, version.ToOptions(), scratch, ct, version.ToColumns());
+        ReadWarnings.Add(ReadWarnings.ForFile(Path.GetFileName(slice.Path), facts.Warnings.Select(WithOptionsOfName)));
         var found = (await FooterReader.ReadAsync(parquet, slice.Path, ct)).Columns.ToTable("t", []);
         if (!found.Columns.Select(column => column.Name).ToHashSet(StringComparer.Ordinal).SetEquals(version.Types.Keys))
             throw new StorageException($"'{slice.Path}' has other columns than the first file. Read each, and use UNION ALL BY NAME.");
-        await CastAsync(found, parquet, version.Types, slice, target, ct);
+        await SelectAsync(found, parquet, version.Types, slice, target, ct);
         var footer = await FooterReader.ReadAsync(target, slice.Path, ct);
         return new LocalSlice(target, Rows: null, IsInPlace: false, version.Length)
         {
@@ -102,31 +111,32 @@ internal static class CsvSource
         };
     }
 
-    private static async Task CastAsync(
+    private static async Task SelectAsync(
         TableSchema found, string parquet, Dictionary<string, string> types, ParquetSlice slice, string target, CancellationToken ct)
     {
         // A file needs at least one column.
         var columns = found.Columns.IntersectBy(slice.Columns, column => column.Name).DefaultIfEmpty(found.Columns[0]).ToList();
         var part = slice.Part.Of == 1 ? "" : $"QUALIFY row_number() OVER () % {slice.Part.Of} = {slice.Part.Number}";
+        if (columns.Find(column => column.Type != types[column.Name]) is { } other)
+        {
+            throw new StorageException($"Column '{other.Name}' of '{slice.Path}' is {other.Type}, but the first rows made it "
+                + $"{types[other.Name]}. Declare its type after the table's name: ?types={other.Name}={other.Type}");
+        }
+
         using var session = DuckDbSession.Open();
         session.AddTable(found, [new ParquetFile(parquet)]);
         session.Confine(target);
-        foreach (var (column, wanted) in columns.Select(column => (column, types[column.Name])).Where(c => c.column.Type != c.Item2))
-        {
-            var value = SqlText.Name(column.Name);
-            var losses = $"FROM t WHERE TRY_CAST(TRY_CAST({value} AS {wanted}) AS {column.Type}) IS DISTINCT FROM {value} LIMIT 1";
-            if (await session.RunAsync(losses, reader => reader.Read(), ct))
-            {
-                throw new StorageException(
-                    $"Column '{column.Name}' of '{slice.Path}' is {column.Type}, but the first rows made it {wanted}. "
-                    + $"Declare its type after the table's name: ?types={column.Name}={column.Type}");
-            }
-        }
-
         await session.WriteResultAsync(
             $"SELECT {string.Join(", ", columns.Select(column => SqlText.Name(column.Name)))} FROM t {part}",
-            [.. columns.Select(column => column with { Type = types[column.Name] })], target, "snappy", [], ct);
+            columns, target, "snappy", [], ct);
     }
+
+    // Here, options follow the table's name: --keep spaces is ?keep=spaces.
+    private static string WithOptionsOfName(string warning) => CommandLineOption().Replace(
+        warning.Replace("--date-order", "--dateOrder", StringComparison.Ordinal), "?$1=$2");
+
+    [GeneratedRegex(@"(?<= )--(types|decimal|dateOrder|header|separator|keep) '?([^\s']+)'?")]
+    private static partial Regex CommandLineOption();
 
     private static ParquetFooter Estimate(List<DatasetColumn> columns, long bytes, double rowsPerByte)
     {
@@ -166,9 +176,38 @@ internal static class CsvSource
     /// <param name="Length">Its bytes.</param>
     /// <param name="Types">The table's columns.</param>
     /// <param name="Declared">Those whose type the query gave.</param>
-    /// <param name="Decimal">The decimal mark.</param>
-    /// <param name="DateOrder">The order of days and months.</param>
+    /// <param name="Decimal">The decimal mark that the query gave.</param>
+    /// <param name="DateOrder">The order of days and months that it gave.</param>
     private sealed record CsvVersion(
         string Csv, long Length, Dictionary<string, string> Types, IReadOnlyList<string> Declared,
-        DecimalMark? Decimal, DateOrder? DateOrder);
+        DecimalMark? Decimal, DateOrder? DateOrder)
+    {
+        public KeepOptions Keep { get; init; }
+
+        public int? Header { get; init; }
+
+        public char? Separator { get; init; }
+
+        /// <summary>The decimal marks of the first file's columns.</summary>
+        public IReadOnlyDictionary<string, DecimalMark>? Marks { get; init; }
+
+        /// <summary>The order of days and months in the first file.</summary>
+        public DateOrder? DetectedOrder { get; init; }
+
+        public TextOptions ToOptions() => new(Decimal, DateOrder)
+        {
+            Types = [.. Types.Where(type => Declared.Contains(type.Key, StringComparer.OrdinalIgnoreCase))],
+            Keep = Keep,
+            Header = Header,
+            Separator = Separator,
+        };
+
+        public KnownColumns ToColumns() => new(Types.Select(column => KeyValuePair.Create<string, KnownType?>(
+            column.Key,
+            new KnownType(column.Value, TypeSource.Table)
+            {
+                Mark = Marks?.TryGetValue(column.Key, out var mark) == true ? mark : null,
+                Order = DetectedOrder,
+            })));
+    }
 }

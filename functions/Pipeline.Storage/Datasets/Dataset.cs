@@ -26,6 +26,9 @@ public sealed record DatasetSnapshot(
     /// <summary>The id in its log, which changes when the dataset is deleted and created again; null for a plain folder.</summary>
     internal string? TableId { get; init; }
 
+    /// <summary>Whether CREATE TABLE has declared its types.</summary>
+    internal bool HasDeclaredTypes { get; init; }
+
     /// <summary>The columns that compactions sort it by.</summary>
     internal IReadOnlyList<string> ClusterColumns { get; init; } = [];
 

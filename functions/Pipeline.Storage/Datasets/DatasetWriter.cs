@@ -63,12 +63,7 @@ public sealed class DatasetWriter(
         if (format is not null) await CheckAsync(format, received, target, ct);
         if (format is not null || DatasetFolders.IsFileByName(path)) return await WriteRawAsync(target, received, options.Overwrites, ct);
 
-        var existing = TableFile.Is(path) && options.UsesDatasetTypes ? await _target.FindAsync(dataset, options.Id, ct) : null;
-        var (parquet, facts) = TableFile.Is(path)
-            ? await new TypedConversion(catalog, existing, hidden).ConvertAsync(received.Name, target, options.Text, folder, ct)
-            : (null, null);
-        if (facts?.Hint is { } hint) options.OnHint?.Invoke(hint);
-        if (parquet is null) await CheckIsParquetAsync(dataset, path, received, ct);
+        var parquet = await ConvertAsync(dataset, target, received, options, hidden, folder, ct);
         await VariantGuard.CheckAsync(parquet ?? received.Name, DatasetFolders.DataName(target), ct);
         if (hidden.Count > 0)
         {
@@ -91,13 +86,20 @@ public sealed class DatasetWriter(
 
         var table = await listing.Log.FindAsync(dataset, ct);
         if (table is null)
+        {
             await _target.CheckAsync(dataset, new ObjectInfo(DatasetFolders.Container, target, file.Length, "", default), footer, ct);
+            options.OnAdded?.Invoke(new UploadSummary(footer.Rows, await RowsOfAsync(target, ct), []));
+        }
         else if (table.Files.ContainsKey((DeltaPath.FromObject(dataset, target), null))
             && await store.FindAsync(DatasetFolders.Container, target, ct) is { } there && await IsSameAsync(there, file, ct))
+        {
+            options.OnAdded?.Invoke(new UploadSummary(0, 0, []));
             return there;
+        }
+
         file.Position = 0;
         var written = await store.WriteAsync(DatasetFolders.Container, PlaceOf(target, table), file, WriteCondition.None, ct);
-        await AutoCommitAsync(dataset, written, ct);
+        await AutoCommitAsync(dataset, written, options, ct);
         return written with { Path = target };
     }
 
@@ -113,7 +115,8 @@ public sealed class DatasetWriter(
     {
         ArgumentNullException.ThrowIfNull(content);
         var target = TargetOf(dataset, path);
-        if (!path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase) || DeltaPath.IsOfLog(target) || (await HiddenAsync(dataset, target, ct)).Count > 0)
+        if (!path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase) || DeltaPath.IsOfLog(target)
+            || options.Text.Types.Count > 0 || (await HiddenAsync(dataset, target, ct)).Count > 0)
             return await WriteAsync(dataset, path, content, options, ct);
         var table = await listing.Log.FindAsync(dataset, ct);
         // It has not been checked yet, so it must not overwrite a file of a plain folder.
@@ -124,7 +127,11 @@ public sealed class DatasetWriter(
         {
             var footer = await catalog.Footers.ReadAsync(written, ct);
             await ReportColumnsAsync(dataset, target, footer, options, ct);
-            if (table is null && !isHeld) await _target.CheckAgainstOthersAsync(dataset, written, footer, ct);
+            if (table is null && !isHeld)
+            {
+                await _target.CheckAgainstOthersAsync(dataset, written, footer, ct);
+                options.OnAdded?.Invoke(new UploadSummary(footer.Rows, 0, []));
+            }
         }
         catch (Exception e) when (e is CorruptParquetException or SchemaMismatchException)
         {
@@ -132,8 +139,48 @@ public sealed class DatasetWriter(
             throw;
         }
 
-        await AutoCommitAsync(dataset, written, ct);
+        await AutoCommitAsync(dataset, written, options, ct);
         return written with { Path = target };
+    }
+
+    // The Parquet file with the rows of a file; null if that is one already, and needs no cast.
+    private async Task<string?> ConvertAsync(
+        string dataset, string target, FileStream received, UploadOptions options, IReadOnlyList<string> hidden, TaskFolder folder,
+        CancellationToken ct)
+    {
+        var known = KnownColumns.None;
+        var name = target;
+        if (TableFile.Is(target))
+        {
+            // A plain folder has no declared types, so a replacement need not open its files.
+            var hasTypes = options.UsesDatasetTypes || await listing.Log.FindAsync(dataset, ct) is not null;
+            var existing = hasTypes ? await _target.FindAsync(dataset, options.Id, ct) : null;
+            known = await DatasetTypes.ColumnsOfAsync(catalog, existing, replaces: !options.UsesDatasetTypes, hidden, ct);
+        }
+        else
+        {
+            await CheckIsParquetAsync(dataset, target[(dataset.Length + 1)..], received, ct);
+            if (options.Text.Types.Count == 0) return null;
+            name = DatasetFolders.DataName(target);
+        }
+
+        var (parquet, facts) = await TableFile.ConvertAsync(received.Name, name, options.Text, folder, ct, known);
+        if (facts.Hint is { } hint) options.OnHint?.Invoke(hint);
+        return parquet == received.Name ? null : parquet;
+    }
+
+    // The rows of the file of a plain folder that is about to be overwritten.
+    private async Task<long> RowsOfAsync(string path, CancellationToken ct)
+    {
+        try
+        {
+            var file = await store.FindAsync(DatasetFolders.Container, path, ct);
+            return file is null ? 0 : (await catalog.Footers.ReadAsync(file, ct)).Rows;
+        }
+        catch (StorageException e) when (e is CorruptParquetException or ConditionFailedException or ObjectNotFoundException)
+        {
+            return 0;
+        }
     }
 
     private async Task<ObjectInfo> WriteRawAsync(string target, FileStream file, string? overwrites, CancellationToken ct)
@@ -170,11 +217,12 @@ public sealed class DatasetWriter(
     }
 
     // The log is read after the write: a plain folder may have become a table meanwhile, without this file.
-    private async Task AutoCommitAsync(string dataset, ObjectInfo file, CancellationToken ct)
+    private async Task AutoCommitAsync(string dataset, ObjectInfo file, UploadOptions options, CancellationToken ct)
     {
         if (DatasetFolders.IsDataFile(file.Path)
-            && (await listing.Log.FindAsync(dataset, ct))?.Metadata.Configuration.ContainsKey(TableRules.AutoCommit) == true)
-            await Completer.CommitAsync(dataset, file, ct);
+            && (await listing.Log.FindAsync(dataset, ct))?.Metadata.Configuration.ContainsKey(TableRules.AutoCommit) == true
+            && await Completer.CommitAsync(dataset, file, ct) is { } summary)
+            options.OnAdded?.Invoke(summary);
     }
 
     /// <summary>Keeps a file as it came, for whoever makes rows of it later.</summary>
@@ -194,11 +242,13 @@ public sealed class DatasetWriter(
     public Task CompleteAsync(string dataset, CancellationToken ct, bool replace = false) => CompleteAsync(dataset, null, replace, ct);
 
     /// <summary>Completes the upload with an id.</summary>
-    internal async Task CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct)
+    /// <returns>What it has done; null if no file was waiting.</returns>
+    internal async Task<UploadSummary?> CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct)
     {
-        await Completer.CompleteAsync(dataset, upload, replace, ct);
+        var summary = await Completer.CompleteAsync(dataset, upload, replace, ct);
         await catalog.FindAsync(dataset, ct);
         await store.WriteAsync(DatasetFolders.Container, $"{dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, ct);
+        return summary;
     }
 
     // The columns whose values must not be stored as they come.

@@ -2,6 +2,12 @@ using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
+/// <summary>The outcome of adding uploaded files.</summary>
+/// <param name="Columns">The files' columns.</param>
+/// <param name="Summary">What they have done to the dataset.</param>
+/// <param name="Table">The table afterwards.</param>
+internal sealed record UploadCommit(IReadOnlyList<ColumnSchema> Columns, UploadSummary Summary, DeltaSnapshot? Table);
+
 /// <summary>Adds uploaded Parquet files to a dataset in one commit, whether a client sent them or an import job converted them.</summary>
 internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog, TableCommitter tables)
 {
@@ -15,9 +21,8 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     /// <param name="ct">Cancels the commit.</param>
     /// <param name="superseded">Earlier attempts to upload the same files, which are discarded.</param>
     /// <param name="emptyFiles">The names of uploads that had no rows, and so have no file.</param>
-    /// <returns>The columns and the number of rows of the files, and the table after the commit.</returns>
     /// <exception cref="IncompatibleColumnsException">The files do not match the dataset, which is unchanged.</exception>
-    public async Task<(IReadOnlyList<ColumnSchema> Columns, long Rows, DeltaSnapshot? Table)> CommitAsync(
+    public async Task<UploadCommit> CommitAsync(
         string dataset, IReadOnlyList<ObjectInfo> uploaded, bool replace, CancellationToken ct,
         IEnumerable<ObjectInfo>? superseded = null, IEnumerable<string>? emptyFiles = null)
     {
@@ -26,13 +31,19 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         foreach (var file in files)
             await VariantGuard.CheckAsync(store, file, ct);
         var inFiles = DatasetSchema.Join(dataset, files, partitionBy).ToTable("t", partitionBy).Columns;
-        var columns = await tables.Rewriter.WithoutUnusedNanosecondsAsync(inFiles, files, ct);
+        var columns = WithOriginalTypes(await tables.Rewriter.WithoutUnusedNanosecondsAsync(inFiles, files, ct), files);
         var described = files.Select(file => TableCommitter.Describe(dataset, file.Object, file.Footer, partitionBy.Zip(file.Partition)))
             .ToList();
-        return (columns, files.Sum(file => file.Footer.Rows), await tables.CommitAsync(dataset, ChangeAsync, ct, replacesAll: replace));
+        DeltaSnapshot? before = null;
+        var rowsRemoved = 0L;
+        var after = await tables.CommitAsync(dataset, ChangeAsync, ct, replacesAll: replace);
+        var warnings = before is null || after is null ? [] : SchemaChanges(before, after);
+        return new UploadCommit(columns, new UploadSummary(files.Sum(file => file.Footer.Rows), rowsRemoved, warnings), after);
 
         async Task<TableChange?> ChangeAsync(DeltaSnapshot? table)
         {
+            before = null;
+            rowsRemoved = 0;
             // Another attempt, or the end of the quiet period, may have committed some of them.
             var isCommitted = described.ToLookup(file => DatasetUploads.IsKnown(table, file));
             var added = isCommitted[false].ToList();
@@ -60,10 +71,30 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             // A file that was overwritten in place has the same path in the log.
             var paths = added.Select(file => file.Path).ToHashSet();
             change = change with { Added = [.. added, .. rest], Removed = [.. removed.Where(file => !paths.Contains(file.Path))] };
-            if (removed.Count == table.Files.Count && rest.Count == 0)
+            before = table;
+            rowsRemoved = await RowsAsync(table, removed, ct) - await RowsAsync(table, rest, ct);
+            // A table keeps its schema if that was declared, and if it has been emptied for a new load.
+            var replacesAll = removed.Count == table.Files.Count && rest.Count == 0 && (replace || removed.Count > 0);
+            if (!table.HasSchema || (replacesAll && !DeclaredTypes.AreOf(table)))
                 return change;
+            var partitioner = new UploadPartitioner(store, catalog, table);
+            if (partitionBy.Count == 0 && partitioner.CanSplit(columns))
+            {
+                var parts = new List<DeltaAdd>();
+                foreach (var file in added) parts.AddRange(await partitioner.SplitAsync(file, columns, ct));
+                change = change with
+                {
+                    Added = [.. parts, .. rest],
+                    Discarded = [.. change.Discarded, .. added],
+                    Columns = partitioner.WithPartitionTypes(columns),
+                    PartitionBy = null,
+                    IsWhole = false,
+                };
+                return await RetypeAsync(table, change, rest.Count > 0 ? [] : removed, files, ct);
+            }
+
             if (!table.Metadata.PartitionColumns.SequenceEqual(partitionBy, StringComparer.OrdinalIgnoreCase) && added.Count > 0)
-                throw OtherPartitioning(dataset, table.Metadata.PartitionColumns, names.First(), partitionBy);
+                throw OtherPartitioning(dataset, table.Metadata.PartitionColumns, names.FirstOrDefault() ?? added[0].Path, partitionBy);
             var spelled = partitionBy.Zip(table.Metadata.PartitionColumns).ToDictionary(pair => pair.First, pair => pair.Second);
             var respelled = added
                 .Select(f => f with { PartitionValues = f.PartitionValues.ToDictionary(p => spelled[p.Key], p => p.Value) });
@@ -77,10 +108,47 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         }
     }
 
+    // Parquet has no INTERVAL and the like. A converted file says what its columns were.
+    private static List<ColumnSchema> WithOriginalTypes(IReadOnlyList<ColumnSchema> columns, IReadOnlyList<DatasetFile> files)
+    {
+        if (files.All(file => file.Footer.Metadata.Count == 0)) return [.. columns];
+        var original = files.SelectMany(file => file.Footer.Columns.Select(column => (column.Name, Type: file.Footer.OriginalType(column))))
+            .Distinct().ToLookup(column => column.Name, column => column.Type, StringComparer.OrdinalIgnoreCase);
+        return [.. columns.Select(column => column.Type != "TIMESTAMP" && original[column.Name].ToList() is [var type]
+            ? column with { Type = type } : column)];
+    }
+
+    private async Task<long> RowsAsync(DeltaSnapshot table, List<DeltaAdd> files, CancellationToken ct)
+    {
+        var rows = 0L;
+        foreach (var file in files)
+        {
+            rows += DeltaStatistics.Rows(file.Stats)
+                ?? (await catalog.Footers.ReadAsync(DatasetListing.ObjectOf(table.Dataset, file), ct)).Rows;
+            rows -= file.DeletionVector?.Cardinality ?? 0;
+        }
+
+        return rows;
+    }
+
+    private static List<string> SchemaChanges(DeltaSnapshot before, DeltaSnapshot after)
+    {
+        var earlier = before.Columns.ToLookup(column => column.Name, column => column.SqlType, StringComparer.OrdinalIgnoreCase);
+        var changes = after.Columns.SelectMany(column => earlier[column.Name].Where(type => type != column.SqlType)
+            .Select(type => $"Column '{column.Name}' has changed from {type} to {column.SqlType}.")).ToList();
+        var names = after.Columns.Select(column => column.Name).ToList();
+        var added = names.FindAll(name => !earlier.Contains(name));
+        var dropped = earlier.Select(column => column.Key).Except(names, StringComparer.OrdinalIgnoreCase).ToList();
+        if (added.Count > 0) changes.Add($"New in the dataset: {ReadReport.Names(added)}.");
+        if (dropped.Count > 0) changes.Add($"No longer in the dataset: {ReadReport.Names(dropped)}.");
+        return changes;
+    }
+
     // Types without a common one may still go together, given the values: 10 and 10.5, or 80331 and 01067.
     private async Task<TableChange> RetypeAsync(
         DeltaSnapshot table, TableChange change, List<DeltaAdd> removed, IReadOnlyList<DatasetFile> files, CancellationToken ct)
     {
+        if (DeclaredTypes.AreOf(table)) return change;
         var known = table.Columns.ToLookup(column => column.Name, column => column.SqlType, StringComparer.OrdinalIgnoreCase);
         var (columns, retyped, isNew) = (change.Columns!.ToList(), new List<string>(), files.Select(file => file.Object.Path).ToHashSet());
         IReadOnlyList<DatasetFile>? retained = null;
@@ -103,6 +171,8 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             var gone = removed.Select(file => file.Key).ToHashSet();
             retained ??= await catalog.LoadAsync(
                 [.. DatasetCatalog.SnapshotOf(table).Files.Where(file => !gone.Contains(file.Entry!.Key))], ct);
+            if (retained.Count == 0)
+                return DuckDbType.Parse(type).IsInteger && column.Type is "FLOAT" or "DOUBLE" ? "DOUBLE" : null;
             if (retained.All(file => DatasetSchema.HasOnlyNulls(file, column.Name)))
                 return column.Type;
             IReadOnlyList<DatasetFile> all = [.. retained, .. files];

@@ -13,18 +13,18 @@ internal sealed class UploadCompleter(
     /// <param name="upload">The upload's id; null for the files that were uploaded without one.</param>
     /// <param name="replace">Whether they replace all that the dataset has.</param>
     /// <param name="ct">Cancels the commit.</param>
-    /// <returns>The number of files.</returns>
+    /// <returns>What they have done; null if there are none.</returns>
     /// <exception cref="StorageException">They are rejected, and have been removed.</exception>
-    public async Task<int> CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct)
+    public async Task<UploadSummary?> CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct)
     {
         for (var attempt = 1; ; attempt++)
         {
             var waiting = await WaitingAsync(dataset, path => DatasetUploads.UploadOf(path) == upload, ct);
             try
             {
-                if (waiting.Count > 0) await CommitAsync(dataset, waiting, replace, ct);
-                else await tables.FindAsync(dataset, ct);
-                return waiting.Count;
+                if (waiting.Count > 0) return await CommitAsync(dataset, waiting, replace, ct);
+                await tables.FindAsync(dataset, ct);
+                return null;
             }
             catch (Exception e) when (e is ObjectNotFoundException or ConditionFailedException && attempt < Attempts)
             {
@@ -61,7 +61,8 @@ internal sealed class UploadCompleter(
 
     /// <summary>Commits one file at once.</summary>
     /// <exception cref="StorageException">It is rejected, and has been removed.</exception>
-    public Task CommitAsync(string dataset, ObjectInfo file, CancellationToken ct) => CommitAsync(dataset, [file], replace: false, ct);
+    public Task<UploadSummary> CommitAsync(string dataset, ObjectInfo file, CancellationToken ct) =>
+        CommitAsync(dataset, [file], replace: false, ct);
 
     /// <summary>Deletes the files of an upload that was not completed.</summary>
     public async Task AbortAsync(string dataset, string upload, CancellationToken ct)
@@ -85,7 +86,7 @@ internal sealed class UploadCompleter(
         await store.FindAsync(DatasetFolders.Container, $"{dataset}/{DatasetFolders.SuccessMarker}", ct) is null
         && await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).AnyAsync(file => DeltaPath.HasUuid(file.Path), ct);
 
-    private async Task CommitAsync(
+    private async Task<UploadSummary> CommitAsync(
         string dataset, IReadOnlyList<ObjectInfo> waiting, bool replace, CancellationToken ct, bool rejects = true, bool isAttended = true)
     {
         // Errors of the dataset's own files are no reason to reject new ones.
@@ -93,7 +94,7 @@ internal sealed class UploadCompleter(
             await tables.FindAsync(dataset, ct);
         var hidden = (await pseudonyms.FindAsync(dataset, ct)).Columns;
         var files = waiting.ToList();
-        DeltaSnapshot? table;
+        UploadCommit commit;
         try
         {
             for (var i = 0; i < files.Count && hidden.Count > 0; i++)
@@ -102,8 +103,8 @@ internal sealed class UploadCompleter(
             files = [.. files.DistinctBy(file => file.Path)];
             var latest = files.GroupBy(file => DatasetUploads.ShownName(file.Path)).Select(same => same.MaxBy(file => file.LastModified)!)
                 .ToList();
-            table = (await new UploadCommitter(store, catalog, tables).CommitAsync(dataset, latest, replace, ct, [.. files.Except(latest)]))
-                .Table;
+            var committer = new UploadCommitter(store, catalog, tables);
+            commit = await committer.CommitAsync(dataset, latest, replace, ct, [.. files.Except(latest)]);
         }
         catch (StorageException e) when (rejects && IsRejection(e))
         {
@@ -112,11 +113,14 @@ internal sealed class UploadCompleter(
         }
 
         // The commit that added a converted copy discarded its original, which no reader has ever seen.
+        var table = commit.Table;
         if (files.Exists(file => DatasetUploads.UploadOf(file.Path) is not null))
         {
             foreach (var file in files.Where(file => table?.Removed.ContainsKey((DeltaPath.FromObject(dataset, file.Path), null)) == true))
                 await store.DeleteAsync(file.Container, file.Path, ct);
         }
+
+        return commit.Summary;
     }
 
     // A client has the original of what it sent, and real values must not stay. Any other file may be the only copy: its tombstone keeps it

@@ -12,6 +12,9 @@ internal sealed record UploadOptions(TextOptions Text, bool Waits = false, Actio
     /// <summary>Receives the names of the file's columns.</summary>
     public Action<IReadOnlyList<string>>? OnColumns { get; init; }
 
+    /// <summary>Receives what the file has done to the dataset, unless it waits.</summary>
+    public Action<UploadSummary>? OnAdded { get; init; }
+
     /// <summary>Whether the upload will replace all of the dataset.</summary>
     public bool Replaces { get; init; }
 
@@ -21,6 +24,7 @@ internal sealed record UploadOptions(TextOptions Text, bool Waits = false, Actio
     /// <summary>Whether the file waits until the upload is completed.</summary>
     public bool IsHeld => Waits || Replaces || Id is not null;
 
-    /// <summary>Whether a text file is read with the dataset's types. Clients without an id ask to wait when they replace.</summary>
+    /// <summary>Whether a text file is read with the types that the dataset has inferred. Clients without an id ask to wait when
+    /// they replace.</summary>
     public bool UsesDatasetTypes => !Replaces && (Id is not null || !Waits);
 }

@@ -9,14 +9,14 @@ internal sealed class UploadTarget(IObjectStore store, DatasetListing listing, D
 {
     private readonly ClassicLru<(string Dataset, string? Upload), DatasetSnapshot?> _folders = new(capacity: 16);
 
-    /// <summary>The dataset; null if it has no files, or they do not form a table.</summary>
+    /// <summary>The dataset; null if there is none, or its files do not form a table.</summary>
     /// <param name="dataset">Its name.</param>
     /// <param name="upload">The id of the upload that asks, if any.</param>
     /// <param name="ct">Cancels the search.</param>
     public async Task<DatasetSnapshot?> FindAsync(string dataset, string? upload, CancellationToken ct)
     {
         if (await listing.Log.FindAsync(dataset, ct) is { } table)
-            return table is { HasSchema: true, Files.Count: > 0 } ? DatasetCatalog.SnapshotOf(table) : null;
+            return table.HasSchema ? DatasetCatalog.SnapshotOf(table) : null;
         if (_folders.TryGet((dataset, upload), out var cached) && (cached is null ? upload is not null : await ExistsAsync(cached, ct)))
             return cached;
         var folder = await FindFolderAsync(dataset, null, ct);

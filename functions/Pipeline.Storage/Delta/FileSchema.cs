@@ -44,7 +44,8 @@ internal sealed class FileSchema
         && (!_byName.TryGetValue(name, out var column)
             || (column.Name == name && (column.Type == type || AreEqual(DuckDbType.Parse(column.Type), DuckDbType.Parse(type)))));
 
-    private static bool AreEqual(DuckDbType a, DuckDbType b) => a.Name == b.Name && (a.Children.Count == 0
+    /// <summary>Whether two types are the same, however their field names are quoted.</summary>
+    public static bool AreEqual(DuckDbType a, DuckDbType b) => a.Name == b.Name && (a.Children.Count == 0
         ? a.Text == b.Text
         : a.Children.Count == b.Children.Count
             && a.Children.Zip(b.Children)

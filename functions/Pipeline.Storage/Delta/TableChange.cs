@@ -30,6 +30,9 @@ internal sealed record TableChange(string Operation)
     /// <summary>Whether nothing of what was there before stays, so that the table takes the schema of the new files.</summary>
     public bool IsWhole { get; init; }
 
+    /// <summary>Whether the table has <see cref="DeclaredTypes"/> afterwards; null for no change. It needs <see cref="Columns"/>.</summary>
+    public bool? DeclaresTypes { get; init; }
+
     /// <summary>
     /// Columns that take their type from <see cref="Columns"/> instead of a common type: the writer has checked that all values fit.
     /// </summary>

@@ -119,6 +119,8 @@ internal static class TableRules
         var known = before?.Columns ?? [];
         if (change.Removal is { } removal) return removal.Apply(known);
         if (change.Columns is not { } added) return known;
+        if (DeclaredTypes.ApplyTo(before, change))
+            added = [.. added.ExceptBy(known.Select(column => column.Name), column => column.Name, StringComparer.OrdinalIgnoreCase)];
         if (!change.IsWhole) return Merge(dataset, known, added, change.Retyped);
         var earlier = known.ToLookup(column => column.Name, StringComparer.OrdinalIgnoreCase);
         return [.. Merge(dataset, [], added).Select(c => earlier[c.Name].FirstOrDefault() is { } old ? c.Inheriting(old) : c)];
@@ -138,6 +140,8 @@ internal static class TableRules
         if (change.View is { } view) settings[ViewState.Setting] = view.ToJson();
         var partitions = change.PartitionBy ?? before?.Metadata.PartitionColumns ?? [];
         Clustering.Record(settings, change.ClusterBy, columns, partitions);
+        if (change.DeclaresTypes == true) settings[DeclaredTypes.Setting] = "true";
+        else if (change.DeclaresTypes == false) settings.Remove(DeclaredTypes.Setting);
         if (!change.KeepsAutoCommit) settings.Remove(AutoCommit);
         else if (before is null) settings[AutoCommit] = "true";
         if (ColumnMapping.IsDroppable(before))

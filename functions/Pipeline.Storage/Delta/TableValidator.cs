@@ -18,6 +18,7 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
     {
         if (change is { Columns: not null, IsWhole: false } && ColumnMapping.MayHaveDroppedFields(before))
             await CheckNamesAreUnusedAsync(before, columns, ct);
+        if (DeclaredTypes.ApplyTo(before, change)) await new DeclaredTypes(store, catalog).CheckAsync(before, change, ct);
         if (!change.AddsRows || columns.SelectMany(ColumnRules.Of).ToList() is not { Count: > 0 } rules) return;
         var partitionBy = change.PartitionBy ?? before.Metadata.PartitionColumns;
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct };
@@ -30,6 +31,32 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
                     + $"a row has {broken.Problem}. Correct or filter such rows, or write to another dataset.");
             }
         });
+    }
+
+    /// <summary>Opens a confined session with some columns of a data file as a table.</summary>
+    public static async Task<DuckDbSession> OpenAsync(
+        IObjectStore store, DatasetCatalog catalog, string dataset, DeltaAdd file, TableSchema table, IReadOnlyList<string> partitionBy,
+        TaskFolder folder, CancellationToken ct, params string[] writable)
+    {
+        var partitions = partitionBy.Intersect(table.Columns.Select(column => column.Name), StringComparer.OrdinalIgnoreCase).ToList();
+        // Delta reads an empty partition value as null.
+        var values = partitions.ConvertAll(name => file.PartitionValues.GetValueOrDefault(name) is { Length: > 0 } value ? value : null);
+        var source = DatasetListing.ObjectOf(dataset, file);
+        var footer = file.Footer ?? await catalog.Footers.ReadAsync(source, ct);
+        var slice = new DatasetFile(source, values, footer) { Deletes = file.DeletionVector }.Slice(table.Columns);
+        var local = await new ParquetFetcher(store, catalog.Footers).FetchAsync(slice, folder, ct);
+        var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        try
+        {
+            session.AddTable(table with { PartitionColumns = partitions }, [local.ToFile(partitions, values)]);
+            session.Confine(writable);
+            return session;
+        }
+        catch
+        {
+            session.Dispose();
+            throw;
+        }
     }
 
     // A dropped column stays in the files. Pipeline stores a new one under its own name, and so would bring the old values back.
@@ -58,18 +85,8 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
     {
         List<ColumnSchema> columns =
             [.. rules.Select(rule => new ColumnSchema(rule.Column.Name, rule.Column.SqlType)).DistinctBy(column => column.Name)];
-        var partitions = partitionBy.Intersect(columns.Select(column => column.Name), StringComparer.OrdinalIgnoreCase).ToList();
-        // Delta reads an empty partition value as null.
-        var values = partitions.ConvertAll(name => file.PartitionValues.GetValueOrDefault(name) is { Length: > 0 } value ? value : null);
-        var source = DatasetListing.ObjectOf(dataset, file);
-        var footer = file.Footer ?? await catalog.Footers.ReadAsync(source, ct);
-        var slice = new DatasetFile(source, values, footer) { Deletes = file.DeletionVector }.Slice(columns);
-
         using var folder = TaskFolder.Create();
-        var local = await new ParquetFetcher(store, catalog.Footers).FetchAsync(slice, folder, ct);
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
-        session.AddTable(new TableSchema(Table, columns) { PartitionColumns = partitions }, [local.ToFile(partitions, values)]);
-        session.Confine();
+        using var session = await OpenAsync(store, catalog, dataset, file, new TableSchema(Table, columns), partitionBy, folder, ct);
         var cases = string.Join(' ', rules.Select((rule, index) => $"WHEN {rule.Violation} THEN {SqlText.Number(index)}"));
         var sql = $"SELECT broken FROM (SELECT CASE {cases} END AS broken FROM {Table}) WHERE broken IS NOT NULL LIMIT 1";
         return await session.RunAsync(sql, reader => reader.Read() ? rules[reader.GetInt32(0)] : null, ct);

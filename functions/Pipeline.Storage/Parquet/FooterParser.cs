@@ -58,9 +58,14 @@ internal static class FooterParser
             firstRow += group.NumRows;
         }
 
-        return firstRow == metadata.NumRows
-            ? new ParquetFooter([.. columns.Select(c => c.Column)], firstRow, groups, footer.Length) { Bytes = footer }
-            : throw new InvalidDataException($"it declares {metadata.NumRows} rows, but its row groups have {firstRow}");
+        if (firstRow != metadata.NumRows)
+            throw new InvalidDataException($"it declares {metadata.NumRows} rows, but its row groups have {firstRow}");
+        var ours = metadata.KeyValueMetadata?.Where(entry => entry.Key?.StartsWith("pipeline.", StringComparison.Ordinal) == true) ?? [];
+        return new ParquetFooter([.. columns.Select(c => c.Column)], firstRow, groups, footer.Length)
+        {
+            Bytes = footer,
+            Metadata = [.. ours.Select(entry => (entry.Key, entry.Value))],
+        };
     }
 
     private static async Task<FileMetaData> ReadAsync(MemoryStream guarded, CancellationToken ct)

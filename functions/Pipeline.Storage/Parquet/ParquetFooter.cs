@@ -1,3 +1,5 @@
+using Pipeline.Sql;
+
 namespace Pipeline.Storage;
 
 /// <summary>What the footer of a Parquet file says of its content.</summary>
@@ -10,4 +12,25 @@ public sealed record ParquetFooter(
 {
     /// <summary>The footer as it is in the file, to make others of.</summary>
     internal ReadOnlyMemory<byte> Bytes { get; init; }
+
+    /// <summary>The keys and values that Pipeline has added.</summary>
+    internal IReadOnlyList<(string Key, string? Value)> Metadata { get; init; } = [];
+
+    /// <summary>The type of a column before it was converted for Parquet, such as INTERVAL for a string column; else its own.</summary>
+    internal string OriginalType(DatasetColumn column)
+    {
+        var key = ParquetCarrier.TypeKey(column.Name);
+        if (Metadata.FirstOrDefault(entry => entry.Key == key).Value is not { } type) return column.Type;
+        try
+        {
+            var isValid = DuckDbType.Parse(type).IsWellFormed && DeltaTypes.ComesBack(type)
+                && !type.Contains("ENUM(", StringComparison.Ordinal);
+            var stored = ParquetCarrier.StoredColumns([new ColumnSchema(column.Name, type)])[0].Type;
+            return isValid && FileSchema.AreEqual(DuckDbType.Parse(stored), DuckDbType.Parse(column.Type)) ? type : column.Type;
+        }
+        catch (SqlException)
+        {
+            return column.Type;
+        }
+    }
 }

@@ -1,21 +1,36 @@
 using System.Text;
+using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
-/// <summary>Makes Parquet of the files in which people and programs save tables: text, JSON, Excel and Arrow, compressed or not.</summary>
+/// <summary>
+/// Makes Parquet of the files in which people and programs save tables: text, JSON, Excel and Arrow, compressed or not.
+/// </summary>
+/// <remarks>
+/// Every format takes the same way from a cell to a column, so that a value is stored as it was written:
+/// <list type="number">
+/// <item>A reader delivers the cells unchanged (<see cref="ICellReader"/>).</item>
+/// <item><see cref="TypeChooser"/> takes each column's type from the options or the table, or else infers it from all cells.</item>
+/// <item><see cref="CellSpeller"/> writes each cell as DuckDB reads it: 1.234,50 becomes the string 1234.50.</item>
+/// <item><see cref="CellCast"/> casts the strings by the rules of INSERT.</item>
+/// </list>
+/// Each step adds what it guesses, skips or changes to a <see cref="ReadReport"/>. Arrow has types, and so needs no second step.
+/// </remarks>
 internal static class TableFile
 {
     private static readonly string[] s_text = [".csv", ".tsv", ".tab", ".psv"];
-    private static readonly string[] s_json = [".json", ".jsonl", ".ndjson"];
+    private static readonly string[] s_jsonLines = [".jsonl", ".ndjson"];
     private static readonly string[] s_arrow = [".arrow", ".feather", ".ipc"];
-    private static readonly string s_tooDeep = string.Concat(Enumerable.Repeat("[]", Nesting.MaxDepth + 1));
 
     /// <summary>What a person may save a table as, in words.</summary>
     public const string Formats = "Parquet, CSV, TSV, JSON, Excel or Arrow";
 
     /// <summary>Whether a file is such a table, by its name; it may be compressed, <c>.csv.gz</c>.</summary>
     public static bool Is(string path) => Packed.Is(path, out var inner) ? inner.Length == 0 || Is(inner)
-        : LineTable.Is(path) || IsText(path) || IsJson(path) || IsArrow(path) || Workbook.Is(path);
+        : LineTable.Is(path) || IsPlainText(path) || IsJson(path) || HasExtension(path, s_arrow) || Workbook.Is(path);
+
+    /// <summary>Whether a file is text that is not compressed, by its name.</summary>
+    public static bool IsPlainText(string path) => HasExtension(path, s_text);
 
     /// <summary>Writes the table as Parquet.</summary>
     /// <param name="file">The file.</param>
@@ -23,31 +38,20 @@ internal static class TableFile
     /// <param name="options">What the file does not say.</param>
     /// <param name="folder">Where the Parquet file goes.</param>
     /// <param name="ct">Stops the work.</param>
+    /// <param name="table">The columns of the table that the rows are for; null for a new one.</param>
     /// <returns>The Parquet file, and what was found out of the other.</returns>
     /// <exception cref="DamagedFileException">It is no table; the message says where, and what to do.</exception>
-    public static async Task<(string Parquet, TableFacts Facts)> ConvertAsync(string file, string path, TextOptions options, TaskFolder folder, CancellationToken ct)
+    public static async Task<(string Parquet, TableFacts Facts)> ConvertAsync(
+        string file, string path, TextOptions options, TaskFolder folder, CancellationToken ct, KnownColumns? table = null)
     {
         try
         {
-            if (options.Types.FirstOrDefault(t => t.Value.EndsWith(s_tooDeep, StringComparison.Ordinal)) is { Key: { } column })
-                throw new FormatException($"The type for column '{column}' is {Nesting.TooDeep}. Choose a flatter type.");
-            (file, var name) = await Packed.OpenAsync(file, path, folder, ct);
-            if (LineTable.Is(name)) return await LineTable.ConvertAsync(file, options, folder, ct);
-            if (IsJson(name))
-            {
-                var (table, hint) = await JsonTable.ConvertAsync(file, options, folder, ct);
-                return (table, new TableFacts("JSON", Hint: hint));
-            }
-
-            if (IsArrow(name)) return (await ArrowTable.ConvertAsync(file, folder, ct), new TableFacts("Arrow"));
-            if (name.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase)) return (file, new TableFacts("Parquet"));
-            var sheet = Workbook.Is(name) ? await Workbook.ToTextAsync(file, options.Sheet, folder) : (Text: file, Sheet: null);
-            // The numbers of a workbook are numbers, however they are shown.
-            if (sheet.Sheet is not null) options = options with { Decimal = options.Decimal ?? DecimalMark.Point, Separator = Workbook.Separator };
-            var (parquet, layout, encoding) = await TextTable.ConvertAsync(sheet.Text, options, folder, ct);
-            return (parquet, TableFacts.Of(layout, encoding, sheet.Sheet) with { Hint = TextHints.Find(sheet.Text, encoding, layout) });
+            var context = new ReadContext(options, await (table ?? KnownColumns.None).WithAsync(options, ct));
+            var (unpacked, name) = await Packed.OpenAsync(file, path, folder, ct);
+            var (parquet, facts) = await ConvertAsync(unpacked, name, context, folder, ct);
+            return (parquet, facts with { Hint = context.Report.Hint, Warnings = context.Report.Warnings });
         }
-        catch (Exception e) when (e is FormatException or InvalidDataException or DecoderFallbackException)
+        catch (Exception e) when (e is FormatException or InvalidDataException or DecoderFallbackException or SqlException)
         {
             throw new DamagedFileException(path, e.Message, e);
         }
@@ -58,28 +62,42 @@ internal static class TableFile
         }
     }
 
-    /// <summary>Whether a file is text that is not compressed, by its name.</summary>
-    public static bool IsPlainText(string path) => IsText(path);
-
-    private static bool IsText(string path) => s_text.Any(e => path.EndsWith(e, StringComparison.OrdinalIgnoreCase));
-
-    private static bool IsJson(string path) => s_json.Any(e => path.EndsWith(e, StringComparison.OrdinalIgnoreCase));
-
-    private static bool IsArrow(string path) => s_arrow.Any(e => path.EndsWith(e, StringComparison.OrdinalIgnoreCase));
-}
-
-/// <summary>Tells what was found out of a file.</summary>
-internal static class FoundFacts
-{
-    extension(TableFacts)
+    private static async Task<(string Parquet, TableFacts Facts)> ConvertAsync(
+        string file, string name, ReadContext context, TaskFolder folder, CancellationToken ct)
     {
-        public static TableFacts Of(TextLayout layout, Encoding encoding, string? sheet) => new(
-            sheet is null ? "text" : "Excel",
-            sheet is null ? encoding.WebName : null,
-            sheet is null ? $"{layout.Dialect.Separator}" : null,
-            layout.Dialect.HeaderLine,
-            layout.Columns.Any(c => c.Form.Type is TextType.Number or TextType.Digits) ? layout.Columns.First(c => c.Form.Type is TextType.Number or TextType.Digits).Form.Mark : null,
-            layout.Order,
-            sheet);
+        if (LineTable.Is(name)) return await LineTable.ConvertAsync(file, context, folder, ct);
+        if (Workbook.Is(name)) return await TextTable.ConvertWorkbookAsync(file, context, folder, ct);
+        if (IsJson(name))
+            return (await JsonTable.ConvertAsync(file, HasExtension(name, s_jsonLines), context, folder, ct), new TableFacts("JSON"));
+        if (HasExtension(name, s_arrow))
+        {
+            var converted = await ArrowTable.ConvertAsync(file, context.Report, folder, ct);
+            return (await CastAsync(converted, name, context, folder, ct), new TableFacts("Arrow"));
+        }
+
+        return HasExtension(name, [DatasetFolders.Extension])
+            ? (await CastAsync(file, name, context, folder, ct), new TableFacts("Parquet"))
+            : await TextTable.ConvertAsync(file, context, folder, ct);
     }
+
+    // A file that has types keeps them, except where the options say otherwise. The commit checks it against the table's.
+    private static async Task<string> CastAsync(string parquet, string name, ReadContext context, TaskFolder folder, CancellationToken ct)
+    {
+        if (context.Options.Types.Count == 0) return parquet;
+        var footer = await FooterReader.ReadAsync(parquet, name, ct);
+        var casts = footer.Columns.Select(column => context.Known.TypeOf(column.Name) is { Source: TypeSource.Option } given
+            ? new ColumnCast(column.Name, given.Type) { From = column.Type, Source = given.Source }
+            : new ColumnCast(column.Name, footer.OriginalType(column)) { From = column.Type }).ToList();
+        if (casts.TrueForAll(cast => cast.Source is null)) return parquet;
+        await VariantGuard.CheckAsync(parquet, name, footer, ct);
+        var target = folder.File("typed.parquet");
+        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        await CellCast.WriteAsync(session, parquet, casts, target, ct);
+        return target;
+    }
+
+    private static bool IsJson(string path) => HasExtension(path, [".json", .. s_jsonLines]);
+
+    private static bool HasExtension(string path, string[] extensions) =>
+        extensions.Any(extension => path.EndsWith(extension, StringComparison.OrdinalIgnoreCase));
 }

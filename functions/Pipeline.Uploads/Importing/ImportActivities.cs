@@ -61,31 +61,50 @@ public sealed class ImportActivities(
     private async Task<ImportShape> PlanAsync(JobRun run, CancellationToken cancellationToken)
     {
         var (dataset, replace) = ImportJobKind.Read(await specs.ReadAsync(run.JobId, cancellationToken));
-        var (files, conversion) = (new List<ImportFile>(), await ConversionAsync(dataset, replace, cancellationToken));
+        var known = await DatasetTypes.ColumnsOfAsync(catalog, tables, dataset, replace, cancellationToken);
+        var files = new List<ImportFile>();
         foreach (var (file, note) in await receipts.FindAsync(dataset, cancellationToken))
-        {
-            var divided = await DivideAsync(file, note.Options, cancellationToken);
-            files.Add(divided.Layout is null ? divided
-                : divided with { Layout = await conversion.WithStringsAsync(divided.Layout, note.Options, cancellationToken) });
-        }
+            files.Add(await DivideAsync(file, note.Options, known, cancellationToken));
 
         var plan = await plans.WriteAsync(run, new ImportPlan(dataset, replace, files), cancellationToken);
         return plan.Files.Count == 0 ? new ImportShape([], new JobError($"Dataset '{dataset}' has no files to import.", "plan")) : new ImportShape([.. plan.Files.Select(f => f.Parts)]);
     }
 
-    private async Task<ImportFile> DivideAsync(ObjectInfo file, TextOptions options, CancellationToken ct)
+    private async Task<ImportFile> DivideAsync(ObjectInfo file, TextOptions options, KnownColumns known, CancellationToken ct)
     {
         var whole = new ImportFile(file.Path, file.ETag, file.Length, options, null, 0, 1);
         if (file.Length > PartBytes && LineTable.IsSplittable(file.Path, options))
             return whole with { Parts = (int)((file.Length + PartBytes - 1) / PartBytes) };
         if (file.Length <= PartBytes || !TableFile.IsPlainText(file.Path)) return whole;
-        var layout = await PlainText.GuessAsync((offset, buffer) => store.ReadRangeAsync(file.Container, file.Path, offset, buffer, file.ETag, ct), file.Length, options, ct);
+        if (await TryWithAsync(known, options, ct) is not { } columns) return whole;
+        var context = new ReadContext(options, columns);
+        var layout = await PlainText.GuessAsync(
+            (offset, buffer) => store.ReadRangeAsync(file.Container, file.Path, offset, buffer, file.ETag, ct), file.Length, context, ct);
         if (layout is null) return whole;
         var head = new byte[Slack];
         var length = await store.ReadRangeAsync(file.Container, file.Path, 0, head, file.ETag, ct);
         var first = 0;
         for (var line = 1; line < layout.Dialect.FirstLine; line++) first += head.AsSpan(first, length - first).IndexOf((byte)'\n') + 1;
-        return whole with { Layout = layout, FirstRow = first, Parts = (int)((file.Length + PartBytes - 1) / PartBytes) };
+        return whole with
+        {
+            Layout = layout,
+            FirstRow = first,
+            Parts = (int)((file.Length + PartBytes - 1) / PartBytes),
+            Warnings = ReadWarnings.ForFile(file.Path, context.Report.Warnings),
+        };
+    }
+
+    // The task that reads the whole file reports a wrong type, and closes the file's receipt.
+    private static async Task<KnownColumns?> TryWithAsync(KnownColumns known, TextOptions options, CancellationToken ct)
+    {
+        try
+        {
+            return await known.WithAsync(options, ct);
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
     }
 
     private async Task<ImportReport> ReadAsync(ImportPlan plan, ImportFile file, ImportPart part, CancellationToken ct)
@@ -94,7 +113,7 @@ public sealed class ImportActivities(
         var hidden = (await pseudonyms.FindAsync(dataset, ct)).Columns;
         try
         {
-            return await ReadAsync(file, part, await ConversionAsync(dataset, plan.Replaces, ct), hidden, ct);
+            return await ReadAsync(file, part, await DatasetTypes.ColumnsOfAsync(catalog, tables, dataset, plan.Replaces, ct), hidden, ct);
         }
         catch (DamagedFileException) when (hidden.Count > 0)
         {
@@ -106,7 +125,7 @@ public sealed class ImportActivities(
     }
 
     private async Task<ImportReport> ReadAsync(
-        ImportFile file, ImportPart part, TypedConversion conversion, IReadOnlyList<string> hidden, CancellationToken ct)
+        ImportFile file, ImportPart part, KnownColumns known, IReadOnlyList<string> hidden, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
         var isWhole = part.Part < 0 || file.Parts == 1;
@@ -115,9 +134,13 @@ public sealed class ImportActivities(
         await CopyAsync(file, from, Math.Min(to + Slack, file.Length), local, ct);
         if (isWhole)
         {
-            var (parquet, facts) = await conversion.ConvertAsync(local, file.Path, file.Options, folder, ct);
+            var (parquet, facts) = await TableFile.ConvertAsync(local, file.Path, file.Options, folder, ct, known);
             var written = await WriteAsync(await HideAsync(parquet), part.Target(file.Path), ct);
-            return new ImportReport(written, file.Length, 0, file.Length) { HasHint = facts.Hint is not null };
+            return new ImportReport(written, file.Length, 0, file.Length)
+            {
+                HasHint = facts.Hint is not null,
+                Warnings = ReadWarnings.ForFile(file.Path, facts.Warnings),
+            };
         }
 
         var target = folder.File("part.parquet");
@@ -126,18 +149,12 @@ public sealed class ImportActivities(
             ? await LineTable.TryConvertPartAsync(local, target, part.Part == 0, to == file.Length ? to - from : to - from - 1, ct)
             : await PlainText.TryConvertPartAsync(local, target, file.Layout, part.Part == 0, to - from, folder, ct);
         if (converted is not var (start, end, rows)) return new ImportReport(IsOdd: true);
-        if (rows > 0)
-            await WriteAsync(
-                await HideAsync(await conversion.NarrowAsync(target, file.Path, file.Options, folder, ct)), part.Target(file.Path), ct);
-        return new ImportReport(rows, to - from, from + start, from + end);
+        if (rows > 0) await WriteAsync(await HideAsync(target), part.Target(file.Path), ct);
+        var warnings = part.Part == 0 ? file.Warnings : null;
+        return new ImportReport(rows, to - from, from + start, from + end) { HasHint = warnings is not null, Warnings = warnings };
 
         async Task<string> HideAsync(string parquet) => hidden.Count == 0 ? parquet : await pseudonyms.ReplaceAsync(parquet, file.Path, hidden, folder, ct);
     }
-
-    private async Task<TypedConversion> ConversionAsync(string dataset, bool replaces, CancellationToken ct) => new(
-        catalog,
-        !replaces && await tables.FindAsync(dataset, ct) is { Files.Count: > 0 } table ? DatasetCatalog.SnapshotOf(table) : null,
-        (await pseudonyms.FindAsync(dataset, ct)).Columns);
 
     // A file with real values does not stay beside the table.
     private async Task RemoveOriginalAsync(string dataset, ImportFile file, CancellationToken ct)
@@ -180,7 +197,7 @@ public sealed class ImportActivities(
 
         var empty = plan.Files.Select(file => DatasetFolders.DataName(file.Path))
             .Except(made.Select(file => DatasetUploads.ShownName(file.Path)));
-        var (columns, rows, _) = await new UploadCommitter(store, catalog, tables).CommitAsync(
+        var (columns, summary, _) = await new UploadCommitter(store, catalog, tables).CommitAsync(
             plan.Dataset, made, plan.Replaces, ct, emptyFiles: [.. empty.Select(path => path[(plan.Dataset.Length + 1)..])]);
         foreach (var source in plan.Files)
         {
@@ -190,6 +207,10 @@ public sealed class ImportActivities(
 
         await manifests.WriteAsync(plan.Dataset, ct);
         var inline = await ResultSchemas.OffloadAsync(store, commit.JobId, [.. columns.Select(c => new ResultColumn(c.Name, c.Type))], ct);
-        return new ImportOutcome(inline, [.. made.Take(100).Select(m => m.Path)], rows, made.Sum(m => m.Length)) { FileCount = made.Count };
+        return new ImportOutcome(inline, [.. made.Take(100).Select(m => m.Path)], summary.RowsAdded, made.Sum(m => m.Length))
+        {
+            FileCount = made.Count,
+            Summary = summary with { Warnings = ReadWarnings.Join(null, summary.Warnings) ?? [] },
+        };
     }
 }

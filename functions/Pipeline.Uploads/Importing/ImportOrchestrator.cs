@@ -1,6 +1,7 @@
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.DurableTask;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 
 namespace Pipeline.Uploads;
 
@@ -22,6 +23,7 @@ public static class ImportOrchestrator
         var first = context.StartRun(job);
         var run = first.Run;
         var (progress, filesWithHints) = (new JobProgress("plan"), 0);
+        IReadOnlyList<string>? warnings = null;
         context.SetCustomStatus(new JobState(progress));
         var shape = await CallAsync<ImportShape>(nameof(ImportActivities.PlanImport), first, s => s.Error);
 
@@ -40,14 +42,18 @@ public static class ImportOrchestrator
         progress = progress with { Stage = "commit", StageNumber = 2 };
         context.SetCustomStatus(new JobState(progress));
         var outcome = await CallAsync<ImportOutcome>(nameof(ImportActivities.CommitImport), new ImportCommit(job.Id, run, whole), o => o.Error);
-        return new JobOutput(outcome.Columns, Storage.DatasetFolders.Container, [.. outcome.Files.Take(100)],
+        return new JobOutput(outcome.Columns, DatasetFolders.Container, [.. outcome.Files.Take(100)],
             outcome.FileCount ?? outcome.Files.Count, outcome.Rows, outcome.Bytes,
             new Dictionary<string, long>
             {
                 ["tasks"] = parts.Count,
                 ["bytesRead"] = progress.BytesRead,
                 [FilesWithHints] = filesWithHints,
-            });
+                [UploadSummary.RowsRemovedMetric] = outcome.Summary?.RowsRemoved ?? 0,
+            })
+        {
+            Warnings = ReadWarnings.Join(outcome.Summary?.Warnings is { Count: > 0 } changes ? changes : null, warnings),
+        };
 
         async Task<ImportReport> ReadAsync(ImportPart part)
         {
@@ -62,6 +68,7 @@ public static class ImportOrchestrator
             }
 
             filesWithHints += report.HasHint ? 1 : 0;
+            warnings = ReadWarnings.Join(warnings, report.Warnings);
             progress = progress with { TasksDone = progress.TasksDone + 1, RowsRead = progress.RowsRead + report.Rows, BytesRead = progress.BytesRead + report.Bytes };
             context.SetCustomStatus(new JobState(progress));
             return report;

@@ -19,6 +19,9 @@ internal sealed record ImportPlan(string Dataset, bool Replaces, IReadOnlyList<I
 /// <param name="Parts">How many parts it has.</param>
 internal sealed record ImportFile(string Path, string ETag, long Length, TextOptions Options, TextLayout? Layout, long FirstRow, int Parts)
 {
+    /// <summary>What was guessed when its layout was found; null if nothing was.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
+
     /// <summary>Where a part begins and ends, but for the rows that its ends cut. It has the byte before, which tells whether a row begins right there.</summary>
     public (long From, long To) Range(int part) => (part == 0 ? FirstRow : Length * part / Parts - 1, part + 1 == Parts ? Length : Length * (part + 1) / Parts);
 }
@@ -50,6 +53,9 @@ public sealed record ImportReport(long Rows = 0, long Bytes = 0, long Start = 0,
 {
     /// <summary>Whether a preview of the file has a hint. The hint itself quotes values, which must not be in the task hub.</summary>
     public bool HasHint { get; init; }
+
+    /// <summary>That hint without its values; null if there is none.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
 }
 
 /// <summary>What an import has done.</summary>
@@ -63,6 +69,9 @@ public sealed record ImportOutcome(
 {
     /// <summary>The number of files; null in histories where <see cref="Files"/> lists all of them.</summary>
     public int? FileCount { get; init; }
+
+    /// <summary>What the files have done to the dataset; null in histories of earlier versions.</summary>
+    public UploadSummary? Summary { get; init; }
 }
 
 /// <summary>Which parts of which files are to join the dataset.</summary>

@@ -29,5 +29,6 @@ internal sealed class JobCommand : Verb
         JobText.Answer(context, job);
         await WorkflowText.ShowAsync(context, app.Client, job);
         await ModelText.NoteAsync(context, app.Client, job);
+        JobText.Warn(context, job.Output?.Warnings);
     }
 }

@@ -20,6 +20,8 @@ internal sealed class UploadCommand : Verb
 
     private readonly Option<bool> _replace = new("--replace") { Description = "Atomically replace the dataset's entire contents with these files" };
 
+    private readonly Option<bool> _append = new("--append") { Description = "Keep the rows of earlier files with the same paths" };
+
     private readonly Option<string?> _pseudonyms = new("--pseudonyms") { Description = "Columns to pseudonymise from now on, e.g. email,name", HelpName = "COLUMNS" };
 
     private readonly TableOptions _table = new();
@@ -30,20 +32,26 @@ internal sealed class UploadCommand : Verb
         Arguments.Add(_path);
         Arguments.Add(_dataset);
         Options.Add(_replace);
+        Options.Add(_append);
         Options.Add(_pseudonyms);
         _table.AddTo(this);
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
         [("upload sales.csv sales", "create a dataset from a CSV file"),
+            ("upload export.csv sales --append", "add today's export to yesterday's rows"),
             ("upload ./flights flights", "upload a folder tree as the dataset 'flights'"),
             ("upload plate.mtx matrices", "upload a matrix, 'matrices/plate.mtx' in a simulation's spec")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var (path, text) = (parsed.GetRequiredValue(_path), _table.Read(parsed));
+        var replace = parsed.GetValue(_replace);
+        var append = parsed.GetValue(_append);
+        if (replace && append) throw new CliException(CliFault.Usage("Specify either --append or --replace."));
         // Options for tables say that it is one.
-        var local = text == TextOptions.None ? LocalDataset.Read(path, context.Environment.WorkingFolder, _table.Lines(parsed))
+        var local = text == TextOptions.None && !append
+            ? LocalDataset.Read(path, context.Environment.WorkingFolder, _table.Lines(parsed))
             : LocalDataset.ReadTable(path, context.Environment.WorkingFolder, _table.Lines(parsed));
         var name = parsed.GetRequiredValue(_dataset);
         await using var app = await context.ConnectAsync();
@@ -58,8 +66,9 @@ internal sealed class UploadCommand : Verb
         }
         else
         {
-            var dataset = await new DatasetUploader(app.Client, text).UploadAsync(local, name, context, replace: parsed.GetValue(_replace));
+            var dataset = await new DatasetUploader(app.Client, text) { Appends = append }.UploadAsync(local, name, context, replace);
             DatasetText.Answer(context, dataset);
+            DatasetText.NoteUpload(context, dataset, replace);
         }
         if (local.Others.Count > 0)
             context.Note($"Skipped files without a {TableFile.Formats} extension: {LocalDataset.Named(local.Others)}.");

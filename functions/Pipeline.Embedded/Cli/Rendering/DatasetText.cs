@@ -11,6 +11,22 @@ internal static class DatasetText
         dataset, CliJson.Readable.DatasetView, (writer, one) => WriteCsv(writer, [one]),
         one => context.Out.WriteLine($"{Shown.Text(one.Name)}: {Shown.Count(one.Files, "file")}, {ByteSize.Format(one.Bytes)}"));
 
+    /// <summary>Says how many rows an upload has added and removed, and how it has changed the columns.</summary>
+    public static void NoteUpload(CliContext context, DatasetView dataset, bool replaced)
+    {
+        if (dataset.Upload is not { } upload)
+        {
+            // The log of a Delta table has said which rows count.
+            if (dataset.Rows is { } rows) context.Note($"The dataset now has {Shown.Count(rows, "row")}.");
+            return;
+        }
+
+        var cause = upload.RowsRemoved == 0 || replaced ? "."
+            : " that earlier files of the same name had. To keep such rows, use --append.";
+        context.Note($"Added {Shown.Count(upload.RowsAdded, "row")} and removed {Shown.Number(upload.RowsRemoved)}{cause}");
+        JobText.Warn(context, upload.Warnings);
+    }
+
     /// <summary>Writes a list of datasets as the answer.</summary>
     public static void Answer(CliContext context, DatasetView[] datasets)
     {

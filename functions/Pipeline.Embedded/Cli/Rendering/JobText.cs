@@ -6,6 +6,12 @@ namespace Pipeline.Embedded.Cli.Rendering;
 /// <summary>Jobs in each of the formats.</summary>
 internal static class JobText
 {
+    /// <summary>Shows the warnings of a job, a query or an upload.</summary>
+    public static void Warn(CliContext context, IReadOnlyList<string>? warnings)
+    {
+        foreach (var warning in warnings ?? []) context.Note(Shown.Text(warning));
+    }
+
     /// <summary>Writes a job as the answer.</summary>
     public static void Answer(CliContext context, JobView job) => context.Answer(job, CliJson.Readable.JobView, (writer, one) => WriteCsv(writer, [one]), one =>
     {

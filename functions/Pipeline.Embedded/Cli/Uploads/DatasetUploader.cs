@@ -15,10 +15,13 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
     // A few at once hide the latency of each request; more would only compete for the same line.
     private const int FilesAtOnce = 4;
 
-    private const int MostHints = 5;
+    private const int MostHints = 20;
 
     /// <summary>The columns of the files that a glob matched before; null if there are none.</summary>
     public IReadOnlyList<string>? EarlierColumns { get; init; }
+
+    /// <inheritdoc cref="DatasetUpload.Appends"/>
+    public bool Appends { get; init; }
 
     /// <summary>Gives <see cref="DatasetUpload.Overwrites"/> for a raw file.</summary>
     public Func<LocalDataset.DataFile, string?>? Overwrites { get; init; }
@@ -30,9 +33,13 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
     /// <exception cref="CliException">A file is too large, cannot be read, or was refused.</exception>
     public Task<DatasetView> UploadAsync(LocalDataset local, string dataset, CliContext context, bool replace = false)
     {
-        var upload = new DatasetUpload(dataset, text ?? TextOptions.None, replace);
+        var upload = new DatasetUpload(dataset, text ?? TextOptions.None, replace) { Appends = Appends };
         if (local.Files.Any(file => file.IsLog))
-            upload = upload with { Id = null };
+        {
+            upload = !Appends ? upload with { Id = null } : throw new CliException(CliFault.InvalidInput(
+                $"{local.Source} is a Delta table, whose log decides its rows.", "Upload it as another dataset, and INSERT its rows."));
+        }
+
         return UploadAsync(local, upload, context, (progress, hints) => CloseAsync(local, upload, progress, hints, context.Interrupted));
     }
 
@@ -108,17 +115,13 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         var (view, job) = await client.CompleteUploadAsync(upload, cancellationToken);
         if (job is null) return view!;
         var ended = await client.Watcher(TimeProvider.System).WatchAsync(job.Id, seen => progress.Report(ProgressStep.Of(seen)), cancellationToken);
-        if (ended.Output?.Statistics.GetValueOrDefault(Pipeline.Uploads.ImportOrchestrator.FilesWithHints) is > 0 and var files)
-        {
-            hints.Enqueue($"{Shown.Count(files, "large file")} had two-digit years, backslash escapes or mixed types. "
-                + "Run 'preview FILE' to check how they were read.");
-        }
-
+        foreach (var warning in ended.Output?.Warnings ?? []) hints.Enqueue(Shown.Text(warning));
         var imported = ended.Output?.Columns.Select(column => column.Name) ?? [];
         if (RenamedColumns.Hint(known, imported, $"dataset '{upload.Dataset}'") is { } renamed)
             hints.Enqueue(Shown.Text($"{local.Source}: {renamed}"));
-        return ended.Status == JobStatus.Completed ? await client.GetDatasetAsync(upload.Dataset, cancellationToken)
-            : throw new CliException(CliFault.JobFailed(ended));
+        if (ended is not { Status: JobStatus.Completed, Output: { } output }) throw new CliException(CliFault.JobFailed(ended));
+        var summary = UploadSummary.FromImport(output) with { Warnings = [] };
+        return await client.GetDatasetAsync(upload.Dataset, cancellationToken) with { Upload = summary };
     }
 
     private async Task<IReadOnlyList<string>> ColumnsAsync(string dataset, CancellationToken cancellationToken)

@@ -74,7 +74,8 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
 
     private void EnsurePartitions(DeltaSnapshot? table)
     {
-        if (table is { Files.Count: > 0 } && !table.Metadata.PartitionColumns.SequenceEqual(PartitionBy))
+        if (table is not null && (table.Files.Count > 0 || DeclaredTypes.AreOf(table))
+            && !table.Metadata.PartitionColumns.SequenceEqual(PartitionBy))
         {
             throw new StorageException($"Dataset '{spec.Dataset}' is {(table.Metadata.PartitionColumns.Count == 0 ? "not partitioned" : $"partitioned by {string.Join(", ", table.Metadata.PartitionColumns)}")}, "
                 + $"but the stream writes it {(PartitionBy.Count == 0 ? "without partitions" : $"by {PartitionBy[0]}")}. Give the sink the same partitionBy, or another dataset.");

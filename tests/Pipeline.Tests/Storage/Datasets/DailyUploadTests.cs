@@ -31,7 +31,7 @@ public sealed class DailyUploadTests : IDisposable
 
     [Theory]
     [InlineData("10.25::DECIMAL(10,2)", "3.5", "10.25 3.50", "DECIMAL(10,2)")]
-    [InlineData("10.25::DECIMAL(10,2)", "3.125", "10.25 3.125", "DOUBLE")]
+    [InlineData("10.25::DECIMAL(10,2)", "3.125", "10.250 3.125", "DECIMAL(11,3)")]
     [InlineData("1::INTEGER", "2", "1 2", "INTEGER")]
     [InlineData("1::INTEGER", "5000000000", "1 5000000000", "BIGINT")]
     [InlineData("TIME '10:00:00'", "11:30", "10:00:00 11:30:00", "TIME")]

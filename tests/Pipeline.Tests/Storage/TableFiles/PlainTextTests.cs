@@ -33,6 +33,9 @@ public sealed class PlainTextTests : IDisposable
     [InlineData("5,1.5,2026-01-02,2026-01-02 08:00:00,'=1+1")]
     [InlineData("5,1.5,2026-01-02,2026-01-02 08:00:00,\"a\n\"\"b\"\", c\"")]
     [InlineData("5,1.5,2026-01-02,2026-01-02 08:00:00")]
+    [InlineData("5,1234567890123456.77,2026-01-02,2026-01-02 08:00:00,a")]
+    [InlineData("\"\",1.5,2026-01-02,2026-01-02 08:00:00,\"\"")]
+    [InlineData("5,1.5,2026-01-02,2026-01-02 08:00:00,\"\"")]
     [InlineData(",,,,")]
     [InlineData("")]
     [InlineData("NA,-,null,,NA")]
@@ -69,7 +72,9 @@ public sealed class PlainTextTests : IDisposable
         var first = Encoding.UTF8.GetByteCount(text.ToString());
         for (var i = 0; i < 3_000; i++) text.Append(i).Append(i % 3 == 0 ? $",\"a {i},{end}1,b,2026-01-02{end}\"\"é\"\"\",2026-01-02" : ",plain,2026-01-02").Append(end);
         var bytes = Encoding.UTF8.GetBytes(text.ToString());
-        var layout = (await PlainText.GuessAsync((offset, buffer) => Task.FromResult(Copy(bytes, (int)offset, buffer)), bytes.Length, TextOptions.None, default))!;
+        var layout = (await PlainText.GuessAsync(
+            (offset, buffer) => Task.FromResult(Copy(bytes, (int)offset, buffer)), bytes.Length,
+            new ReadContext(TextOptions.None, KnownColumns.None), default))!;
         int[] cuts = [first, .. Enumerable.Range(0, 8).Select(_ => random.Next(first, bytes.Length)).Order(), bytes.Length];
         var (files, at) = (new List<string>(), (long)first);
         for (var i = 0; i + 1 < cuts.Length; i++)
@@ -104,9 +109,10 @@ public sealed class PlainTextTests : IDisposable
     private async Task<string> ReadAsync(string file, TextOptions options)
     {
         string parquet;
+        TableFacts facts;
         try
         {
-            parquet = (await TableFile.ConvertAsync(file, "a.csv", options, _folder, default)).Parquet;
+            (parquet, facts) = await TableFile.ConvertAsync(file, "a.csv", options, _folder, default);
         }
         catch (DamagedFileException e)
         {
@@ -115,6 +121,6 @@ public sealed class PlainTextTests : IDisposable
 
         var types = _duck.Rows($"DESCRIBE FROM '{parquet}'").Select(r => $"{r[0]} {r[1]}");
         var sum = _duck.Rows($"SELECT count(*), CAST(sum(hash(CAST(t AS VARCHAR))) AS VARCHAR), any_value(CAST(t AS VARCHAR)) FROM '{parquet}' t").Single();
-        return $"{string.Join(", ", types)}: {string.Join(' ', sum)}";
+        return $"{string.Join(", ", types)}: {string.Join(' ', sum)} {facts.Hint}";
     }
 }

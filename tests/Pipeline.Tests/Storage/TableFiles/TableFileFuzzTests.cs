@@ -25,7 +25,7 @@ public sealed class TableFileFuzzTests
 
     [Fact]
     public void Read_ControlCharacterAsSeparator_IsRejected() =>
-        Assert.Throws<FormatException>(() => TextDialect.Read(new StringReader("sep=\f\na\n"), TextOptions.None));
+        Assert.Throws<FormatException>(() => TextDialect.Read(new StringReader("sep=\f\na\n"), Context()));
 
     [Fact]
     public Task Convert_MutatedJson_IsReadOrRejected() =>
@@ -105,14 +105,16 @@ public sealed class TableFileFuzzTests
             var rows = values.Select(v => $"1,\"{v.Replace("\\", backslash).Replace("\"", quote)}\"\n");
             File.WriteAllText(folder["a.csv"], "n,v\n" + string.Concat(rows));
 
-            var dialect = TextDialect.Read(folder["a.csv"], Encoding.UTF8, TextOptions.None, default);
+            var dialect = TextDialect.Read(folder["a.csv"], Encoding.UTF8, Context(), default);
 
-            using var reader = dialect.Open(TextEncodings.Read(folder["a.csv"], Encoding.UTF8));
+            using var reader = new TextCells(TextEncodings.Read(folder["a.csv"], Encoding.UTF8), dialect);
             var read = new List<string>();
-            while (reader.MoveNext()) read.Add(reader.Current[1].ToString());
+            while (reader.ReadAny()) read.Add(reader[1].Text.ToString());
             Assert.Equal(["v", .. values], read);
         }
     }
+
+    private static ReadContext Context() => new(TextOptions.None, KnownColumns.None);
 
     private static byte[] Arrow()
     {

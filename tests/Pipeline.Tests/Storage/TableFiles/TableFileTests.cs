@@ -29,12 +29,23 @@ public sealed class TableFileTests : IDisposable
     {
         Assert.Equal(expected, await ReadAsync("a.json", Encoding.UTF8.GetBytes(json)));
         Assert.Equal(expected, await ReadAsync("a.json", [.. Encoding.Unicode.GetPreamble(), .. Encoding.Unicode.GetBytes(json)]));
-        Assert.Equal(expected, await ReadAsync("a.ndjson.gz", await GzipAsync([.. Encoding.UTF8.GetPreamble(), .. Encoding.UTF8.GetBytes(json)])));
+        Assert.Equal(expected, await ReadAsync("a.json.gz", await GzipAsync([.. Encoding.UTF8.GetPreamble(), .. Encoding.UTF8.GetBytes(json)])));
     }
 
-    // What stands in quotes is read as in a text file.
+    // What stands in quotes becomes a number only if nothing is lost.
     [Theory]
-    [InlineData("\"12.5\" \"1,000\" null", "DOUBLE", "12.5 1000.0 null")]
+    [InlineData("\"12.5\" \"1000\" null", "DOUBLE", "12.5 1000.0 null")]
+    [InlineData("\"12.50\" \"8.00\"", "DECIMAL(15,2)", "12.50 8.00")]
+    [InlineData("\"12.5\" \"1,000\"", "VARCHAR", "12.5 1,000")]
+    [InlineData("\"+4930123\" \"+1555\"", "VARCHAR", "+4930123 +1555")]
+    [InlineData("\"1E5\" \"7\"", "VARCHAR", "1E5 7")]
+    [InlineData("\"1.10\" \"1.1\"", "VARCHAR", "1.10 1.1")]
+    [InlineData("\"1.0\" \"1\"", "VARCHAR", "1.0 1")]
+    [InlineData("\"5\" \"-\"", "VARCHAR", "5 -")]
+    [InlineData("-1 1", "BIGINT", "-1 1")]
+    [InlineData("1.5 NaN \"-Infinity\"", "DOUBLE", "1.5 nan -inf")]
+    [InlineData("12345678901234567890123 -1", "DECIMAL(38,0)", "12345678901234567890123 -1")]
+    [InlineData("\"infinity\" \"2026-01-02T08:00:00\"", "TIMESTAMP", "infinity 2026-01-02 08:00:00")]
     [InlineData("\"007\" \"8\"", "VARCHAR", "007 8")]
     [InlineData("\"13/02/2026\" \"01/02/2026\"", "DATE", "2026-02-13 2026-02-01")]
     [InlineData("5 \"n/a\" 7", "BIGINT", "5 null 7")]

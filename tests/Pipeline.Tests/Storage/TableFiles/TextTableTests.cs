@@ -111,6 +111,8 @@ public sealed class TextTableTests : IDisposable
     [Theory]
     [InlineData("k;day\nx;01/02/2026\n", "Column 'day': '01/02/2026' could be day first or month first.")]
     [InlineData("k;price\nx;1,234\n", "Column 'price': '1,234' could be 1234 or 1.234.")]
+    [InlineData("price;other\n1,234;2,5\n", "Column 'price': '1,234' could be 1234 or 1.234.")]
+    [InlineData("weight,sizes\n1.250,\"1,2\"\n", "Column 'weight': '1.250' could be 1.25 or 1250.")]
     [InlineData("a,b\n1,2\n3,4,5\n", "Line 3 has 3 values, but the table has 2 columns.")]
     [InlineData("a,b\n1,\"2\n3,4\n", "Unterminated quote in line 2.")]
     [InlineData("shop;sales\na;1,5\nb;2,5\nTotal:;4\n", "Line 4 is the total of the rows above it.")]
@@ -129,7 +131,7 @@ public sealed class TextTableTests : IDisposable
 
         Assert.Equal("x|2026-02-01|1.234", RowsOf(await ConvertAsync(ambiguous, new TextOptions(DecimalMark.Comma, DateOrder.Dmy))));
         Assert.Equal("x|2026-01-02|1234", RowsOf(await ConvertAsync(ambiguous, new TextOptions(DecimalMark.Point, DateOrder.Mdy))));
-        Assert.Equal("2026-02-01|2026-01-31|1.234|2.5", RowsOf(await ConvertAsync("day;due;price;other\n01/02/2026;31/01/2026;1,234;2,5\n"u8.ToArray())));
+        Assert.Equal("2026-02-01|2026-01-31", RowsOf(await ConvertAsync("day;due\n01/02/2026;31/01/2026\n"u8.ToArray())));
     }
 
     [Fact]

@@ -19,6 +19,8 @@ const ofText = [
   { name: "separator", label: "Separator", found: file => file.separator, choices: { ",": "comma", ";": "semicolon", "\t": "tab", "|": "pipe" } },
   { name: "encoding", label: "Encoding", found: file => file.encoding, choices: { "utf-8": "UTF-8", "windows-1252": "Windows-1252", "utf-16": "UTF-16", "iso-8859-2": "ISO 8859-2", "windows-1251": "Windows-1251", shift_jis: "Shift JIS" } },
   header, decimal, dates,
+  { name: "keep", label: "Keep", found: () => null,
+    choices: { "empty-rows": "empty rows", spaces: "spaces", apostrophes: "apostrophes", all: "all of these" } },
 ];
 
 /** What the app says of a file, where it names ways of the command line and of HTTP: here there are fields. */
@@ -74,6 +76,7 @@ export const filePreview = (where, file, draw, signal) => {
   read();
   return {
     parameters,
+    hint: () => found?.file.hint,
     nodes: () => [
       isText.test(where) ? h("div", { class: "bar roomy" }, ofText.map(choice)) : isExcel.test(where) ? h("div", { class: "bar roomy" }, sheet(), [header, dates].map(choice)) : null,
       failure && h("p", { class: "fault", role: "alert" }, said(failure.message)),

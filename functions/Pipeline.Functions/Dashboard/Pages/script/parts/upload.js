@@ -2,7 +2,7 @@
 
 import { call, path } from "../api.js";
 import { h } from "../dom.js";
-import { bytes, plural } from "../format.js";
+import { bytes, count, plural } from "../format.js";
 import { bar, toast } from "./common.js";
 import { filePreview, said } from "./preview.js";
 import { sha256 } from "./sha256.js";
@@ -30,7 +30,7 @@ const sendFile = async (dataset, where, file, parameters, progress, signal) => {
     }
     parameters.set("sha256", sum);
   }
-  await put(`files/${path(...where.split("/"))}?${parameters}`, file.size > PART ? undefined : file);
+  return put(`files/${path(...where.split("/"))}?${parameters}`, file.size > PART ? undefined : file);
 };
 
 // A name that a query can use as it is.
@@ -38,7 +38,7 @@ const nameFor = file => file.replace(/\.[^/]*$/, "").toLowerCase().replaceAll(/[
 
 /** A place to drop tables. They go to `dataset`, or to one that the person names; `done` is called after an upload. */
 export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => {
-  const state = { files: [], preview: null, name: "", busy: null, fault: null, isOver: false };
+  const state = { files: [], preview: null, name: "", busy: null, fault: null, isOver: false, appends: false, notes: [] };
 
   const take = (files, name) => {
     const wanted = files.filter(one => tables.test(one.path)).sort((a, b) => a.path < b.path ? -1 : 1);
@@ -46,26 +46,33 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
     if (!state.fault) Object.assign(state, { files: wanted, name: dataset ?? nameFor(name), preview: filePreview(wanted[0].path, wanted[0].file, draw, signal) });
     draw();
   };
-  const leave = () => Object.assign(state, { files: [], preview: null, fault: null });
+  const leave = () => Object.assign(state, { files: [], preview: null, fault: null, appends: false, notes: [] });
 
   const send = async () => {
     const { files, name } = state, total = files.reduce((sum, { file }) => sum + file.size, 0);
     const upload = [...crypto.getRandomValues(new Uint8Array(6))].map(byte => byte.toString(16).padStart(2, "0")).join("");
+    const parameters = [...state.preview.parameters(), ["upload", upload], ["append", state.appends ? 1 : 0]];
+    const notes = [];
     let sent = 0;
     state.fault = null;
     try {
       for (const { path: where, file } of files) {
         const show = now => { state.busy = { file: where, share: total ? (sent + now) / total : 0 }; draw(); };
         show(0);
-        await sendFile(name, where, file, new URLSearchParams([...state.preview.parameters(), ["upload", upload]]), show, signal);
+        const { hint } = await sendFile(name, where, file, new URLSearchParams(parameters), show, signal);
+        // The preview has shown that of the first file.
+        if (hint && hint !== state.preview.hint()) notes.push(`${where}: ${hint}`);
         sent += file.size;
       }
       const closed = await call(`api/datasets/${path(name)}/complete?upload=${upload}`, { method: "POST", signal });
-      toast(`${plural(files.length, "file")}, ${bytes(total)}, uploaded to ${name}.`);
+      const { rowsAdded, rowsRemoved, warnings = [] } = closed.upload ?? {};
+      const rows = closed.upload ? ` Added ${plural(rowsAdded, "row")} and removed ${count(rowsRemoved)}.` : "";
+      toast(`${plural(files.length, "file")}, ${bytes(total)}, uploaded to ${name}.${rows}`);
       leave();
+      state.notes = [...notes, ...warnings];
       // Of large texts, a job makes rows.
       if (closed.kind) location.hash = `#/jobs/${path(closed.id)}`;
-      else done(name);
+      else if (dataset || state.notes.length === 0) done(name);
     } catch (error) {
       if (error.name === "AbortError") return;
       state.fault = said(error.message);
@@ -107,10 +114,18 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
       !dataset && h("div", { class: "field grow" }, h("label", { for: "dataset-name" }, "Dataset"),
         h("input", { id: "dataset-name", value: state.name, required: true, autocomplete: "off", spellcheck: "false", oninput: event => { state.name = event.target.value.trim(); draw(); } })),
       h("button", { type: "submit", class: "primary" }, "Upload"), h("button", { type: "button", onclick: () => { leave(); draw(); } }, "Cancel")),
-    !dataset && names().includes(state.name) && h("p", { class: "hint" },
-      `${state.name} already exists: its rows are retained, except those from a file with the same name.`));
+    !dataset && names().includes(state.name) && !state.appends && h("p", { class: "hint" },
+      `${state.name} already exists: its rows are retained, except those from a file with the same name.`),
+    (dataset || names().includes(state.name)) && h("label", { class: "check" },
+      h("input", { type: "checkbox", checked: state.appends, onchange: event => { state.appends = event.target.checked; draw(); } }),
+      "Append: keep the rows of earlier files with the same name"));
+
+  const report = () => h("div", { key: "notes", role: "status" },
+    h("p", {}, "Uploaded to ", h("a", { href: `#/datasets/${path(state.name)}` }, state.name), ", with these notes:"),
+    state.notes.map(note => h("p", { class: "hint" }, note)));
 
   return () => h("div", { class: "stack" },
     state.busy ? h("div", { class: "drop", key: "busy" }, h("p", {}, `Uploading ${state.busy.file}`), bar(state.busy.share, "", "Upload")) : state.preview ? looking() : waiting(),
+    state.notes.length > 0 && !state.preview && report(),
     state.fault && h("p", { class: "fault", role: "alert" }, state.fault));
 };

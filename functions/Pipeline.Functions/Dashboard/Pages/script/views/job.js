@@ -96,6 +96,8 @@ export default async (root, context, { id }) => {
         known.failure && fault(known.failure),
         job.error && h("div", { class: "fault", role: "alert" }, h("strong", {}, job.error.message), job.error.task && h("p", {}, "Task ", h("code", {}, job.error.task)), job.error.blob && h("p", {}, "Object ", h("code", {}, job.error.blob)), job.error.advice && h("p", {}, h("b", {}, "What to do: "), job.error.advice)),
         h("section", { class: "card", "aria-label": "Progress" }, h("div", { class: "body stack" }, figures(job), bar(share(job), tone(job)), job.progress?.note && h("p", { class: "hint" }, job.progress.note))),
+        job.output?.warnings && card("Warnings", null,
+          h("div", { class: "body" }, h("ul", { class: "hint" }, job.output.warnings.map(warning => h("li", {}, warning))))),
         known.panel?.nodes(job),
         all && card("Plan", known.plan?.summary, dag(all, job.status, failedStage(job, all)), did(all), known.plan?.notes?.length ? h("div", { class: "body" }, h("ul", { class: "hint" }, known.plan.notes.map(note => h("li", {}, note)))) : null),
         h("div", { class: "columns", key: "outcome" },

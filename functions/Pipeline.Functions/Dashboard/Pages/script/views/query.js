@@ -59,6 +59,7 @@ export default (root, context, { query }) => {
       else if (/^\s*explain\s/i.test(sql)) known.plan = answer.rows.map(([line]) => line);
       else {
         known.note = `${plural(answer.rowCount, "row")} · ${duration(performance.now() - start)}`;
+        known.warnings = answer.warnings;
         known.rows = resultBody("Rows", known.name || "query", answer, { file: file(text) });
       }
     } catch (error) {
@@ -119,6 +120,7 @@ export default (root, context, { query }) => {
         known.failure && h("div", { class: "fault", role: "alert" }, h("strong", {}, known.failure.message)),
         known.plan && h("div", { key: "plan" }, card("Plan", null, h("ul", { class: "body plan" }, known.plan.map(line => h("li", {}, line))))),
         known.job && h("div", { key: "job" }, job()),
+        known.rows && known.warnings?.map(warning => h("p", { class: "hint", role: "status" }, warning)),
         known.rows && h("div", { key: "rows" }, card("Result", known.note, stay(known.rows)))),
       h("div", { class: "third aside", key: "side" }, h("section", { class: "card", "aria-label": "Tables and queries" },
         h("header", {}, tabs("Show", [["tables", "Tables"], ["saved", "Saved"], ["recent", "Recent"]], side, value => { side = value; draw(); })),
@@ -132,6 +134,7 @@ export default (root, context, { query }) => {
     const result = now.output ? await call(`${address}/result?top=1000`, { signal: context.signal }) : null;
     if (known.job !== followed) return;
     known.job = now;
+    known.warnings = now.output?.warnings;
     if (result) Object.assign(known, { note: plural(result.rowCount, "row"), rows: resultBody("Rows", known.name || "query", result, ofJob(address, result)) });
     if (now.error) known.failure = new Error(now.error.message);
     draw();

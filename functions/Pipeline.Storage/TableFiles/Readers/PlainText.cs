@@ -19,18 +19,22 @@ internal static class PlainText
     /// <param name="file">A file in UTF-8, which is not compressed.</param>
     /// <param name="target">The Parquet file.</param>
     /// <param name="folder">Where DuckDB may spill to.</param>
-    /// <param name="options">What the file does not say.</param>
+    /// <param name="context">The options and the known types. Its report is valid only if the file is converted.</param>
     /// <param name="ct">Stops the work.</param>
-    /// <returns>How the table is written; null where the file is of another kind, or something may be wrong with it. The target is no table then.</returns>
-    public static async Task<TextLayout?> TryConvertAsync(string file, string target, TaskFolder folder, TextOptions options, CancellationToken ct)
+    /// <returns>How the table is written; null if the file is of another kind, or something may be wrong with it.</returns>
+    public static async Task<TextLayout?> TryConvertAsync(
+        string file, string target, TaskFolder folder, ReadContext context, CancellationToken ct)
     {
         await using var content = File.OpenRead(file);
         var layout = await GuessAsync(async (offset, buffer) =>
         {
             content.Position = offset;
             return await content.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, ct);
-        }, content.Length, options, ct);
-        return layout is not null && await WriteAsync(file, target, layout, layout.Dialect.FirstLine - 1, long.MaxValue, Environment.ProcessorCount, folder, ct) is not null ? layout : null;
+        }, content.Length, context, ct);
+        if (layout is null) return null;
+        var written = await WriteAsync(
+            file, target, layout, layout.Dialect.FirstLine - 1, long.MaxValue, Environment.ProcessorCount, folder, ct);
+        return written is null ? null : layout;
     }
 
     /// <summary>Writes the rows of a part of a file.</summary>
@@ -78,9 +82,10 @@ internal static class PlainText
             cut.SetLength(end);
         }
 
-        var types = layout.Columns.Select(c => $"{SqlText.Literal(c.Name)}: '{TypeOf(c.Form.Type)}'");
-        var read = $"SELECT * FROM read_csv({SqlText.File(file)}, auto_detect = false, header = false, skip = {skip}, "
-            + $"delim = {SqlText.Literal($"{layout.Dialect.Separator}")}, quote = '\"', escape = '\"', columns = {{{string.Join(", ", types)}}})";
+        // Cells that are to have another type than their own are read as strings, and cast as those of any other file.
+        var isCast = layout.Columns.Any(NeedsCast);
+        var read = layout.Columns.Select(c => new ColumnSchema(c.Name, NeedsCast(c) ? "VARCHAR" : c.Form.SqlType)).ToList();
+        var cells = isCast ? folder.File("plain.parquet") : target;
         using var session = DuckDbSession.Open(new DuckDbSessionOptions
         {
             Threads = threads,
@@ -88,7 +93,7 @@ internal static class PlainText
             TempDirectory = folder.Path,
         });
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var writing = session.WriteAsync(read, [.. layout.Columns.Select(c => new ColumnSchema(c.Name, TypeOf(c.Form.Type)))], target, "zstd", [], stop.Token);
+        var writing = session.WriteAsync(Select(file, layout, read, skip), read, cells, isCast ? "snappy" : "zstd", [], stop.Token);
         if (length == long.MaxValue)
         {
             (rows, end) = await Task.Run(() => CountPlain(file, layout, skip, length, ct), ct);
@@ -97,9 +102,12 @@ internal static class PlainText
 
         try
         {
-            return (await writing).Sum(f => f.Rows) == rows ? (rows.Value, end) : null;
+            if ((await writing).Sum(f => f.Rows) != rows) return null;
+            if (isCast) await CellCast.WriteAsync(session, cells, [.. layout.Columns.Zip(read, CastOf)], target, ct);
+            return (rows.Value, end);
         }
-        catch (Exception e) when (!ct.IsCancellationRequested && (rows is null || e is SqlException or SqlExecutionException or SqlMemoryException))
+        catch (Exception e) when (!ct.IsCancellationRequested
+            && (rows is null || e is SqlException or SqlExecutionException or SqlMemoryException or FormatException))
         {
             return null; // Whatever it is, reading value by value tells it better.
         }
@@ -130,26 +138,40 @@ internal static class PlainText
         }
     }
 
-    private static string TypeOf(TextType type) => type switch
+    private static bool NeedsCast(CellColumn column) => column.Wanted is { Type: not "VARCHAR" };
+
+    private static ColumnCast CastOf(CellColumn column, ColumnSchema read) =>
+        NeedsCast(column) ? ColumnCast.Of(column) : new ColumnCast(read.Name, read.Type) { From = read.Type };
+
+    // "" is an empty string in a string column, and null in any other. One that the first rows did not show fails the cast.
+    private static string Select(string file, TextLayout layout, List<ColumnSchema> read, int skip)
     {
-        TextType.Truth => "BOOLEAN",
-        TextType.Whole => "BIGINT",
-        TextType.Number => "DOUBLE",
-        TextType.Day => "DATE",
-        TextType.Time => "TIMESTAMP",
-        TextType.Moment => "TIMESTAMP WITH TIME ZONE",
-        _ => "VARCHAR",
-    };
+        var isNullable = layout.Columns.Select(c => c.HasQuotedEmpty && (c.Form.Type != TextType.Text || NeedsCast(c))).ToList();
+        var values = read.Select((_, i) => isNullable[i] ? $"nullif(c{i}, '')" : $"c{i}");
+        var types = read.Select((column, i) => ($"c{i}", isNullable[i] ? "VARCHAR" : column.Type));
+        return $"SELECT {string.Join(", ", values)} FROM read_csv({SqlText.File(file)}, auto_detect = false, header = false, "
+            + $"skip = {skip}, delim = {SqlText.Literal($"{layout.Dialect.Separator}")}, quote = '\"', escape = '\"', "
+            + $"allow_quoted_nulls = false, hive_partitioning = false, columns = {SqlText.Struct(types)})";
+    }
+
+    // Whether the look at all bytes can tell that the cells need no other spelling for their type.
+    private static bool IsPlain(CellColumn column)
+    {
+        var isNumber = column.Form.Type is TextType.Whole or TextType.Number;
+        if (column.Form.Type == TextType.Digits || (isNumber && column.Form.Mark == DecimalMark.Comma)) return false;
+        return column.Form.Type != TextType.Text || column.Wanted is null or { Type: "VARCHAR" or "UUID" or "TIME" };
+    }
 
     /// <summary>Tells how a file is written, from its first rows and its last ones. The look at all bytes finds out where that is wrong.</summary>
     /// <param name="read">Reads bytes from a place on, as many as there are.</param>
     /// <param name="size">The file's size.</param>
-    /// <param name="options">What the file does not say.</param>
+    /// <param name="context">The options and the known types. Its report takes the guesses.</param>
     /// <param name="ct">Stops the work.</param>
     /// <returns>Null where the file has more than plain spellings, as far as that is seen.</returns>
-    public static async Task<TextLayout?> GuessAsync(Func<long, byte[], Task<int>> read, long size, TextOptions options, CancellationToken ct)
+    public static async Task<TextLayout?> GuessAsync(
+        Func<long, byte[], Task<int>> read, long size, ReadContext context, CancellationToken ct)
     {
-        if (options.Types.Count > 0 || options.Encoding is not null) return null;
+        if (context.Options.Encoding is not null) return null;
         var head = new byte[Block];
         var length = await read(0, head);
         if (head.AsSpan(0, length).Contains((byte)0) || !head.AsSpan(0, length).Contains((byte)'\n')) return null;
@@ -158,14 +180,17 @@ internal static class PlainText
         try
         {
             var start = Encoding.UTF8.GetString(head, 0, length).TrimStart('\uFEFF');
-            var dialect = TextDialect.Read(new StringReader(start), options);
-            if (!dialect.HasQuotes || dialect.FirstLine == int.MaxValue) return null;
-            var columns = TextTable.Look(new StringReader(length < head.Length ? start : start[..(start.LastIndexOf('\n') + 1)]), dialect, ct);
+            var dialect = TextDialect.Read(new StringReader(start), context);
+            var first = length < head.Length ? start : start[..(start.LastIndexOf('\n') + 1)];
+            var seen = dialect.Names.Select(_ => new TextColumn(context.Options)).ToList();
+            if (!dialect.HasQuotes || TextTable.Profile(new StringReader(first), dialect, seen, new ReadReport(), ct) == 0) return null;
             var last = Encoding.UTF8.GetString(rest.Span[(rest.Span.IndexOf((byte)'\n') + 1)..]);
-            if (length == head.Length) TextTable.Look(new StringReader(last), dialect with { FirstLine = 1 }, ct, columns);
+            var withoutHeader = dialect with { FirstLine = 1 };
+            if (length == head.Length) TextTable.Profile(new StringReader(last), withoutHeader, seen, new ReadReport(), ct);
             // A total might be the sum of all that is between.
-            return !IsTotal(last, dialect) && TextLayout.Settle(columns, dialect, options) is var layout && layout.Columns.Count == dialect.Names.Count
-                && layout.Columns.All(c => c.Form.Mark == DecimalMark.Point || c.Form.Type is not (TextType.Whole or TextType.Number)) ? layout : null;
+            if (IsTotal(last, dialect)) return null;
+            var layout = TextTable.Choose(dialect, seen, () => new StringReader(first), context);
+            return layout.Columns.Count == dialect.Names.Count && layout.Columns.All(IsPlain) ? layout : null;
         }
         catch (FormatException)
         {
@@ -256,9 +281,10 @@ internal static class PlainText
 
                 value = rest[..end];
                 if (column == forms.Length - 1 && !value.IsEmpty && value[^1] == '\r') value = value[..^1];
+                if (value is [(byte)' ', ..] or [.., (byte)' ']) return -1;
             }
 
-            isEmpty &= value.IsEmpty;
+            isEmpty &= value.IsEmpty && end < 2;
             if (!value.IsEmpty && !Is(forms[column], value)) return -1;
             var isEnd = end == rest.Length || rest[end] == '\n';
             if (isEnd != (column == forms.Length - 1)) return isEnd && column == 0 && block.IsEmpty ? 0 : -1;
@@ -288,7 +314,7 @@ internal static class PlainText
         TextType.Day => value.Length == 10 && IsDay(value),
         TextType.Time => value.Length is 16 or 19 or (> 20 and <= 26) && IsDay(value) && value[10] is (byte)' ' or (byte)'T' && IsTime(value[11..]),
         TextType.Moment => value.Length is >= 20 and <= 27 && value[^1] == 'Z' && IsDay(value) && value[10] is (byte)' ' or (byte)'T' && IsTime(value[11..^1]),
-        _ => value[0] is not ((byte)' ' or (byte)'\'') && value[^1] != ' ',
+        _ => value[0] != '\'' || value is [_, (>= (byte)'0' and <= (byte)'9') or >= (byte)'A', ..],
     };
 
     private static bool IsWhole(ReadOnlySpan<byte> value) => value.Length is > 0 and < 19 && (value[0] != '0' || value.Length == 1) && IsDigits(value);
@@ -296,7 +322,15 @@ internal static class PlainText
     private static bool IsNumber(ReadOnlySpan<byte> value)
     {
         var point = value.IndexOf((byte)'.');
-        return point < 0 ? IsWhole(value) : point > 0 && (value[0] != '0' || point == 1) && point < value.Length - 1 && value.Length < 60 && IsDigits(value[..point]) && IsDigits(value[(point + 1)..]);
+        var isPlain = point < 0 ? IsWhole(value)
+            : IsWhole(value[..point]) && point < value.Length - 1 && IsDigits(value[(point + 1)..]);
+        return isPlain && (value.Length <= TextNumbers.DoubleDigits || FitsDouble(value));
+    }
+
+    private static bool FitsDouble(ReadOnlySpan<byte> value)
+    {
+        Span<char> plain = stackalloc char[TextNumbers.MaxLength];
+        return Ascii.ToUtf16(value, plain, out var length) == OperationStatus.Done && TextNumbers.FitOf(plain[..length]) == FloatFit.Exact;
     }
 
     private static bool IsDay(ReadOnlySpan<byte> value) =>

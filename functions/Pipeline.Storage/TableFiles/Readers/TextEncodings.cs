@@ -10,6 +10,17 @@ internal static class TextEncodings
 
     static TextEncodings() => Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
 
+    /// <summary>The encoding that the options name, or else the detected one, which is reported unless it is Unicode.</summary>
+    /// <exception cref="FormatException">The options name none, or the file is not text.</exception>
+    public static async Task<Encoding> ChooseAsync(string file, ReadContext context, CancellationToken ct)
+    {
+        if (context.Options.Encoding is { } name) return Named(name);
+        var encoding = await FindAsync(file, ct);
+        if (!encoding.WebName.StartsWith("utf", StringComparison.Ordinal))
+            context.Report.Add($"The file is not valid UTF-8 and was read as {encoding.WebName}. If that is wrong, use --encoding.");
+        return encoding;
+    }
+
     /// <summary>Finds out the encoding of a file. That takes all of it: a name with an accent may be in the last row.</summary>
     /// <exception cref="FormatException">It is no text.</exception>
     public static async Task<Encoding> FindAsync(string file, CancellationToken ct)

@@ -5,14 +5,13 @@ namespace Pipeline.Storage;
 /// <summary>Reads values as people and programs write them.</summary>
 internal static class TextValues
 {
-    /// <summary>Longer texts are no numbers.</summary>
-    public const int LongestNumber = 60;
-
     /// <summary>The first of the hundred years that a two-digit year can mean.</summary>
     public const int FirstShortYear = 1950;
 
-    /// <summary>The words that stand for no value in a column of numbers or dates.</summary>
-    public static readonly IReadOnlyList<string> Nothing = ["NA", "N/A", "#N/A", "null", "none", "nan", "-", "--", "?"];
+    // The words that stand for no value in a column of numbers or dates.
+    private static readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> s_nullMarkers =
+        new HashSet<string>(["NA", "N/A", "#N/A", "null", "none", "nan", "-", "--", "?"], StringComparer.OrdinalIgnoreCase)
+            .GetAlternateLookup<ReadOnlySpan<char>>();
 
     private static readonly HashSet<string> s_totals = new(StringComparer.OrdinalIgnoreCase)
         { "total", "totals", "grand total", "sum", "summe", "gesamt", "gesamtsumme", "insgesamt", "somme", "totale", "suma", "totaal", "итого", "合計", "总计" };
@@ -20,17 +19,8 @@ internal static class TextValues
     private static readonly string[] s_months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 
     /// <summary>Whether a column of numbers or dates has no value here. In a column of texts these are words like others.</summary>
-    public static bool IsNothing(ReadOnlySpan<char> value)
-    {
-        if (value.IsEmpty) return true;
-        if (value.Length > 4) return false;
-        foreach (var word in Nothing)
-        {
-            if (value.Equals(word, StringComparison.OrdinalIgnoreCase)) return true;
-        }
-
-        return false;
-    }
+    public static bool IsNothing(ReadOnlySpan<char> value) =>
+        value.IsEmpty || (value.Length <= 4 && !char.IsAsciiDigit(value[0]) && s_nullMarkers.Contains(value));
 
     /// <summary>Whether a row that begins so may be the total of those above it.</summary>
     public static bool IsTotal(ReadOnlySpan<char> value) => value.Length < 20 && s_totals.Contains(value.TrimEnd(':').ToString());
@@ -44,82 +34,35 @@ internal static class TextValues
 
     /// <summary>Whether a value is a number or a day, in any of the usual spellings.</summary>
     public static bool IsValue(string value) =>
-        TryNumber(value, '.', out _, out _) || TryNumber(value, ',', out _, out _) || TryMoment(value, DateOrder.Dmy, out _, out _, out _) || TryMoment(value, DateOrder.Mdy, out _, out _, out _);
+        IsNumber(value) || TryMoment(value, DateOrder.Dmy, out _, out _, out _) || TryMoment(value, DateOrder.Mdy, out _, out _, out _);
 
-    /// <summary>Reads a number with or without separators of thousands. What has leading zeros is none, but an article or a postcode, and neither is a whole
-    /// number of more digits than fit.</summary>
-    /// <param name="value">The text.</param>
-    /// <param name="mark">What stands before the fraction: <c>.</c> or <c>,</c>.</param>
-    /// <param name="whole">The number, where it has no fraction.</param>
-    /// <param name="number">The number.</param>
-    public static bool TryNumber(ReadOnlySpan<char> value, char mark, out long? whole, out double number)
+    /// <summary>Whether a value is a number with either decimal mark.</summary>
+    public static bool IsNumber(string value) => TryNumber(value, DecimalMark.Point, out _) || TryNumber(value, DecimalMark.Comma, out _);
+
+    /// <summary>Reads a number approximately. What has leading zeros is none, but an article or a postcode.</summary>
+    public static bool TryNumber(ReadOnlySpan<char> value, DecimalMark mark, out double number)
     {
-        (whole, number) = (null, 0);
-        value = AsTyped(value);
-        if (value.Length is 0 or > LongestNumber) return false;
-        Span<char> plain = stackalloc char[LongestNumber];
-        var (length, at, digits, first) = (0, 0, 0, '\0');
-        if (value[0] is '+' or '-') plain[length++] = value[at++];
-        var (separator, group) = ('\0', 0);
-        for (; at < value.Length && value[at] != mark && value[at] is not ('e' or 'E'); at++)
-        {
-            var c = value[at];
-            if (char.IsAsciiDigit(c))
-            {
-                if (digits++ == 0) first = c;
-                group++;
-                plain[length++] = c;
-            }
-            else if (c is '.' or ',' or ' ' or '\'' or '\u00A0' or '\u202F' or '\u2019')
-            {
-                if (separator == '\0' ? digits is 0 or > 3 : c != separator || group != 3) return false;
-                (separator, group) = (c, 0);
-            }
-            else
-            {
-                return false;
-            }
-        }
-
-        if ((separator != '\0' && (group != 3 || first == '0')) || (digits > 1 && first == '0')) return false;
-        if (at == value.Length)
-        {
-            if (digits == 0 || !long.TryParse(plain[..length], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var exact)) return false;
-            (whole, number) = (exact, exact);
-            return true;
-        }
-
-        if (value[at] == mark)
-        {
-            plain[length++] = '.';
-            for (at++; at < value.Length && char.IsAsciiDigit(value[at]); at++, digits++) plain[length++] = value[at];
-        }
-
-        if (digits == 0) return false;
-        value[at..].CopyTo(plain[length..]);
-        length += value.Length - at;
-        return double.TryParse(plain[..length], NumberStyles.Float, CultureInfo.InvariantCulture, out number) && double.IsFinite(number);
+        Span<char> plain = stackalloc char[TextNumbers.MaxLength + 1];
+        var isNumber = TextNumbers.TryRead(value, mark, plain, out var numeral) && !numeral.HasLeadingZero;
+        number = isNumber ? TextNumbers.ToDouble(plain[..numeral.Length]) : 0;
+        return isNumber;
     }
 
-    /// <summary>Writes a number with a point before its fraction and nothing between its thousands. What is none stays as it is.</summary>
-    public static string PlainNumber(ReadOnlySpan<char> value, char mark)
-    {
-        if (!TryNumber(value, mark, out _, out _)) return value.ToString();
-        value = AsTyped(value);
-        Span<char> plain = stackalloc char[LongestNumber];
-        var length = 0;
-        foreach (var c in value)
-        {
-            if (c == mark) plain[length++] = '.';
-            else if (char.IsAsciiLetterOrDigit(c) || c is '-' or '+') plain[length++] = c;
-        }
+    /// <summary>Whether a value is a date such as 01.02.2026, which has the day first unless the user says otherwise.</summary>
+    public static bool IsDottedDate(ReadOnlySpan<char> value) => AsTyped(value) is [_, '.', ..] or [_, _, '.', ..];
 
-        return plain[..length].ToString();
+    /// <summary>The digits of the fraction of a second in a timestamp, without trailing zeros.</summary>
+    public static ReadOnlySpan<char> SecondFraction(ReadOnlySpan<char> value)
+    {
+        value = AsTyped(value);
+        var colon = value.IndexOf(':');
+        if (colon < 0 || value[colon..] is not [_, _, _, ':', _, _, '.' or ',', .. var rest]) return default;
+        return (rest.IndexOfAnyExceptInRange('0', '9') is var end and >= 0 ? rest[..end] : rest).TrimEnd('0');
     }
 
     /// <summary>Reads a day, perhaps with a time and its offset from UTC.</summary>
     /// <param name="value">The text.</param>
-    /// <param name="order">What comes first where it is written in numbers and does not begin with the year. With points it is always the day.</param>
+    /// <param name="order">What comes first where it is written in numbers and does not begin with the year.</param>
     /// <param name="time">The moment.</param>
     /// <param name="hasTime">Whether there is more than a day.</param>
     /// <param name="offset">The offset; null where there is none.</param>
@@ -146,12 +89,15 @@ internal static class TextValues
             return true;
         }
 
-        var sign = text[0] is '-' or '\u2212' ? -1 : text[0] == '+' ? 1 : 0;
-        text = text[1..];
-        if (sign == 0 || !TryDigits(ref text, 2, 2, out var hours) || hours > 15) return false;
-        if (!text.IsEmpty && text[0] == ':') text = text[1..];
+        Skip(ref text, ' ');
+        if (text is not ['+' or '-' or '\u2212', _, _, ..]) return false;
+        var sign = text[0] == '+' ? 1 : -1;
+        var hourDigits = text[1..3];
+        text = text[3..];
+        if (!TryDigits(ref hourDigits, 2, 2, out var hours) || hours > 15) return false;
+        Skip(ref text, ':');
         var minutes = 0;
-        if (!text.IsEmpty && (!TryDigits(ref text, 2, 2, out minutes) || !text.IsEmpty)) return false;
+        if (!text.IsEmpty && (!TryDigits(ref text, 2, 2, out minutes) || !text.IsEmpty || minutes > 59)) return false;
         offset = sign * new TimeSpan(hours, minutes, 0);
         // In UTC it must still lie within the years 1 to 9999.
         return (ulong)(time.Ticks - offset.Value.Ticks) <= (ulong)DateTime.MaxValue.Ticks;
@@ -179,8 +125,9 @@ internal static class TextValues
         return true;
     }
 
-    // Chinese and Japanese keyboards write wide digits, word processors set a minus as in print, and SAP puts it behind the number.
-    private static ReadOnlySpan<char> AsTyped(ReadOnlySpan<char> value)
+    /// <summary>A value in ASCII. Chinese and Japanese keyboards write wide digits, word processors set a minus as in print, and SAP puts
+    /// it behind the number.</summary>
+    public static ReadOnlySpan<char> AsTyped(ReadOnlySpan<char> value)
     {
         if (value.IsEmpty || (value[0] != '\u2212' && value[^1] != '-' && !value.ContainsAnyInRange('\uFF01', '\uFF5E'))) return value;
         var typed = new char[value.Length];
@@ -215,7 +162,7 @@ internal static class TextValues
         if (separator == ' ' || !TryDigits(ref text, 1, 2, out var second)) return false;
         // 1.2.26 is rather a version.
         if (!Skip(ref text, separator) || !TryYear(ref text, separator == '.' && (digits < 2 || before - text.Length < 3) ? 4 : 2, out year)) return false;
-        return order == DateOrder.Mdy && separator != '.' ? TryMake(year, first, second, out day) : TryMake(year, second, first, out day);
+        return order == DateOrder.Mdy ? TryMake(year, first, second, out day) : TryMake(year, second, first, out day);
     }
 
     private static bool TryTime(ref ReadOnlySpan<char> text, out TimeSpan time)

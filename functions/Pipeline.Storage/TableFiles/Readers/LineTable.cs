@@ -31,15 +31,13 @@ internal static class LineTable
     /// <summary>Converts a whole file, which is not compressed.</summary>
     /// <exception cref="FormatException">It is not text, or a line is too long.</exception>
     public static async Task<(string Parquet, TableFacts Facts)> ConvertAsync(
-        string file, TextOptions options, TaskFolder folder, CancellationToken ct)
+        string file, ReadContext context, TaskFolder folder, CancellationToken ct)
     {
-        var encoding = options.Encoding is { } name ? TextEncodings.Named(name) : await TextEncodings.FindAsync(file, ct);
+        var encoding = await TextEncodings.ChooseAsync(file, context, ct);
         var target = folder.File("table.parquet");
         using var text = TextEncodings.Read(file, encoding);
         await WriteAsync(text, target, ct);
-        var hint = options.Encoding is not null || encoding.WebName.StartsWith("utf", StringComparison.Ordinal) ? null
-            : $"The file is not valid UTF-8 and was read as {encoding.WebName}. If that is wrong, use --encoding.";
-        return (target, new TableFacts("lines", encoding.WebName, Hint: hint));
+        return (target, new TableFacts("lines", encoding.WebName));
     }
 
     /// <summary>Converts the lines that start in a part of a UTF-8 file.</summary>

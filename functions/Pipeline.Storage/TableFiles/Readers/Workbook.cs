@@ -1,11 +1,16 @@
 using System.Globalization;
+using System.IO.Compression;
 using System.Text;
+using System.Xml;
 using ExcelDataReader;
 using ExcelDataReader.Exceptions;
 
 namespace Pipeline.Storage;
 
-/// <summary>Makes text of a sheet of an Excel workbook, which is then read like any other table: it may have a title, blank rows and a total, too.</summary>
+/// <summary>
+/// Makes text of a sheet of an Excel workbook, which is then read like any other table: it may have a title, blank rows and a total, too.
+/// Exactly the strings are quoted.
+/// </summary>
 internal static class Workbook
 {
     /// <summary>What is between two values of the text.</summary>
@@ -22,7 +27,7 @@ internal static class Workbook
     /// <param name="folder">Where the text goes.</param>
     /// <returns>The text file, in UTF-8, and the sheet.</returns>
     /// <exception cref="FormatException">It is no workbook, or it does not say which sheet is meant.</exception>
-    public static async Task<(string Text, string? Sheet)> ToTextAsync(string file, string? sheet, TaskFolder folder)
+    public static async Task<(string Text, string Sheet)> ToTextAsync(string file, string? sheet, TaskFolder folder)
     {
         Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
         await using var content = File.OpenRead(file);
@@ -44,6 +49,31 @@ internal static class Workbook
         }
 
         return (target, wanted);
+    }
+
+    /// <summary>Reports formulas that have failed. The reader gives their cells as empty ones, so they are counted in the XML.</summary>
+    public static void ReportErrors(string file, ReadReport report)
+    {
+        var errors = 0L;
+        try
+        {
+            using var archive = ZipFile.OpenRead(file);
+            foreach (var entry in archive.Entries.Where(entry => entry.FullName.StartsWith("xl/worksheets/", StringComparison.Ordinal)
+                && entry.Name.EndsWith(".xml", StringComparison.Ordinal)))
+            {
+                using var xml = XmlReader.Create(entry.Open(), new XmlReaderSettings { CloseInput = true });
+                while (xml.Read())
+                {
+                    if (xml is { NodeType: XmlNodeType.Element, LocalName: "c" } && xml.GetAttribute("t") == "e") errors++;
+                }
+            }
+        }
+        catch (Exception e) when (e is InvalidDataException or XmlException)
+        {
+            // The binary formats have no XML.
+        }
+
+        if (errors > 0) report.Add($"The workbook has {ReadReport.Plural(errors, "error")} such as #DIV/0!. Such cells are read as null.");
     }
 
     private static IExcelDataReader Open(FileStream content)
@@ -99,6 +129,7 @@ internal static class Workbook
     private static string Cell(object? value) => value switch
     {
         null => "",
+        bool truth => truth ? "true" : "false",
         DateTime time => time.ToString(time.TimeOfDay == TimeSpan.Zero ? "yyyy-MM-dd" : "yyyy-MM-dd HH:mm:ss.FFF", CultureInfo.InvariantCulture),
         double number when number == Math.Truncate(number) && Math.Abs(number) < 1e15 => number.ToString("0", CultureInfo.InvariantCulture),
         IFormattable other => other.ToString(null, CultureInfo.InvariantCulture),

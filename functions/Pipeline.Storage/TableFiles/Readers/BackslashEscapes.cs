@@ -40,6 +40,18 @@ internal static class BackslashEscapes
         };
     }
 
+    /// <summary>Reports a convention other than RFC 4180.</summary>
+    public static void Report(QuoteEscape escape, ReadReport report)
+    {
+        if (escape == QuoteEscape.Backslash)
+            report.Add("""The file uses backslash escapes: in quoted values, \" is read as " and \\ as \.""");
+        if (escape == QuoteEscape.Inconsistent)
+        {
+            report.Add("""Quoted values contain \", but the file's quoting is inconsistent, so backslashes are kept. """
+                + "Check these values, or save the file with quotes escaped by doubling.");
+        }
+    }
+
     /// <summary>Translates to RFC 4180 while reading. The result owns <paramref name="text"/>.</summary>
     public static TextReader Translate(TextReader text) => new Translator(text);
 

@@ -1,0 +1,91 @@
+using System.Globalization;
+
+namespace Pipeline.Storage;
+
+/// <summary>A way in which a stored value differs from its cell, or a guess about what the cell means.</summary>
+internal enum CellChange
+{
+    TrimmedSpaces,
+    RemovedApostrophe,
+    KeptApostrophe,
+    NullMarker,
+    DroppedPrefix,
+    TypedString,
+    ConvertedToUtc,
+    TruncatedNanoseconds,
+    ExcelSerialDate,
+    DecodedBase64,
+    DecodedJson,
+}
+
+/// <summary>Collects all that was guessed, skipped or changed while a file was read.</summary>
+internal sealed class ReadReport
+{
+    private const int MaxNamedColumns = 50;
+
+    private readonly List<(string Text, string WithValues)> _notes = [];
+    private readonly SortedDictionary<CellChange, OrderedDictionary<string, long>> _changes = [];
+
+    /// <summary>The report for whoever has the file; it may quote values. Null if there is nothing to report.</summary>
+    public string? Hint => _notes.Count + _changes.Count == 0 ? null
+        : string.Join(' ', _notes.Select(note => note.WithValues).Concat(Changes()));
+
+    /// <summary>The report without any value, so that it can be stored with a job.</summary>
+    public IReadOnlyList<string> Warnings => [.. _notes.Select(note => note.Text).Concat(Changes())];
+
+    /// <summary>A number with its noun, such as "1 row" or "1,200 rows".</summary>
+    public static string Plural(long count, string noun) =>
+        string.Create(CultureInfo.InvariantCulture, $"{count:N0} {noun}{(count == 1 ? "" : "s")}");
+
+    /// <summary>A list of columns in quotes.</summary>
+    public static string Names(IReadOnlyCollection<string> columns)
+    {
+        var named = string.Join(", ", columns.Take(MaxNamedColumns).Select(column => $"'{column}'"));
+        return columns.Count > MaxNamedColumns ? $"{named} and {Plural(columns.Count - MaxNamedColumns, "more column")}" : named;
+    }
+
+    /// <summary>Adds a note, unless the report has it.</summary>
+    /// <param name="text">The note. It must not quote a value.</param>
+    /// <param name="withValues">The note with an example; null if there is none.</param>
+    public void Add(string text, string? withValues = null)
+    {
+        if (!_notes.Exists(note => note.Text == text)) _notes.Add((text, withValues ?? text));
+    }
+
+    /// <summary>Adds all that another report has.</summary>
+    public void Add(ReadReport other)
+    {
+        foreach (var (text, withValues) in other._notes) Add(text, withValues);
+        foreach (var change in other.Changes()) Add(change);
+    }
+
+    /// <summary>Counts one cell.</summary>
+    public void Count(CellChange change, string column)
+    {
+        if (!_changes.TryGetValue(change, out var columns)) _changes[change] = columns = [];
+        columns[column] = columns.GetValueOrDefault(column) + 1;
+    }
+
+    private IEnumerable<string> Changes() => _changes.Select(change =>
+        Describe(change.Key, $"{Plural(change.Value.Values.Sum(), "value")} in {Names(change.Value.Keys)}", change.Value.Keys.First()));
+
+    private static string Describe(CellChange change, string values, string column)
+    {
+        var keepStrings = $"To keep them as written, use --types {column}=VARCHAR.";
+        return change switch
+        {
+            CellChange.TrimmedSpaces => $"Trimmed spaces around {values}. To keep them, use --keep spaces.",
+            CellChange.RemovedApostrophe =>
+                $"Removed the apostrophe that hides a formula from Excel from {values}. To keep it, use --keep apostrophes.",
+            CellChange.KeptApostrophe => $"Kept the leading apostrophe of {values}, where it seems to open a quotation.",
+            CellChange.NullMarker => $"Read {values} as null: markers such as NA, NaN or a dash. {keepStrings}",
+            CellChange.DroppedPrefix => $"Dropped the plus sign or leading zeros of {values}. {keepStrings}",
+            CellChange.TypedString => $"Converted {values} from strings to numbers or booleans. {keepStrings}",
+            CellChange.ConvertedToUtc => $"Converted {values} to UTC; their offsets are not stored. {keepStrings}",
+            CellChange.TruncatedNanoseconds => $"Truncated {values} to microseconds. {keepStrings}",
+            CellChange.ExcelSerialDate => $"Read {values} as Excel serial dates.",
+            CellChange.DecodedBase64 => $"Decoded {values} from base64.",
+            _ => $"Parsed {values} as JSON, though they were written as strings.",
+        };
+    }
+}

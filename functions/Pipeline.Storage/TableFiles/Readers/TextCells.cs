@@ -1,0 +1,131 @@
+using nietras.SeparatedValues;
+
+namespace Pipeline.Storage;
+
+/// <summary>Reads the rows of delimited text, and counts those that it skips.</summary>
+internal sealed class TextCells(TextReader text, TextDialect dialect) : ICellReader
+{
+    private readonly SepReader _reader = Sep.New(dialect.Separator)
+        .Reader(o => o with { HasHeader = false, DisableQuotesParsing = !dialect.HasQuotes, DisableColCountCheck = true })
+        .From(dialect.Escape == QuoteEscape.Backslash ? BackslashEscapes.Translate(text) : text);
+
+    private readonly int _namedColumns = dialect.HeaderLine == 0 ? dialect.Names.Count : dialect.Names.Count(name => name is not null);
+    private char[] _unescaped = [];
+    private long _emptyRows;
+    private long _shortRows;
+    private long _fences;
+
+    /// <inheritdoc/>
+    public long Line { get; private set; } = 1;
+
+    /// <summary>The number of cells in the current row.</summary>
+    public int Count => _reader.Current.ColCount;
+
+    /// <summary>The number of lines that the current row spans.</summary>
+    public int Lines { get; private set; }
+
+    /// <inheritdoc/>
+    public Cell this[int column]
+    {
+        get
+        {
+            var field = column < Count ? _reader.Current[column].Span : default;
+            if (field.IsEmpty) return default;
+            if (dialect.HasQuotes && field.Trim(' ') is ['"', ..] quoted)
+                return new Cell(dialect.QuotesStrings ? CellKind.String : CellKind.Quoted, Unquote(quoted));
+            return new Cell(dialect.QuotesStrings ? CellKind.Literal : CellKind.Unquoted, field);
+        }
+    }
+
+    /// <summary>Moves to the next row, whatever it holds: a title, the header or nothing.</summary>
+    public bool ReadAny()
+    {
+        if (!_reader.MoveNext()) return false;
+        // Sep's own line numbers are off around values that span lines.
+        var row = _reader.Current.Span;
+        Line += Lines;
+        Lines = row.ContainsAny('\n', '\r') ? 1 + row.Count('\n') + row.Count('\r') - row.Count("\r\n") : 1;
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public bool Read()
+    {
+        while (ReadAny())
+        {
+            if (Line < dialect.FirstLine) continue;
+            CheckQuotes();
+            if (IsSkipped()) continue;
+            if (Count < _namedColumns) _shortRows++;
+            return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Reports the rows that were skipped or padded so far.</summary>
+    public void Report(ReadReport report)
+    {
+        if (_emptyRows > 0)
+        {
+            var advice = dialect.KeepsEmptyRows ? "" : " To keep rows of nulls, use --keep empty-rows.";
+            report.Add($"Skipped {ReadReport.Plural(_emptyRows, dialect.KeepsEmptyRows ? "blank line" : "empty row")}.{advice}");
+        }
+
+        if (_fences > 0) report.Add($"Skipped {ReadReport.Plural(_fences, "line")} with only a Markdown fence.");
+        if (_shortRows > 0) report.Add($"Filled {ReadReport.Plural(_shortRows, "row")} with nulls, for lack of values at the end.");
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _reader.Dispose();
+
+    // A quote that is never closed takes all that follows.
+    private void CheckQuotes()
+    {
+        if (dialect.HasQuotes && Lines > 1 && _reader.Current.Span.Count('"') % 2 != 0)
+            throw new FormatException($"Unterminated quote in line {Line}. Escape a quote inside a value by doubling it.");
+    }
+
+    private bool IsSkipped()
+    {
+        var row = _reader.Current;
+        var values = 0;
+        var hasFence = false;
+        for (var i = 0; i < row.ColCount && values < 2; i++)
+        {
+            var field = dialect.KeepsSpaces ? row[i].Span : row[i].Span.Trim();
+            // In a workbook, formulas leave empty strings in the rows below a table.
+            if (field.IsEmpty || (dialect.QuotesStrings && field is "\"\"")) continue;
+            values++;
+            hasFence |= field is "```";
+        }
+
+        if (values == 1 && hasFence)
+        {
+            _fences++;
+            return true;
+        }
+
+        // Without a separator, a blank line is a row only of a table with one column.
+        var isKept = dialect.KeepsEmptyRows && (row.ColCount > 1 || dialect.Names.Count == 1);
+        if (values > 0 || isKept) return false;
+        _emptyRows++;
+        return true;
+    }
+
+    // Quotes that do not enclose the whole field, as in "Nice" she said, are a part of it.
+    private ReadOnlySpan<char> Unquote(ReadOnlySpan<char> field)
+    {
+        if (field is ['"', .. var inner, '"'] && !inner.Contains('"')) return inner;
+        if (_unescaped.Length < field.Length) _unescaped = new char[field.Length * 2];
+        var length = 0;
+        for (var i = 1; i < field.Length; i++)
+        {
+            if (field[i] != '"') _unescaped[length++] = field[i];
+            else if (i + 1 < field.Length && field[i + 1] == '"') _unescaped[length++] = field[i++];
+            else return i + 1 == field.Length ? _unescaped.AsSpan(0, length) : field;
+        }
+
+        return field;
+    }
+}
