@@ -6,11 +6,11 @@ using Pipeline.EndToEnd.Fixtures;
 namespace Pipeline.EndToEnd.Interop;
 
 /// <summary>
-/// delta-rs and Polars in a Python process, which ends with its input. <c>PIPELINE_TEST_PYTHON</c> names the interpreter.
+/// delta-rs, Polars and pandas in a Python process, which ends with its input. <c>PIPELINE_TEST_PYTHON</c> names the interpreter.
 /// </summary>
 internal sealed class DeltaEngines(Process python) : IDisposable
 {
-    private const string Missing = "This test needs Python with deltalake, polars and pyarrow; name it in PIPELINE_TEST_PYTHON.";
+    private const string Missing = "This test needs Python with deltalake, pandas, polars and pyarrow; name it in PIPELINE_TEST_PYTHON.";
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
 

@@ -1,7 +1,8 @@
-"""Runs delta-rs and Polars for the tests in this folder: one JSON request per line of input, one line of output for each."""
+"""Runs delta-rs, Polars and pandas for the tests in this folder: one JSON request per line of input, one line of output for each."""
 import json
 import sys
 
+import pandas
 import polars
 import pyarrow.parquet
 from deltalake import DeltaTable, write_deltalake
@@ -13,6 +14,19 @@ def merge(table, file, on, clauses):
         values = {"updates": clause["values"]} if clause["values"] else {}
         merger = getattr(merger, clause["method"])(predicate=clause["condition"], **values)
     merger.execute()
+
+
+def convert(writer, source, file):
+    if writer.startswith("polars"):
+        frame = polars.read_parquet(source)
+        {"polars csv": frame.write_csv, "polars jsonl": frame.write_ndjson, "polars arrow": frame.write_ipc,
+         "polars parquet": frame.write_parquet}[writer](file)
+        return
+    frame = pandas.read_parquet(source, dtype_backend="pyarrow")
+    if writer == "pandas jsonl":
+        frame.to_json(file, orient="records", lines=True)
+    else:
+        {"pandas csv": frame.to_csv, "pandas arrow": frame.to_feather, "pandas parquet": frame.to_parquet}[writer](file)
 
 
 def run(action, table, file, partitionBy=None, on=None, clauses=None):
@@ -28,6 +42,8 @@ def run(action, table, file, partitionBy=None, on=None, clauses=None):
         merge(table, file, on, clauses)
     elif action == "pyarrow copy":
         pyarrow.parquet.write_table(pyarrow.parquet.read_table(file), file)
+    elif action.startswith("convert "):
+        convert(action.removeprefix("convert "), table, file)
     else:
         raise ValueError(action)
 
