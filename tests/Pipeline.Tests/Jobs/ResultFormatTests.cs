@@ -5,6 +5,7 @@ using Apache.Arrow.Ipc;
 using ClosedXML.Excel;
 using Pipeline.Batch;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 using Pipeline.Tests.Batch;
 
 namespace Pipeline.Tests.Jobs;
@@ -87,6 +88,24 @@ public sealed class ResultFormatTests : IDisposable
         Assert.Equal(new DateTime(2026, 1, 2, 8, 0, 0, 500), sheet.Cell(2, 5).GetDateTime(), TimeSpan.FromMilliseconds(1));
         Assert.Equal(("=1+1", false), (sheet.Cell(2, 10).GetText(), sheet.Cell(2, 10).HasFormula));
         Assert.True(sheet.Cell(2, 11).IsEmpty());
+    }
+
+    [Fact]
+    public async Task Write_Excel_HasAsStringsWhatItsCellsCannotHold()
+    {
+        const string Awkward = """
+            select 'infinity'::date as d, '9999-12-31 23:59:59.999999'::timestamp as t, '_x0041_' || chr(1) || 'b' as s,
+                   '12345678901234567890123456789012.5'::decimal(38,1) as n, '' as e, 1 as last
+            """;
+        using var folder = TaskFolder.Create();
+        await File.WriteAllBytesAsync(folder.File("a.xlsx"), await WriteAsync(Awkward, ResultFormat.Xlsx));
+        var asStrings = new TextOptions { Types = TextOptions.ReadTypes("d=VARCHAR,t=VARCHAR,n=VARCHAR") };
+
+        var (file, _) = await TableFile.ConvertAsync(folder.File("a.xlsx"), "a.xlsx", asStrings, folder, default);
+
+        Assert.Equal(
+            ["infinity", "9999-12-31 23:59:59.999999", "_x0041_\u0001b", "12345678901234567890123456789012.5", "", 1L],
+            Assert.Single(_bed.Duck.Rows($"FROM '{file}'")));
     }
 
     [Fact]

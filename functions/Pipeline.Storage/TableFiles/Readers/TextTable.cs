@@ -31,8 +31,7 @@ internal static class TextTable
     public static async Task<(string Parquet, TableFacts Facts)> ConvertWorkbookAsync(
         string workbook, ReadContext context, TaskFolder folder, CancellationToken ct)
     {
-        var (file, sheet) = await Workbook.ToTextAsync(workbook, context.Options.Sheet, folder);
-        Workbook.ReportErrors(workbook, context.Report);
+        var (file, sheet) = await Workbook.ToTextAsync(workbook, context.Options.Sheet, context.Report, folder);
         context = context with { Options = context.Options with { Separator = Workbook.Separator } };
         using var start = File.OpenText(file);
         var dialect = TextDialect.Read(start, context, mayLackQuotes: false) with { QuotesStrings = true };

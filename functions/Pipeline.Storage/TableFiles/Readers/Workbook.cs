@@ -1,7 +1,5 @@
 using System.Globalization;
-using System.IO.Compression;
 using System.Text;
-using System.Xml;
 using ExcelDataReader;
 using ExcelDataReader.Exceptions;
 
@@ -24,10 +22,11 @@ internal static class Workbook
     /// <summary>Writes a sheet as text.</summary>
     /// <param name="file">The workbook.</param>
     /// <param name="sheet">Its name; null for the only one that has rows.</param>
+    /// <param name="report">Takes the cells that have errors.</param>
     /// <param name="folder">Where the text goes.</param>
     /// <returns>The text file, in UTF-8, and the sheet.</returns>
     /// <exception cref="FormatException">It is no workbook, or it does not say which sheet is meant.</exception>
-    public static async Task<(string Text, string Sheet)> ToTextAsync(string file, string? sheet, TaskFolder folder)
+    public static async Task<(string Text, string Sheet)> ToTextAsync(string file, string? sheet, ReadReport report, TaskFolder folder)
     {
         Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
         await using var content = File.OpenRead(file);
@@ -37,43 +36,20 @@ internal static class Workbook
         while (reader.Name != wanted) reader.NextResult();
         var target = folder.File("sheet.csv");
         await using var text = new StreamWriter(target, append: false, new UTF8Encoding(false)) { NewLine = "\n" };
-        while (reader.Read())
+        var blanks = SheetBlanks.Find(file, wanted);
+        if (blanks.Errors > 0) report.Add($"Read {ReadReport.Plural(blanks.Errors, "error")} such as #DIV/0! as null.");
+        for (var row = 1; reader.Read(); row++)
         {
             for (var i = 0; i < reader.FieldCount; i++)
             {
                 if (i > 0) await text.WriteAsync(Separator);
-                await text.WriteAsync(Cell(reader.GetValue(i)));
+                await text.WriteAsync(Cell(reader.GetValue(i) ?? (blanks.IsEmptyString(row, i + 1) ? "" : null)));
             }
 
             await text.WriteLineAsync();
         }
 
         return (target, wanted);
-    }
-
-    /// <summary>Reports formulas that have failed. The reader gives their cells as empty ones, so they are counted in the XML.</summary>
-    public static void ReportErrors(string file, ReadReport report)
-    {
-        var errors = 0L;
-        try
-        {
-            using var archive = ZipFile.OpenRead(file);
-            foreach (var entry in archive.Entries.Where(entry => entry.FullName.StartsWith("xl/worksheets/", StringComparison.Ordinal)
-                && entry.Name.EndsWith(".xml", StringComparison.Ordinal)))
-            {
-                using var xml = XmlReader.Create(entry.Open(), new XmlReaderSettings { CloseInput = true });
-                while (xml.Read())
-                {
-                    if (xml is { NodeType: XmlNodeType.Element, LocalName: "c" } && xml.GetAttribute("t") == "e") errors++;
-                }
-            }
-        }
-        catch (Exception e) when (e is InvalidDataException or XmlException)
-        {
-            // The binary formats have no XML.
-        }
-
-        if (errors > 0) report.Add($"The workbook has {ReadReport.Plural(errors, "error")} such as #DIV/0!. Such cells are read as null.");
     }
 
     private static IExcelDataReader Open(FileStream content)
