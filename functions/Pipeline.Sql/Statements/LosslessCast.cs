@@ -56,8 +56,8 @@ internal static class LosslessCast
     // Spelling may change, as from '12.5' to 12.50, but no digit may go.
     private static string? StringLoss(DuckDbType to, string text, string cast)
     {
-        // Postcodes and phone numbers are no quantities.
-        var isCode = Matches(@"^\s*(\+|-?0\d)");
+        // Postcodes, phone numbers and 0x1F are no quantities.
+        var isCode = Matches(@"^\s*(\+|-?0[\dxXbB])");
         if (to.IsInteger || IsDecimal(to))
         {
             var hasOtherValue = $"TRY_CAST({text} AS DOUBLE) <> CAST(CAST({cast} AS VARCHAR) AS DOUBLE)";

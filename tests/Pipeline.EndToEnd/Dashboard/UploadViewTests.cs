@@ -44,6 +44,24 @@ public sealed class UploadViewTests(DashboardSite site)
     }
 
     [SkippableFact]
+    public async Task Dataset_AFileOfTheSameNameAppended_KeepsTheEarlierRowsAndShowsWhatHasChanged()
+    {
+        await (await site.AppAsync()).UploadAsync("daily", "export.csv", "n,shop\n1,a\n2,b\n"u8.ToArray());
+        await using var tab = await site.OpenAsync("/datasets/daily");
+        await tab.SeesAsync("2 rows in 1 file");
+
+        await DropAsync(tab, "export.csv", "n,shop\n3.5,c\n,\n"u8.ToArray());
+        await tab.SeesAsync("Skipped 1 empty row.");
+        await tab.Page.GetByLabel("Append").CheckAsync();
+        await tab.LooksRightAsync("upload-append");
+        await Button(tab, "Upload").ClickAsync();
+
+        await tab.SeesAsync("Added 1 row and removed 0.");
+        await tab.SeesAsync("Column 'n' has changed from BIGINT to DOUBLE.");
+        await tab.SeesAsync("3 rows in 2 files");
+    }
+
+    [SkippableFact]
     public async Task Datasets_ALargeTextDropped_GoesInPartsAndIsReadByAJob()
     {
         await using var tab = await site.OpenAsync("/datasets");

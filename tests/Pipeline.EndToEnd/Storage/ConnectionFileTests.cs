@@ -1,7 +1,14 @@
 using System.IO.Compression;
+using System.Net;
 using System.Text;
+using System.Text.Json;
+using Npgsql;
+using Pipeline.Client;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.EndToEnd.Fixtures;
+using Pipeline.EndToEnd.Gateway;
+using Pipeline.Gateway;
+using Pipeline.Jobs;
 using Pipeline.Tests.Storage;
 using Xunit.Abstractions;
 
@@ -62,6 +69,30 @@ public sealed class ConnectionFileTests(ConnectedApp site, ITestOutputHelper out
                 $"with a as ({query}), b as (from '{file}') "
                 + "select count(*) from ((from a except all from b) union all (from b except all from a))"));
         }
+    }
+
+    [Fact]
+    public async Task Csv_WithWhatIsSkipped_WarnsEveryKindOfClient()
+    {
+        const string Warning = "gaps.csv: Skipped 1 empty row. To keep rows of nulls, use ?keep=empty-rows.";
+        const string Sql = "select count(*) from 'lake:gaps.csv'";
+        await File.WriteAllTextAsync(site.Folder["gaps.csv"], "n,s\n1,a\n,\n");
+        var key = App.Http.DefaultRequestHeaders.GetValues("x-functions-key").Single();
+        var query = JsonSerializer.SerializeToUtf8Bytes(new { query = Sql });
+        using var client = new PipelineClient(PipelineClient.CreateHttp(App.Http.BaseAddress!, key));
+        await using var endpoint = new GatewayServer(new GatewayOptions(new(IPAddress.Loopback, 0), App.Http.BaseAddress!));
+        await using var connection = new NpgsqlConnection($"Host=127.0.0.1;Port={endpoint.Address.Port};Username=me;Password={key}");
+        var warnings = new List<string>();
+        connection.Notice += (_, notice) => warnings.Add(notice.Notice.MessageText);
+
+        warnings.AddRange((await client.QueryAsync(query, top: 1)).Rows!.Warnings!);
+        await client.SaveQueryAsync(query, ResultFormat.Csv, Stream.Null, forExcel: false, top: null, warnings.Add, default);
+        await connection.OpenAsync();
+        await connection.ExecuteAsync(Sql);
+        await connection.ExecuteAsync($"create table gaps as {Sql}");
+
+        Assert.Equal([Warning, Warning, Warning, Warning], warnings);
+        Assert.Equal("[2]", await App.QueryAsync("select count(*) from 'lake:gaps.csv?keep=empty-rows'"));
     }
 
     [Theory]

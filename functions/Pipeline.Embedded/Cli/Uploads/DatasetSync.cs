@@ -15,8 +15,11 @@ namespace Pipeline.Embedded.Cli.Uploads;
 /// <param name="text">How text files are parsed.</param>
 internal sealed class DatasetSync(CliContext context, PipelineClient client, string name, LocalDataset local, TextOptions text)
 {
+    // Changes when files are read differently, so that a query does not use the copy that an earlier version has made.
+    private const string ReaderVersion = "readers=1.3";
+
     private readonly UploadReceipts _receipts = new(context);
-    private readonly string _options = Fingerprint.Of(text.ToQuery());
+    private readonly string _options = Fingerprint.Of(text.ToQuery().Append(ReaderVersion));
     private readonly ConcurrentDictionary<string, string> _checksums = new();
 
     // Its log says which files count, so all of it is sent, and the app rejects a different history.

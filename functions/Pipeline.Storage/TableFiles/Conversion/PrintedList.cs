@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 
 namespace Pipeline.Storage;
@@ -5,6 +6,8 @@ namespace Pipeline.Storage;
 /// <summary>Reads a flat list as DuckDB or Python prints it, <c>[a, b]</c> or <c>['a', 'b']</c>, where that is not in doubt.</summary>
 internal static class PrintedList
 {
+    private static readonly SearchValues<char> s_doubtful = SearchValues.Create("'\"\\[]{}\n");
+
     /// <summary>The list as a JSON array of strings; null if it is no such list, or an element has quotes, escapes or brackets.</summary>
     public static JsonElement? ParseOrNull(ReadOnlySpan<char> text)
     {
@@ -14,7 +17,7 @@ internal static class PrintedList
         {
             var written = inner[range].Trim();
             var element = written is ['\'', .. var quoted, '\''] ? quoted : written;
-            if (written.IsEmpty || element.ContainsAny("'\"\\[]{}\n")) return null;
+            if (written.IsEmpty || element.ContainsAny(s_doubtful)) return null;
             elements.Add(written is "NULL" or "None" ? null : element.ToString());
         }
 

@@ -69,7 +69,7 @@ internal sealed class JsonCells : ICellReader
                 return true;
             }
 
-            if (!_record.WrittenSpan.SequenceEqual("null"u8)) throw _row == 0 ? JsonTable.NoObjects() : NoObject();
+            if (!_record.WrittenSpan.SequenceEqual("null"u8)) throw NoObject(next);
             NullRecords++;
         }
 
@@ -79,7 +79,12 @@ internal sealed class JsonCells : ICellReader
     /// <inheritdoc/>
     public void Dispose() => _cursor.Dispose();
 
-    private FormatException NoObject() => new($"Line {Line} has a value that is not an object. Each row must be one.");
+    private FormatException NoObject(char first)
+    {
+        if (!char.IsAsciiDigit(first) && first is not ('"' or '-' or '[' or 't' or 'f'))
+            return new FormatException($"Malformed JSON in line {Line}. Remove comments and any other text around the objects.");
+        return _row == 0 ? JsonTable.NoObjects() : new($"Line {Line} has a value that is not an object. Each row must be one.");
+    }
 
     private void Parse()
     {

@@ -8,6 +8,7 @@ internal sealed class JsonCursor(Stream content) : IDisposable
     private const int MaxValueBytes = 64 << 20;
 
     private static readonly SearchValues<byte> s_structure = SearchValues.Create("\"{}[]"u8);
+    private static readonly SearchValues<byte> s_between = SearchValues.Create(" \t\r\n,:"u8);
     private static readonly SearchValues<byte> s_scalarEnds = SearchValues.Create(",:{}[] \t\r\n"u8);
 
     private readonly byte[] _buffer = new byte[1 << 16];
@@ -38,7 +39,7 @@ internal sealed class JsonCursor(Stream content) : IDisposable
     {
         while (!Rest.IsEmpty)
         {
-            var at = Rest.IndexOfAnyExcept(" \t\r\n,:"u8);
+            var at = Rest.IndexOfAnyExcept(s_between);
             Advance(at < 0 ? Rest.Length : at);
             if (at >= 0) return (char)Rest[0];
         }

@@ -139,6 +139,7 @@ public sealed class AsWrittenTests : IDisposable
     [InlineData("{\"a\":1}\n{\"a\":1,\"a\":2}", "The object in line 2 has the key 'a' twice")]
     [InlineData("{\"a\":1}\n\n{\"a\":tru}", "Malformed JSON in line 3")]
     [InlineData("[{\"a\":1},\n2]", "Line 2 has a value that is not an object")]
+    [InlineData("# exported today\n{\"a\":1}", "Malformed JSON in line 1. Remove comments")]
     [InlineData("[{\"a\":1},", "It ends in line 1, within a value")]
     public async Task Convert_JsonThatWouldLoseAValue_IsRefusedWithItsLine(string text, string cause) => Assert.Contains(
         cause, (await Assert.ThrowsAsync<DamagedFileException>(() => ReadAsync("a.json", text))).Message, StringComparison.Ordinal);

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using Pipeline.Storage;
 
 namespace Pipeline.Tests.Storage.TableFiles;
@@ -89,6 +90,29 @@ public sealed class PlainTextTests : IDisposable
 
         Assert.Equal(bytes.Length, at);
         Assert.Equal([3_000L, 2_999L * 1_500, 1_000L], _duck.Rows($"SELECT count(DISTINCT id), CAST(sum(id) AS BIGINT), count(*) FILTER (note = 'a ' || id || ',{end}1,b,2026-01-02{end}\"é\"') FROM read_parquet(['{string.Join("', '", files)}'])").Single());
+    }
+
+    [Fact]
+    public async Task ConvertPart_WithTheTypesOfATableInAStoredPlan_IsExactOrLeftToTheWholeFile()
+    {
+        var bytes = "id,amount,zip\n1,1234567890123.77,80331\n2,\"\",\"\"\n"u8.ToArray();
+        (string Name, string Type)[] table = [("id", "INTEGER"), ("amount", "DECIMAL(18,2)"), ("zip", "VARCHAR")];
+        var known = table.Select(c => KeyValuePair.Create<string, KnownType?>(c.Name, new KnownType(c.Type, TypeSource.Declaration)));
+        var planned = await PlainText.GuessAsync(
+            (offset, buffer) => Task.FromResult(Copy(bytes, (int)offset, buffer)), bytes.Length,
+            new ReadContext(TextOptions.None, new KnownColumns(known)), default);
+        var layout = JsonSerializer.Deserialize<TextLayout>(JsonSerializer.Serialize(planned, StoredJson.Options), StoredJson.Options)!;
+        var target = _folder.File("part.parquet");
+
+        Assert.NotNull(await ConvertAsync("3,0.5,01067\n4,\"\",\"\"\n"));
+        Assert.Equal([[3, 0.50m, "01067"], [4, null, ""]], _duck.Rows($"FROM '{target}'"));
+        Assert.Null(await ConvertAsync("3,0.125,01067\n"));
+
+        async Task<object?> ConvertAsync(string rows)
+        {
+            await File.WriteAllTextAsync(_folder.File("part"), rows);
+            return await PlainText.TryConvertPartAsync(_folder.File("part"), target, layout, isFirst: true, rows.Length, _folder, default);
+        }
     }
 
     private static int Copy(byte[] from, int offset, byte[] to)

@@ -1,0 +1,36 @@
+namespace Pipeline.Tests.Cli;
+
+/// <summary>An upload says what it has done to the rows.</summary>
+public sealed class UploadReportTests
+{
+    [Fact]
+    public async Task Upload_OfADailyExport_SaysWhatItReplacesUnlessItAppends()
+    {
+        await using var app = new AppFolder();
+        await app.RunAsync("upload", app.Write("export.csv", "day,amount\n1,10\n1,11\n"), "sales");
+
+        var appended = await app.TryAsync("upload", app.Write("export.csv", "day,amount\n2,20\n"), "sales", "--append");
+        await app.RunAsync("upload", "export.csv", "sales", "--append");
+        var replaced = await app.TryAsync("upload", app.Write("export.csv", "day,amount\n3,30\n"), "sales");
+
+        Assert.Contains("Added 1 row and removed 0.", appended.Error, StringComparison.Ordinal);
+        Assert.Contains("Added 1 row and removed 2 that earlier files", replaced.Error, StringComparison.Ordinal);
+        var rows = await app.TryAsync("query", "select string_agg(amount, ' ' order by amount) as amounts from sales", "-o", "csv");
+        Assert.Contains("20 20 30", rows.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Upload_WithKeep_HasTheRowsThatAreOtherwiseReportedAsSkipped()
+    {
+        await using var app = new AppFolder();
+        var file = app.Write("gaps.csv", "n,s\n1,a\n,\n");
+
+        var skipped = await app.TryAsync("upload", file, "skipped");
+        var kept = await app.TryAsync("upload", file, "kept", "--keep", "empty-rows");
+        var unknown = await app.TryAsync("upload", file, "kept", "--keep", "titles");
+
+        Assert.Contains("gaps.csv: Skipped 1 empty row. To keep rows of nulls, use --keep empty-rows.", skipped.Error);
+        Assert.Contains("Added 2 rows", kept.Error, StringComparison.Ordinal);
+        Assert.Contains("Cannot keep 'titles'. Use empty-rows", unknown.Error, StringComparison.Ordinal);
+    }
+}
