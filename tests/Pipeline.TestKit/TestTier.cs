@@ -16,6 +16,9 @@ internal static class TestTier
     /// <summary>The number of cases, rounds or kills in this run.</summary>
     public static int Count(int gate, int inLongRun) => IsLong ? inLongRun : gate;
 
+    /// <summary>The seeds of a theory: those from 1 to <paramref name="count"/> in the long run, and else one of them.</summary>
+    public static TheoryData<int> Seeds(int count, int gate) => IsLong ? [.. Enumerable.Range(1, count)] : [gate];
+
     /// <summary>The seed in <c>PIPELINE_SEED</c>, or else the test's own.</summary>
     public static int Seed(int fallback) =>
         int.TryParse(Environment.GetEnvironmentVariable("PIPELINE_SEED"), CultureInfo.InvariantCulture, out var seed) ? seed : fallback;

@@ -31,6 +31,7 @@ public sealed class BatchCrashTests(ITestOutputHelper output) : IDisposable
     public Task Jobs_HostKilledAgainAndAgain_GiveDuckDbsOwnAnswersAndRepeatNoCommittedTask() => CrashAsync(overBlobs: false);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Jobs_HostKilledOverBlobs_GiveDuckDbsOwnAnswersAndRepeatNoCommittedTask() => CrashAsync(overBlobs: true);
 
     private async Task CrashAsync(bool overBlobs)

@@ -29,10 +29,14 @@ public sealed class GridCrashTests(ITestOutputHelper output) : IDisposable
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("pipeline-grid-");
 
-    [SkippableTheory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Job_HostKilledAgainAndAgain_EveryUnitIsInTheResultOnceAndRight(bool overBlobs)
+    [Fact]
+    public Task Job_HostKilledAgainAndAgain_EveryUnitIsInTheResultOnceAndRight() => CrashAsync(overBlobs: false);
+
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public Task Job_HostKilledOverBlobs_EveryUnitIsInTheResultOnceAndRight() => CrashAsync(overBlobs: true);
+
+    private async Task CrashAsync(bool overBlobs)
     {
         var random = new Random(Seeds.Next(output, overBlobs ? 1 : 0));
         var kills = Kills.Of(AllKills);

@@ -7,9 +7,14 @@ namespace Pipeline.EndToEnd.Install;
 
 /// <summary>The tool and the template as somebody without a clone gets them: packed, installed and used in an empty folder.</summary>
 [Collection(Packages.Collection)]
-public sealed class PackageTests(Packages packages)
+[Trait("Tier", "Long")]
+public sealed class PackageTests(Packages packages) : IAsyncLifetime
 {
     private const int MaxPackageBytes = 100_000_000;
+
+    public Task InitializeAsync() => packages.EnsurePackedAsync();
+
+    public Task DisposeAsync() => Task.CompletedTask;
 
     [Fact]
     public async Task Tool_Installed_RunsAQueryAndAStarterSpec()

@@ -15,6 +15,7 @@ public sealed class Packages : IAsyncLifetime
 
     private readonly string _root = Directory.CreateTempSubdirectory("pipeline-packages-").FullName;
     private readonly AzurePublisher _azure = new(Repository.Root);
+    private Task? _packed;
 
     /// <summary>The folder of the packages.</summary>
     public string Source => Folder("packages");
@@ -40,8 +41,13 @@ public sealed class Packages : IAsyncLifetime
         return folder;
     }
 
+    /// <summary>Packs the solution into <see cref="Source"/> at the first call.</summary>
+    public Task EnsurePackedAsync() => _packed ??= PackAsync();
+
     /// <inheritdoc/>
-    public Task InitializeAsync()
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    private Task PackAsync()
     {
         // Packs what these tests were built with: compiling it ahead of time takes minutes.
         var output = Path.GetRelativePath(Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", "bin"), AppContext.BaseDirectory);

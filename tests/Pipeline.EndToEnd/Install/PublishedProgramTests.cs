@@ -5,6 +5,7 @@ namespace Pipeline.EndToEnd.Install;
 
 /// <summary>The programs that need no .NET: the folder, which is also the container's content, and the volunteers' single file.</summary>
 [Collection(Packages.Collection)]
+[Trait("Tier", "Long")]
 public sealed class PublishedProgramTests(Packages packages)
 {
     private static readonly string s_extension = OperatingSystem.IsWindows() ? ".exe" : "";

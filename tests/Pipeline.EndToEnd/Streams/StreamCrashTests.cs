@@ -24,6 +24,7 @@ public sealed class StreamCrashTests(ITestOutputHelper output) : IDisposable
     public Task Streams_HostKilledAgainAndAgain_GiveWhatABatchQueryGives() => CrashAsync(blobs: false);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Streams_HostKilledOverBlobs_GiveWhatABatchQueryGives() => CrashAsync(blobs: true);
 
     private async Task CrashAsync(bool blobs)

@@ -4,10 +4,10 @@ namespace Pipeline.Tests.Storage.Delta;
 [Trait("Tier", "Full")]
 public sealed class TableHistoryTests
 {
+    public static TheoryData<int> Seeds => TestTier.Seeds(3, gate: 3);
+
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
+    [MemberData(nameof(Seeds))]
     public async Task Change_BySeveralWritersThatDieAnywhere_IsSeenWholeOrNotAtAll(int seed)
     {
         using var history = new TableHistory(seed);

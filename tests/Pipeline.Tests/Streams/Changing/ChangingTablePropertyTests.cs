@@ -30,7 +30,7 @@ public sealed class ChangingTablePropertyTests
         await using var table = new TableBed(2);
         var random = new Random(fields.Length + query.Length);
         await table.PutAsync(fields, query);
-        for (var round = 0; round < 6; round++)
+        for (var round = 0; round < TestTier.Count(gate: 2, inLongRun: 6); round++)
         {
             for (var i = 0; i < 25; i++) table.Change(random, isDebezium: fields != TableBed.Keyed);
             await table.DeliverAsync(random.Next(2));

@@ -27,7 +27,7 @@ public sealed class SinkPropertyTests(TestDatabase database, ITestOutputHelper h
     private StreamHost? _host;
     private Random _random = null!;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 6)];
+    public static TheoryData<int> Seeds => TestTier.Seeds(6, gate: 4);
 
     private StreamHost Host => _host ??= _bed.Host(configure: services => PostgresDatabases.Register(
         _kafka.Configure(services, _bed.Hubs)

@@ -14,6 +14,8 @@ public sealed class StaleRowTests : IAsyncLifetime, IDisposable
     private readonly StreamBed _bed = new(partitions: 2);
     private StreamHost _host = null!;
 
+    public static TheoryData<int> Seeds => TestTier.Seeds(3, gate: 3);
+
     public Task InitializeAsync() => Task.FromResult(_host = _bed.Host());
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
@@ -95,9 +97,7 @@ public sealed class StaleRowTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [Trait("Tier", "Full")]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
+    [MemberData(nameof(Seeds))]
     public async Task KeyedSink_AfterRandomUpdatesAndRewinds_EqualsTheSinkThatIsReplaced(int seed)
     {
         var (random, outcomes, filter) = (new Random(seed), new HashSet<bool>(), 0);

@@ -132,6 +132,7 @@ public abstract class BacklogTests(bool hasLeases) : IDisposable
 
     private static string Delay => """ "watermark": { "delay": "5s" } """;
 
+    [Trait("Tier", "Long")]
     public sealed class InOneProcess() : BacklogTests(hasLeases: false);
 
     [Trait("Tier", "Full")]

@@ -156,6 +156,7 @@ public abstract class CheckpointTests(bool hasLeases) : IDisposable
         Assert.Equal(_symbols.CountBy(s => s).Select(c => $"[\"{c.Key}\",{c.Value}]").Order(StringComparer.Ordinal), _bed.Sink.Rows());
     }
 
+    [Trait("Tier", "Long")]
     public sealed class InOneProcess() : CheckpointTests(hasLeases: false);
 
     [Trait("Tier", "Full")]

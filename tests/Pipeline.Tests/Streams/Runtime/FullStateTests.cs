@@ -126,6 +126,7 @@ public abstract class FullStateTests(bool hasLeases) : IDisposable
             _bed.Trade(0, i, "S", 1, seconds * i / count);
     }
 
+    [Trait("Tier", "Long")]
     public sealed class InOneProcess() : FullStateTests(hasLeases: false);
 
     [Trait("Tier", "Full")]

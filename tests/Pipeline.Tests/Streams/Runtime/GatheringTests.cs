@@ -128,6 +128,7 @@ public abstract class GatheringTests(bool hasLeases) : IDisposable
 
     private int Versions() => Directory.GetFiles(Path.GetDirectoryName(_bed.Store.Inner.LocalPath("datasets", "ids/_delta_log/00000000000000000000.json"))!, "*.json").Length;
 
+    [Trait("Tier", "Long")]
     public sealed class InOneProcess() : GatheringTests(hasLeases: false);
 
     [Trait("Tier", "Full")]

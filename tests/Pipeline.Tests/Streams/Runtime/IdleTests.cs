@@ -225,6 +225,7 @@ public abstract class IdleTests(bool hasLeases) : IDisposable
         await host.TickAsync();
     }
 
+    [Trait("Tier", "Long")]
     public sealed class InOneProcess() : IdleTests(hasLeases: false);
 
     [Trait("Tier", "Full")]

@@ -388,6 +388,7 @@ public abstract class StreamChangeTests(bool hasLeases) : IDisposable
         Assert.Equal(["[11]"], _bed.Sink.Rows(generation: 3));
     }
 
+    [Trait("Tier", "Long")]
     public sealed class InOneProcess() : StreamChangeTests(hasLeases: false);
 
     [Trait("Tier", "Full")]

@@ -266,6 +266,7 @@ public abstract class StreamTroubleTests(bool hasLeases) : IDisposable
         Assert.Equal(409, Assert.IsAssignableFrom<Microsoft.AspNetCore.Mvc.Infrastructure.IStatusCodeActionResult>(answer).StatusCode);
     }
 
+    [Trait("Tier", "Long")]
     public sealed class InOneProcess() : StreamTroubleTests(hasLeases: false);
 
     [Trait("Tier", "Full")]
