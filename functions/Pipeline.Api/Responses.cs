@@ -81,6 +81,8 @@ public static class Responses
             new Later(Text(ProblemTypes.TooManyRequests, StatusCodes.Status503ServiceUnavailable, exception.Message, null)),
         // What is stored cannot be read, or does not match what was sent: the message says what to do.
         StorageException e => Problem(ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest, e.Message),
+        InsufficientExecutionStackException or Sql.SqlException { Kind: Sql.SqlErrorKind.TooLarge } =>
+            Problem(ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest, exception.Message),
         _ => null,
     };
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Pipeline;
 
 /// <summary>The limit on nesting in data and schemas. Parsers recurse once per level, and a stack overflow ends the process.</summary>
@@ -18,4 +20,13 @@ internal static class Nesting
     /// <summary>The cause for error messages if a column's type exceeds a limit; otherwise null.</summary>
     public static string? Violation(int depth, int listDepth) => depth > MaxDepth ? TooDeep
         : listDepth > MaxListDepth ? $"nested too deeply (more than {MaxListDepth} levels of lists or maps)" : null;
+
+    /// <summary>Called by every method that recurses over a user's input, so that a cycle or a long chain fails one request.</summary>
+    /// <exception cref="InsufficientExecutionStackException">The stack is nearly used up.</exception>
+    public static void EnsureStack()
+    {
+        if (RuntimeHelpers.TryEnsureSufficientExecutionStack()) return;
+        throw new InsufficientExecutionStackException(
+            "The input is nested too deeply, or its parts refer to each other in a cycle. Use fewer levels.");
+    }
 }

@@ -18,6 +18,7 @@ public static class JobFaults
         SqlExecutionException { MayHeal: false } e => new JobError(e.Message, task, Advice: "Correct the query or the data it reads, and submit it again."),
         StorageException { MayHeal: true } => null,
         StorageException e => new JobError(e.Message, task),
+        InsufficientExecutionStackException e => new JobError(e.Message, task),
         _ => null,
     };
 }

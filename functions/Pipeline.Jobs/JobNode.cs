@@ -32,9 +32,13 @@ internal sealed class JobNode
     public WriteStatement? Statement { get; }
 
     /// <summary>The jobs of a spec: itself, or the steps of a workflow or a backfill at any depth.</summary>
-    public static IEnumerable<JobNode> AllIn(JsonObject spec) => TextOf(spec["kind"]) != WorkflowSpec.Kind ? [new JobNode(spec)]
-        : (spec["steps"] as JsonObject ?? []).Select(step => step.Value).Append((spec["backfill"] as JsonObject)?["job"])
-            .OfType<JsonObject>().SelectMany(AllIn);
+    public static IEnumerable<JobNode> AllIn(JsonObject spec)
+    {
+        Nesting.EnsureStack();
+        return TextOf(spec["kind"]) != WorkflowSpec.Kind ? [new JobNode(spec)]
+            : (spec["steps"] as JsonObject ?? []).Select(step => step.Value).Append((spec["backfill"] as JsonObject)?["job"])
+                .OfType<JsonObject>().SelectMany(AllIn);
+    }
 
     /// <summary>A string's value; null for anything else.</summary>
     public static string? TextOf(JsonNode? node) => node?.GetValueKind() == JsonValueKind.String ? (string?)node : null;

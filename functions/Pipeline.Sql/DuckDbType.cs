@@ -13,6 +13,8 @@ internal sealed record DuckDbType(string Name, string Text, IReadOnlyList<(strin
     private static readonly Regex s_wellFormed = new(
         """\A(?:[\w ,()\[\]]|"[^"]*"|(?<=[(' ])'[^']*')+\z""", RegexOptions.None, TimeSpan.FromSeconds(5));
 
+    public IReadOnlyList<(string? Field, DuckDbType Type)> Children { get => SqlNesting.Descend(field); init; } = Children;
+
     private (int All, int Lists) Depth { get; } = Children.Count == 0 ? default : CheckDepth(
         Children.Max(c => c.Type.Depth.All) + 1, Children.Max(c => c.Type.Depth.Lists) + (Name is "STRUCT" or "UNION" ? 0 : 1));
 

@@ -13,6 +13,7 @@ internal static class DirectoryListing
     private static IEnumerable<(string Path, FileInfo File)> Walk(
         DirectoryInfo directory, string path, string prefix, HashSet<string> links, CancellationToken ct)
     {
+        Nesting.EnsureStack();
         foreach (var (key, entry) in Entries(directory))
         {
             ct.ThrowIfCancellationRequested();

@@ -72,6 +72,7 @@ public static class SpecJson
 
     private static bool IsText(JsonElement element)
     {
+        Nesting.EnsureStack();
         try
         {
             return element.ValueKind switch

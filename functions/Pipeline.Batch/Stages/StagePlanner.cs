@@ -27,6 +27,7 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
 
     private async Task AddAsync(string name, CancellationToken cancellationToken)
     {
+        Nesting.EnsureStack();
         if (_stages.Exists(stage => stage.Name == name)) return;
         if (split.Derived.FirstOrDefault(derived => derived.Name == name) is { } table)
         {
@@ -99,13 +100,17 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
     }
 
     // Estimates compound their errors; few stages emit more than they read.
-    private long BytesOf(ShuffledTable table) => Math.Min(table.MaxBytes, _stages.Find(stage => stage.Name == table.Read.Table) switch
+    private long BytesOf(ShuffledTable table)
     {
-        ReduceStage { Block.Shuffled: var inputs } => _bytes.TryGetValue(table.Read.Table, out var known) ? known
-            : _bytes[table.Read.Table] = inputs.Sum(BytesOf),
-        ScanStage scan => scan.Tasks.Sum(task => task.Bytes),
-        _ => table.MaxBytes,
-    });
+        Nesting.EnsureStack();
+        return Math.Min(table.MaxBytes, _stages.Find(stage => stage.Name == table.Read.Table) switch
+        {
+            ReduceStage { Block.Shuffled: var inputs } => _bytes.TryGetValue(table.Read.Table, out var known) ? known
+                : _bytes[table.Read.Table] = inputs.Sum(BytesOf),
+            ScanStage scan => scan.Tasks.Sum(task => task.Bytes),
+            _ => table.MaxBytes,
+        });
+    }
 
     // One task sorts faster than several, as long as it has the memory.
     private void AddSort()

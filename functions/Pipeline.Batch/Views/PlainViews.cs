@@ -39,6 +39,7 @@ internal static class PlainViews
     public static async Task EnsureNoCycleAsync(
         string view, IEnumerable<string> sources, DatasetCatalog datasets, HashSet<string> seen, CancellationToken ct)
     {
+        Nesting.EnsureStack();
         foreach (var source in sources.Where(source => !ConnectedName.Is(source) && seen.Add(source)))
         {
             if (source == view) throw new StorageException($"The view '{view}' cannot read itself, directly or through other views.");

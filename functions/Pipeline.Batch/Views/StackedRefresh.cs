@@ -24,6 +24,7 @@ internal sealed class StackedRefresh(BatchExpander views, ViewStatement refresh)
 
     private async Task AddAsync(string view, CancellationToken ct)
     {
+        Nesting.EnsureStack();
         if (!_seen.Add(view) || await views.FindMaterializedAsync(view, ct) is not { } state) return;
         foreach (var source in state.Sources) await AddAsync(source.Dataset, ct);
         _steps.Add(new JsonObject

@@ -91,6 +91,7 @@ internal sealed class LocalStateEraser(string taskHub, string triggers, IObjectS
     // Null if nothing changes. Only strings do, so that the document still deserializes.
     private static string? RedactJson(string json, DataSubject subject)
     {
+        Nesting.EnsureStack();
         try
         {
             var holder = new JsonArray(JsonNode.Parse(json));

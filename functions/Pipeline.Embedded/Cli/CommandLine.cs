@@ -95,6 +95,10 @@ internal sealed class CommandLine
         {
             return Fail(CliFault.Interrupted("Interrupted."));
         }
+        catch (InsufficientExecutionStackException e)
+        {
+            return Fail(CliFault.InvalidInput(e.Message));
+        }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // With its trace: nobody expected it, so only that can tell what it was.

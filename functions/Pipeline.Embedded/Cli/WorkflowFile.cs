@@ -50,6 +50,7 @@ internal static class WorkflowFile
     private static async Task<SpecFile> ReadAsync(
         string file, string step, string folder, string[] including, CancellationToken cancellationToken)
     {
+        Nesting.EnsureStack();
         var path = Path.GetFullPath(file, folder);
         if (including.Contains(path))
             throw new SpecException("", $"{file} includes itself.");
@@ -92,6 +93,7 @@ internal static class WorkflowFile
     // Errors are left to the app, which reports them together with all others.
     private static List<SpecFile> Jobs(SpecFile workflow, Dictionary<string, SpecFile> files, List<SpecFile>? jobs = null)
     {
+        Nesting.EnsureStack();
         jobs ??= [];
         try
         {

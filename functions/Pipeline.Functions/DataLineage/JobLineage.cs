@@ -92,7 +92,10 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, Dur
             return [];
         }
 
-        static IEnumerable<DataUse> UsesOf(WorkflowGraph graph) =>
-            graph.Jobs.SelectMany(step => step.Nested is { } nested ? UsesOf(nested) : [step.Use]);
+        static IEnumerable<DataUse> UsesOf(WorkflowGraph graph)
+        {
+            Nesting.EnsureStack();
+            return graph.Jobs.SelectMany(step => step.Nested is { } nested ? UsesOf(nested) : [step.Use]);
+        }
     }
 }

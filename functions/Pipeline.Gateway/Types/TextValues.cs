@@ -68,6 +68,7 @@ internal static class TextValues
 
     private static ValueWriter Json(IArrowArray values)
     {
+        Nesting.EnsureStack();
         ValueWriter write = values switch
         {
             MapArray a when (JsonString(a.Keys), Json(a.Values)) is var (key, value) => Sequence(

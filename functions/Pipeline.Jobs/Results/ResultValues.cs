@@ -27,6 +27,7 @@ internal static class ResultValues
     // Null where the value is right as it is.
     private static string? Change(string value, DuckDbType type, int depth)
     {
+        Nesting.EnsureStack();
         switch (type.Name)
         {
             case "TIMESTAMP" or "TIMESTAMP_S" or "TIMESTAMP_MS" or "TIMESTAMP_NS":

@@ -27,6 +27,7 @@ internal sealed partial class DateTexts(DateTimeOffset moment, TimeZoneInfo zone
 
     private bool Resolve(JsonObject spec, string pointer)
     {
+        Nesting.EnsureStack();
         var changed = spec["parameters"] is { } parameters && ResolveIn(parameters, $"{pointer}/parameters");
         if (spec["output"] is JsonObject output && output["dataset"] is JsonValue dataset
             && Dated(dataset, $"{pointer}/output/dataset") is { } name)
@@ -47,6 +48,7 @@ internal sealed partial class DateTexts(DateTimeOffset moment, TimeZoneInfo zone
 
     private bool ResolveIn(JsonNode node, string pointer)
     {
+        Nesting.EnsureStack();
         var changed = false;
         switch (node)
         {

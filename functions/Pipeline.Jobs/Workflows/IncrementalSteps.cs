@@ -9,6 +9,7 @@ internal static class IncrementalSteps
     /// <summary>Marks the incremental tables of a step, also of nested steps, as this workflow's. Steps' names are not unique.</summary>
     public static void Claim(JsonObject step, string workflow)
     {
+        Nesting.EnsureStack();
         foreach (var table in (step["tables"] as JsonObject ?? []).Select(table => table.Value).OfType<JsonObject>())
         {
             if (table["incremental"]?.GetValueKind() == JsonValueKind.True) table["workflow"] ??= Fingerprint.Of(workflow);

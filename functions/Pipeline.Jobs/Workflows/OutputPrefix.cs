@@ -64,14 +64,19 @@ internal static class OutputPrefix
                 Pointer, $"Step '{sink.Name}' writes to a database or a file, which gets no prefix. Leave it out with \"select\".");
     }
 
-    private static WorkflowStep? FindSink(WorkflowGraph graph) => graph.Jobs
-        .Select(job => job.Nested is { } nested ? FindSink(nested)
-            : job.Step.Job.TryGetProperty("sink", out _) || (job.Step.Kind == "batch" && job.Use.LeavesBy.Count > 0) ? job.Step : null)
-        .FirstOrDefault(step => step is not null);
+    private static WorkflowStep? FindSink(WorkflowGraph graph)
+    {
+        Nesting.EnsureStack();
+        return graph.Jobs
+            .Select(job => job.Nested is { } nested ? FindSink(nested)
+                : job.Step.Job.TryGetProperty("sink", out _) || (job.Step.Kind == "batch" && job.Use.LeavesBy.Count > 0) ? job.Step : null)
+            .FirstOrDefault(step => step is not null);
+    }
 
     // By default, a model is named after its job, and that after its step.
     private static void NameModels(JsonObject workflow)
     {
+        Nesting.EnsureStack();
         foreach (var (name, value) in workflow["steps"] as JsonObject ?? [])
         {
             if (value is not JsonObject step) continue;
@@ -86,6 +91,7 @@ internal static class OutputPrefix
 
     private static void Rename(JsonNode? parent, string[] path, string prefix, Func<string, bool> isOutput)
     {
+        Nesting.EnsureStack();
         if (parent is not JsonObject fields) return;
         if (path.Length > 1) Rename(fields[path[0]], path[1..], prefix, isOutput);
         else if (JobNode.TextOf(fields[path[0]]) is { } name && isOutput(name)) fields[path[0]] = prefix + name;

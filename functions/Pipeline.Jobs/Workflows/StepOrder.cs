@@ -61,6 +61,7 @@ internal sealed class StepOrder
 
         HashSet<int> Visit(int step)
         {
+            Nesting.EnsureStack();
             if (all[step] is { } known)
                 return known;
             var found = all[step] = [];
@@ -109,6 +110,7 @@ internal sealed class StepOrder
 
         void Visit(int step)
         {
+            Nesting.EnsureStack();
             if (seen[step])
                 return;
             seen[step] = open[step] = true;

@@ -45,15 +45,19 @@ internal sealed partial class StepTemplate(IReadOnlyDictionary<string, JsonEleme
     }
 
     /// <summary>Replaces the placeholders in a value. A string that is a single placeholder takes the type of its parameter.</summary>
-    public JsonNode? Fill(JsonElement value, string pointer) => value.ValueKind switch
+    public JsonNode? Fill(JsonElement value, string pointer)
     {
-        JsonValueKind.Object => new JsonObject(value.EnumerateObject().Select(
-            field => KeyValuePair.Create(field.Name, Fill(field.Value, $"{pointer}/{SpecReader.Escape(field.Name)}")))),
-        JsonValueKind.Array => new JsonArray([.. value.EnumerateArray().Select((item, i) => Fill(item, $"{pointer}/{i}"))]),
-        JsonValueKind.String when pointer.EndsWith("/data/where", StringComparison.Ordinal) => FillSql(value.GetString()!, pointer),
-        JsonValueKind.String => Fill(value.GetString()!, pointer),
-        _ => Copy(value),
-    };
+        Nesting.EnsureStack();
+        return value.ValueKind switch
+        {
+            JsonValueKind.Object => new JsonObject(value.EnumerateObject().Select(
+                field => KeyValuePair.Create(field.Name, Fill(field.Value, $"{pointer}/{SpecReader.Escape(field.Name)}")))),
+            JsonValueKind.Array => new JsonArray([.. value.EnumerateArray().Select((item, i) => Fill(item, $"{pointer}/{i}"))]),
+            JsonValueKind.String when pointer.EndsWith("/data/where", StringComparison.Ordinal) => FillSql(value.GetString()!, pointer),
+            JsonValueKind.String => Fill(value.GetString()!, pointer),
+            _ => Copy(value),
+        };
+    }
 
     private JsonNode? Fill(string text, string pointer)
     {

@@ -12,6 +12,7 @@ internal sealed class WorkflowColumns(IStepBinder binder)
     /// <summary>The errors of the steps that have to run.</summary>
     public async Task<List<SpecFault>> CheckAsync(WorkflowGraph graph, Resumption? resumed, CancellationToken ct)
     {
+        Nesting.EnsureStack();
         var (faults, ancestors) = (new List<SpecFault>(), StepOrder.Ancestors(graph.DependsOn));
         var toRun = graph.Jobs.Index().Where(job => resumed?.Completed.ContainsKey(job.Item.Step.Name) != true)
             .OrderBy(job => ancestors[job.Index].Count).Select(job => job.Item);

@@ -21,21 +21,25 @@ internal sealed record WorkflowGraph(WorkflowSpec Spec, IReadOnlyList<StepJob> J
 
     /// <summary>Builds the graph, once for a spec.</summary>
     /// <exception cref="SpecException">The workflow is too large.</exception>
-    public static WorkflowGraph Of(JobSpec spec, JobService jobs) => spec.Once(_ =>
+    public static WorkflowGraph Of(JobSpec spec, JobService jobs)
     {
-        var faults = new List<SpecFault>();
-        var workflow = WorkflowSpec.Read(spec, faults);
-        List<StepJob> steps = [.. workflow.Steps.Select(step => new StepJob(step, jobs))];
-        if (workflow.IsBackfill)
+        Nesting.EnsureStack();
+        return spec.Once(_ =>
         {
-            int[] Previous(int run) => run > 0 && workflow.ParallelSteps == 1 ? [run - 1] : [];
-            return new WorkflowGraph(workflow, steps, [.. Enumerable.Range(0, steps.Count).Select(Previous)], faults);
-        }
-        var size = 0;
-        if (steps.Find(step => (size += step.Nested?.Size ?? 1) > WorkflowSpec.MaxJobs) is { } last)
-            throw WorkflowSpec.TooLarge(last.Step.Pointer);
-        return new WorkflowGraph(workflow, steps, StepOrder.Of(workflow.Steps, [.. steps.Select(step => step.Use)], faults), faults);
-    });
+            var faults = new List<SpecFault>();
+            var workflow = WorkflowSpec.Read(spec, faults);
+            List<StepJob> steps = [.. workflow.Steps.Select(step => new StepJob(step, jobs))];
+            if (workflow.IsBackfill)
+            {
+                int[] Previous(int run) => run > 0 && workflow.ParallelSteps == 1 ? [run - 1] : [];
+                return new WorkflowGraph(workflow, steps, [.. Enumerable.Range(0, steps.Count).Select(Previous)], faults);
+            }
+            var size = 0;
+            if (steps.Find(step => (size += step.Nested?.Size ?? 1) > WorkflowSpec.MaxJobs) is { } last)
+                throw WorkflowSpec.TooLarge(last.Step.Pointer);
+            return new WorkflowGraph(workflow, steps, StepOrder.Of(workflow.Steps, [.. steps.Select(step => step.Use)], faults), faults);
+        });
+    }
 }
 
 /// <summary>The job of a step, parsed on first use.</summary>

@@ -70,6 +70,7 @@ internal sealed class WorkflowJobKind(
     private async Task<List<SpecFault>> ValidateAsync(
         WorkflowGraph graph, string name, Resumption? resumed, HashSet<string> outer, CancellationToken cancellationToken)
     {
+        Nesting.EnsureStack();
         var faults = graph.Faults.ToList();
         var ancestors = StepOrder.Ancestors(graph.DependsOn);
         var (skipped, admitted) = (new HashSet<string>(StringComparer.Ordinal), new HashSet<string>(StringComparer.Ordinal));
@@ -168,12 +169,16 @@ internal sealed class WorkflowJobKind(
     private static string NameOf(string subject) => subject[(subject.IndexOf('/', StringComparison.Ordinal) + 1)..];
 
     // Where a spec names a dataset or a model.
-    private static string? PointerOf(JsonElement value, string name, string pointer) => value.ValueKind switch
+    private static string? PointerOf(JsonElement value, string name, string pointer)
     {
-        JsonValueKind.String when value.ValueEquals(name) && pointer is not ("/name" or "/kind") => pointer,
-        JsonValueKind.Object => value.EnumerateObject()
-            .Select(field => PointerOf(field.Value, name, $"{pointer}/{SpecReader.Escape(field.Name)}"))
-            .FirstOrDefault(at => at is not null),
-        _ => null,
-    };
+        Nesting.EnsureStack();
+        return value.ValueKind switch
+        {
+            JsonValueKind.String when value.ValueEquals(name) && pointer is not ("/name" or "/kind") => pointer,
+            JsonValueKind.Object => value.EnumerateObject()
+                .Select(field => PointerOf(field.Value, name, $"{pointer}/{SpecReader.Escape(field.Name)}"))
+                .FirstOrDefault(at => at is not null),
+            _ => null,
+        };
+    }
 }

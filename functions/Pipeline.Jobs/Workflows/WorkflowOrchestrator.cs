@@ -85,6 +85,7 @@ public sealed class WorkflowOrchestrator
 
         void Skip(int failed)
         {
+            Nesting.EnsureStack();
             if (!visited.Add(failed))
                 return;
             // In a backfill, dates that are reused may lie between those that are not.

@@ -45,6 +45,7 @@ internal sealed class WorkflowService(JobService jobs, IObjectStore store, TimeP
     /// <summary>Cancels the running steps of a workflow that was terminated.</summary>
     public async Task CancelStepsAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
     {
+        Nesting.EnsureStack();
         var steps = await ReadAsync(client, id, cancellationToken);
         await EachAsync(steps.Where(step => step.State.Status == StepStatus.Running), async (step, token) =>
         {
@@ -67,6 +68,7 @@ internal sealed class WorkflowService(JobService jobs, IObjectStore store, TimeP
     /// <summary>Deletes the jobs of all attempts. Reused jobs belong to the workflow that ran them.</summary>
     public async Task DeleteStepsAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
     {
+        Nesting.EnsureStack();
         var attempts = (await ReadAsync(client, id, cancellationToken)).SelectMany(
             step => Enumerable.Range(1, step.State.Attempts).Select(attempt => WorkflowFiles.JobIdOf(id, step.Shape.Name, attempt)));
         await EachAsync(attempts, async (job, token) =>
@@ -90,6 +92,7 @@ internal sealed class WorkflowService(JobService jobs, IObjectStore store, TimeP
     public async Task<List<string>> CollectAsync(
         DurableTaskClient client, string id, Resumption resumed, CancellationToken cancellationToken)
     {
+        Nesting.EnsureStack();
         // What it had taken over counts even if it ended before it got there.
         if (await WorkflowFiles.FindAsync<Resumption>(store, WorkflowFiles.Resumed(id), cancellationToken) is { } inherited)
             Merge(inherited, resumed);
@@ -108,6 +111,7 @@ internal sealed class WorkflowService(JobService jobs, IObjectStore store, TimeP
 
     private static void Merge(Resumption from, Resumption into)
     {
+        Nesting.EnsureStack();
         foreach (var (step, job) in from.Completed)
             into.Completed.TryAdd(step, job);
         foreach (var (step, nested) in from.Nested)

@@ -86,6 +86,7 @@ internal sealed partial record WorkflowSpec(IReadOnlyList<WorkflowStep> Steps, i
     /// <summary>Reads as much of a spec as is valid, and adds the rest to <paramref name="faults"/>.</summary>
     public static WorkflowSpec Read(JobSpec spec, List<SpecFault> faults)
     {
+        Nesting.EnsureStack();
         var reader = spec.Read(faults);
         var (section, backfill) = (reader.Read(Fields.Steps), reader.Read(Fields.Backfill));
         var parameters = reader.Read(Fields.Parameters).ToDictionary(StringComparer.Ordinal);

@@ -4,7 +4,8 @@ namespace Pipeline.Sql;
 
 /// <summary>
 /// Takes the CTEs out of a query: one that is read once, or that only filters and projects, becomes a subquery where it is
-/// read; the others get names that are unique in the whole query, so that any step can carry those that it needs.
+/// read; the others get names that are unique in the whole query, so that any step can carry those that it needs. A CTE that
+/// reads the working table of a recursive CTE around it is evaluated again in each iteration, so it stays where it is.
 /// </summary>
 internal sealed class CteInliner(Predicate<JsonObject> isCheap)
 {
@@ -12,6 +13,10 @@ internal sealed class CteInliner(Predicate<JsonObject> isCheap)
     private const int MaxObjects = 50_000;
 
     private readonly List<Cte> _ctes = [];
+
+    // The names that mean something only within a recursive CTE: its own, and those of the CTEs that stay in it.
+    private readonly HashSet<string> _local = [];
+    private int _named;
 
     /// <summary>Changes the query and gives what remains of its CTEs, each after those that it reads.</summary>
     /// <param name="query">The query.</param>
@@ -56,7 +61,7 @@ internal sealed class CteInliner(Predicate<JsonObject> isCheap)
             return;
         }
 
-        foreach (var (_, value) in current.ToList())
+        foreach (var (_, value) in current.Where(property => property.Key != "cte_map").ToList())
         {
             Rename(value, names);
         }
@@ -68,23 +73,35 @@ internal sealed class CteInliner(Predicate<JsonObject> isCheap)
         foreach (var entry in map.Objects("map").ToList())
         {
             var name = entry.Text("key");
-            var unique = $"{SplitNames.Prefix}cte{_ctes.Count}";
+            var unique = $"{SplitNames.Prefix}cte{_named++}";
             var definition = entry.Object("value")!;
             var body = definition.Object("query")!.Object("node")!;
             var isRecursive = body.Type() == "RECURSIVE_CTE_NODE";
             var cte = new Cte(unique, name, definition, isRecursive);
             _ctes.Add(cte);
+            var enclosing = _local.ToHashSet();
             if (isRecursive)
             {
+                _local.Add(unique);
                 body["cte_name"] = unique;
                 names[name] = unique;
             }
 
             Rename(body, new Dictionary<string, string>(names, StringComparer.OrdinalIgnoreCase));
             names[name] = unique;
+            if (body.Everything().Any(node => node.Type() == "BASE_TABLE" && enclosing.Contains(node.Text("table_name"))))
+            {
+                entry["key"] = unique;
+                _local.Add(unique);
+                _ctes.Remove(cte);
+            }
+            else
+            {
+                _local.Remove(unique);
+                map["map"]!.AsArray().Remove(entry);
+            }
         }
 
-        map["map"] = new JsonArray();
         return names;
     }
 
@@ -109,6 +126,7 @@ internal sealed class CteInliner(Predicate<JsonObject> isCheap)
                 continue;
             }
 
+            if (places.Exists(place => place.Depth() > SqlParser.MaxDepth)) throw CannotSplitException.TooComplex();
             foreach (var place in places)
             {
                 place.Become(Subquery(place, cte));
@@ -135,6 +153,7 @@ internal sealed class CteInliner(Predicate<JsonObject> isCheap)
 
         void Visit(Cte cte)
         {
+            SqlNesting.EnsureStack();
             if (ordered.Contains(cte))
             {
                 return;

@@ -66,6 +66,7 @@ internal sealed class SqlParser(DuckDbSession session)
 
     private async Task<JsonObject> ReadAsync(string sql, int maxBytes, CancellationToken cancellationToken)
     {
+        SqlNesting.EnsureStack();
         if (Encoding.UTF8.GetByteCount(sql) is var bytes && bytes > maxBytes)
         {
             throw new SqlException(SqlErrorKind.TooLarge,
@@ -94,7 +95,7 @@ internal sealed class SqlParser(DuckDbSession session)
         }
         catch (JsonException)
         {
-            throw new SqlException(SqlErrorKind.TooLarge, "The query is nested too deeply. Use fewer levels of parentheses, operators or subqueries, or move parts into tables.");
+            throw SqlNesting.TooDeep();
         }
 
         if (result["error"]!.GetValue<bool>())

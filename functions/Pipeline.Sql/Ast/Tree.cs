@@ -10,14 +10,15 @@ internal static class Tree
 {
     public static string Text(this JsonObject node, string property) => node[property] is JsonValue value && value.TryGetValue<string>(out var text) ? text : "";
 
-    public static string Type(this JsonObject node) => node.Text("type");
+    public static string Type(this JsonObject node) => SqlNesting.Descend(node).Text("type");
 
     public static bool Flag(this JsonObject node, string property) => node[property] is JsonValue value && value.TryGetValue<bool>(out var flag) && flag;
 
-    public static JsonObject? Object(this JsonObject node, string property) => node[property] as JsonObject;
+    public static JsonObject? Object(this JsonObject node, string property) => SqlNesting.Descend(node[property]) as JsonObject;
 
     /// <summary>The objects of a list; an absent list is empty.</summary>
-    public static IEnumerable<JsonObject> Objects(this JsonObject node, string property) => (node[property] as JsonArray ?? []).OfType<JsonObject>();
+    public static IEnumerable<JsonObject> Objects(this JsonObject node, string property) =>
+        (SqlNesting.Descend(node[property]) as JsonArray ?? []).OfType<JsonObject>();
 
     /// <summary>The strings of a list; an absent list is empty.</summary>
     public static IReadOnlyList<string> Texts(this JsonObject node, string property) => [.. (node[property] as JsonArray ?? []).Select(n => n!.GetValue<string>())];
@@ -35,7 +36,7 @@ internal static class Tree
     public static bool IsQuery(this JsonObject node) => node.Type().EndsWith("_NODE", StringComparison.Ordinal);
 
     /// <summary>The objects directly below an object: its own, and those in its lists, however nested.</summary>
-    public static IEnumerable<JsonObject> Below(this JsonObject node) => node.SelectMany(p => ObjectsIn(p.Value));
+    public static IEnumerable<JsonObject> Below(this JsonObject node) => SqlNesting.Descend(node).SelectMany(p => ObjectsIn(p.Value));
 
     /// <summary>An object and all below it, in the order of the text.</summary>
     public static IEnumerable<JsonObject> Everything(this JsonObject node)
@@ -51,6 +52,14 @@ internal static class Tree
         }
     }
 
+    /// <summary>How many objects and lists enclose a node.</summary>
+    public static int Depth(this JsonNode node)
+    {
+        var depth = 0;
+        for (var parent = node.Parent; parent is not null; parent = parent.Parent) depth++;
+        return depth;
+    }
+
     /// <summary>Where an object stands in the text, in bytes; null for what the parser made up.</summary>
     public static ulong? Location(this JsonObject node) =>
         node["query_location"] is JsonValue value && value.TryGetValue<ulong>(out var location) && location != ulong.MaxValue ? location : null;
@@ -59,7 +68,7 @@ internal static class Tree
         expression?.IsExpression("CONSTANT") == true ? expression.Object("value")?["value"] as JsonValue : null;
 
     /// <summary>The objects of a value: itself, or those in its lists, however nested.</summary>
-    public static IEnumerable<JsonObject> ObjectsIn(JsonNode? value) => value switch
+    public static IEnumerable<JsonObject> ObjectsIn(JsonNode? value) => SqlNesting.Descend(value) switch
     {
         JsonObject one => [one],
         JsonArray many => many.SelectMany(ObjectsIn),

@@ -63,8 +63,10 @@ internal static class TreeBuilder
     }
 
     /// <summary>Makes an object in a tree into another one, in place.</summary>
+    /// <exception cref="SqlException">The tree would grow too deep. Copying and printing it recurse without a check.</exception>
     public static void Become(this JsonObject node, JsonObject other)
     {
+        if (node.Depth() > 2 * SqlParser.MaxDepth) throw SqlNesting.TooDeep();
         node.Clear();
         foreach (var (name, value) in other.ToList())
         {
@@ -90,7 +92,7 @@ internal static class TreeBuilder
         return copy;
     }
 
-    private static JsonNode? ReplaceIn(JsonNode? value, Func<JsonObject, JsonObject?> replacement) => value switch
+    private static JsonNode? ReplaceIn(JsonNode? value, Func<JsonObject, JsonObject?> replacement) => SqlNesting.Descend(value) switch
     {
         JsonObject item => item.Replace(replacement),
         JsonArray list => new JsonArray([.. list.Select(item => ReplaceIn(item, replacement))]),

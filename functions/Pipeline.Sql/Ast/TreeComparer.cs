@@ -67,7 +67,7 @@ internal static class TreeComparer
     {
         null => true,
         JsonArray list => list.Count == 0,
-        JsonObject item => item.Text("type") is "" or "ORDER_MODIFIER" && item.All(p => p.Key == "type" || IsEmpty(p.Value)),
+        JsonObject item => item.Type() is "" or "ORDER_MODIFIER" && item.All(p => p.Key == "type" || IsEmpty(p.Value)),
         JsonValue value when value.TryGetValue<string>(out var text) => text.Length == 0,
         JsonValue value when value.TryGetValue<bool>(out var flag) => !flag,
         _ => false,

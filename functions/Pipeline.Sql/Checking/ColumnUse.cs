@@ -93,13 +93,17 @@ internal static class ColumnUse
     private static IEnumerable<string> Names(JsonObject node) =>
         node.Texts("column_names").Concat(node.Texts("using_columns")).Concat(Strings(node["exclude_list"])).Concat(Strings(node["qualified_exclude_list"])).Concat(Strings(node["rename_list"]));
 
-    private static IEnumerable<string> Strings(JsonNode? node) => node switch
+    private static IEnumerable<string> Strings(JsonNode? node)
     {
-        JsonValue value when value.TryGetValue<string>(out var text) => [text],
-        JsonArray list => list.SelectMany(Strings),
-        JsonObject one => one.SelectMany(p => Strings(p.Value)),
-        _ => [],
-    };
+        SqlNesting.EnsureStack();
+        return node switch
+        {
+            JsonValue value when value.TryGetValue<string>(out var text) => [text],
+            JsonArray list => list.SelectMany(Strings),
+            JsonObject one => one.SelectMany(p => Strings(p.Value)),
+            _ => [],
+        };
+    }
 
     private static bool MayUseUnnamedColumns(JsonObject node, HashSet<string> relations) =>
         node.Text("ref_type") is "NATURAL" or "POSITIONAL"

@@ -79,6 +79,7 @@ internal sealed class SqlChecker(string sql, IReadOnlyList<TableSchema> tables)
 
     private void CheckNode(JsonNode? node, Scope scope)
     {
+        SqlNesting.EnsureStack();
         if (node is JsonArray list)
         {
             foreach (var item in list)

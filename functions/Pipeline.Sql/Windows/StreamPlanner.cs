@@ -39,6 +39,7 @@ internal sealed class StreamPlanner
     /// <exception cref="SqlException">The query is wrong, not allowed, or cannot run over a stream.</exception>
     public static async Task<StreamPlan> PlanAsync(string sql, IReadOnlyList<EventTable> events, IReadOnlyList<TableSchema> references, CancellationToken cancellationToken)
     {
+        SqlNesting.EnsureStack();
         using var binder = new QueryBinder([.. events.Select(e => e.Schema), .. references]);
         try
         {

@@ -72,6 +72,7 @@ internal static class ColumnMapping
 
         void Visit(JsonNode? type)
         {
+            Nesting.EnsureStack();
             if (type is not JsonObject nested)
                 return;
             foreach (var field in nested["fields"]?.AsArray() ?? [])

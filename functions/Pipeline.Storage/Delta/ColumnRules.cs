@@ -28,6 +28,7 @@ internal static partial class ColumnRules
 
     private static IEnumerable<(string Violation, string Problem)> Within(string value, JsonNode type, JsonNode? metadata, int depth)
     {
+        Nesting.EnsureStack();
         if (type is not JsonObject nested)
         {
             var declared = metadata?[DeclaredType]?.ToString() ?? (string)type!;

@@ -95,6 +95,7 @@ internal static class DeltaSchema
     /// <summary>The DuckDB type of a type of the log.</summary>
     internal static string SqlType(JsonNode type)
     {
+        Nesting.EnsureStack();
         if (type is JsonObject nested)
         {
             return (string?)nested["type"] switch
@@ -131,16 +132,21 @@ internal static class DeltaSchema
     private static IEnumerable<DeltaColumn> Fields(JsonNode type) => type["fields"]!.AsArray().Select(field => new DeltaColumn(
         (string)field!["name"]!, field["type"]!, (bool?)field["nullable"] ?? true, field["metadata"] as JsonObject ?? []));
 
-    private static bool HasOtherNames(JsonNode type) => type is JsonObject nested && (string?)nested["type"] switch
+    private static bool HasOtherNames(JsonNode type)
     {
-        "struct" => Fields(nested).Any(f => f.StoredName != f.Name || HasOtherNames(f.Type)),
-        "array" => HasOtherNames(nested["elementType"]!),
-        "map" => HasOtherNames(nested["keyType"]!) || HasOtherNames(nested["valueType"]!),
-        _ => false,
-    };
+        Nesting.EnsureStack();
+        return type is JsonObject nested && (string?)nested["type"] switch
+        {
+            "struct" => Fields(nested).Any(f => f.StoredName != f.Name || HasOtherNames(f.Type)),
+            "array" => HasOtherNames(nested["elementType"]!),
+            "map" => HasOtherNames(nested["keyType"]!) || HasOtherNames(nested["valueType"]!),
+            _ => false,
+        };
+    }
 
     private static string Read(string value, JsonNode type, int depth = 0)
     {
+        Nesting.EnsureStack();
         if (!HasOtherNames(type)) return value;
         var (nested, item) = ((JsonObject)type, $"x{depth}");
         return (string?)nested["type"] switch

@@ -44,6 +44,7 @@ internal static class ParquetSchema
 
     private static (string Type, SchemaElement Element) Node(IReadOnlyList<SchemaElement> elements, ref int next, ref int leaves)
     {
+        Nesting.EnsureStack();
         var index = next++;
         var element = elements[index];
         if (element.NumChildren is null or 0)

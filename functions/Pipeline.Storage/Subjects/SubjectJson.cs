@@ -11,18 +11,23 @@ internal static class SubjectJson
     private const string Encoded = "Base64";
 
     /// <summary>Whether a document names somebody.</summary>
-    public static bool Names(JsonNode? node, DataSubject subject) => node switch
+    public static bool Names(JsonNode? node, DataSubject subject)
     {
-        JsonObject fields => fields.Any(f => HasValue(f.Key, f.Value, subject) || Names(Decoded(f.Key, f.Value) ?? f.Value, subject)),
-        JsonArray items => items.Any(item => Names(item, subject)),
-        JsonValue value when value.TryGetValue<string>(out var text) => SubjectText.Names(text, subject),
-        _ => false,
-    };
+        Nesting.EnsureStack();
+        return node switch
+        {
+            JsonObject fields => fields.Any(f => HasValue(f.Key, f.Value, subject) || Names(Decoded(f.Key, f.Value) ?? f.Value, subject)),
+            JsonArray items => items.Any(item => Names(item, subject)),
+            JsonValue value when value.TryGetValue<string>(out var text) => SubjectText.Names(text, subject),
+            _ => false,
+        };
+    }
 
     /// <summary>Takes somebody's values out of a document, and leaves the rest.</summary>
     /// <returns>How many values there were.</returns>
     public static int Erase(JsonNode? node, DataSubject subject)
     {
+        Nesting.EnsureStack();
         var count = 0;
         if (node is JsonObject fields)
         {

@@ -81,6 +81,7 @@ internal sealed class AvroDecoder(AvroType writer, AvroType? reader, ColumnTree?
 
     private void Write(AvroType type, Target target, ref WireReader from, Utf8JsonWriter json)
     {
+        Nesting.EnsureStack();
         json.CheckLimits();
         var isChoice = false;
         if (type.Tag == Schema.Type.Union)

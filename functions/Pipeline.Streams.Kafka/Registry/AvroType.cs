@@ -95,6 +95,7 @@ internal sealed class AvroType
 
         static void Hide(JsonNode? node)
         {
+            Nesting.EnsureStack();
             if (node is JsonObject schema && schema.Remove("logicalType", out var name))
                 schema[LogicalType] = name;
             var parts = node as JsonArray ?? (node as JsonObject)?.Where(p => p.Key != "default").Select(p => p.Value) ?? [];
@@ -105,6 +106,7 @@ internal sealed class AvroType
 
     private static AvroType Of(Schema schema, Dictionary<string, AvroType> named)
     {
+        Nesting.EnsureStack();
         if (schema is NamedSchema && named.TryGetValue(schema.Fullname, out var known))
             return known;
         var type = new AvroType(schema);

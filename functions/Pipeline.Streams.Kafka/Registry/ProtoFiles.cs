@@ -57,6 +57,7 @@ internal sealed class ProtoFiles
 
     private ProtoMessage[] Add(string scope, List<DescriptorProto> messages, List<EnumDescriptorProto> enums, FileDescriptorProto file)
     {
+        Nesting.EnsureStack();
         foreach (var type in enums)
             _enums[$"{scope}.{type.Name}"] = type;
         return [.. messages.Select(type => _messages[$"{scope}.{type.Name}"] = new ProtoMessage(

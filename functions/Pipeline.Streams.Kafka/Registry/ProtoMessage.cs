@@ -26,13 +26,21 @@ internal sealed record ProtoMessage(string FullName, ProtoField[] Fields, ProtoM
     public bool IsWrapper { get; } = FullName.StartsWith(".google.protobuf.", StringComparison.Ordinal) && Fields is [{ Name: "value" }];
 
     /// <summary>The type of a column, where a message of this type is one value; otherwise null.</summary>
-    public string? ColumnType => FullName switch
+    public string? ColumnType
     {
-        Timestamp => "TIMESTAMP",
-        Date => "DATE",
-        Decimal => JsonValues.VariableDecimalType,
-        _ => IsWrapper ? Fields[0].ColumnType : null,
-    };
+        get
+        {
+            // A schema can give the name of a wrapper to a message that contains itself.
+            Nesting.EnsureStack();
+            return FullName switch
+            {
+                Timestamp => "TIMESTAMP",
+                Date => "DATE",
+                Decimal => JsonValues.VariableDecimalType,
+                _ => IsWrapper ? Fields[0].ColumnType : null,
+            };
+        }
+    }
 }
 
 /// <summary>A field of a Protobuf message.</summary>

@@ -47,6 +47,7 @@ internal sealed class ProtobufPayloads(string text, IEnumerable<ReferencedSchema
 
     private static void WriteMessage(ProtoMessage message, ReadOnlySpan<byte> bytes, Utf8JsonWriter json)
     {
+        Nesting.EnsureStack();
         json.CheckLimits();
         var entries = ReadEntries(bytes);
         if (message.IsWrapper)

@@ -162,6 +162,7 @@ internal sealed class SchemaRegistry : IDisposable
     private async Task CollectAsync(
         Schema schema, List<ReferencedSchema> references, HashSet<string> seen, CancellationToken cancellationToken)
     {
+        Nesting.EnsureStack();
         foreach (var reference in (schema.References ?? []).Where(reference => seen.Add(reference.Name)))
         {
             if (seen.Count > MaxReferences)

@@ -74,6 +74,7 @@ internal static class EventBodies
 
     private static List<ReadOnlyMemory<byte>> JsonRecords(ReadOnlyMemory<byte> text, int encodings)
     {
+        Nesting.EnsureStack();
         if (text.Span.StartsWith(Encoding.UTF8.Preamble))
             text = text[Encoding.UTF8.Preamble.Length..];
         var records = new List<ReadOnlyMemory<byte>>();

@@ -81,6 +81,7 @@ internal sealed class EventPseudonyms
     // Takes events apart as EventBodies does.
     private void ReplaceJson(ReadOnlySpan<byte> text, ArrayBufferWriter<byte> output, PseudonymRing ring, int encodings)
     {
+        Nesting.EnsureStack();
         var reader = new Utf8JsonReader(text, isFinalBlock: true, s_severalValues);
         var copied = 0;
         while (reader.Read())
@@ -102,6 +103,7 @@ internal sealed class EventPseudonyms
 
     private static void ReplaceFields(ref Utf8JsonReader reader, ReadOnlySpan<byte> text, JsonFieldTree fields, ArrayBufferWriter<byte> output, ref int copied, PseudonymRing ring)
     {
+        Nesting.EnsureStack();
         fields.Begin();
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {

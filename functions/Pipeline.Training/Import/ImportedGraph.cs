@@ -84,14 +84,18 @@ internal sealed class ImportedGraph
             : model;
     }
 
-    private static bool HasExternalData(object? value) => value switch
+    private static bool HasExternalData(object? value)
     {
-        TensorProto tensor => tensor.DataLocation == TensorProto.Types.DataLocation.External || tensor.ExternalData.Count > 0,
-        IMessage message => message.Descriptor.Fields.InDeclarationOrder()
-            .Any(field => field.FieldType == FieldType.Message && HasExternalData(field.Accessor.GetValue(message))),
-        IEnumerable items => items.Cast<object>().Any(HasExternalData),
-        _ => false,
-    };
+        Nesting.EnsureStack();
+        return value switch
+        {
+            TensorProto tensor => tensor.DataLocation == TensorProto.Types.DataLocation.External || tensor.ExternalData.Count > 0,
+            IMessage message => message.Descriptor.Fields.InDeclarationOrder()
+                .Any(field => field.FieldType == FieldType.Message && HasExternalData(field.Accessor.GetValue(message))),
+            IEnumerable items => items.Cast<object>().Any(HasExternalData),
+            _ => false,
+        };
+    }
 
     private List<string>? ReadLabels()
     {

@@ -89,6 +89,7 @@ internal sealed class NetworkBuilder
 
     private (Layer Layer, IReadOnlyList<int> Shape) Build(LayerSpec spec, IReadOnlyList<int> shape, string pointer, string name)
     {
+        Nesting.EnsureStack();
         var title = $"{name}:{spec.Type}";
         switch (spec.Type)
         {

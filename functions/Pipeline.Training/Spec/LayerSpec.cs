@@ -66,6 +66,7 @@ public sealed record LayerSpec(string Type)
 
     internal static IReadOnlyList<LayerSpec> ReadAll(IReadOnlyList<SpecReader> sections, int depth = 0)
     {
+        Nesting.EnsureStack();
         var layers = new List<LayerSpec>();
         foreach (var section in sections)
         {

@@ -20,6 +20,8 @@ public class ModuleTests
     private static readonly string[] s_libraries =
         [.. s_projects.Except(["Pipeline.Azure", "Pipeline.Tool", "Pipeline.Volunteer.Cli", "Pipeline.Templates"])];
 
+    internal static IReadOnlyList<string> Libraries => s_libraries;
+
     public static TheoryData<string> Scenarios => [.. s_scenarios];
 
     [Theory]

@@ -57,6 +57,7 @@ internal static class PlanText
 
         void Add(IHasTreeNodes parent, PlanStage stage)
         {
+            Nesting.EnsureStack();
             // A stage that feeds two others is drawn in full once.
             if (!drawn.Add(stage.Name))
             {

@@ -73,6 +73,7 @@ internal static class WorkflowText
 
         int LevelOf(string key)
         {
+            Nesting.EnsureStack();
             if (levels.TryAdd(key, 0))
                 levels[key] = named[key].Max(step => 1 + after(step).Select(LevelOf).DefaultIfEmpty().Max());
             return levels[key];

@@ -55,6 +55,7 @@ internal sealed record EventFields(string? Key, string? Time)
     // Leaves the reader at the end of the value at which it stands. Of a field that is repeated, the last counts.
     private static string? Text(ref Utf8JsonReader reader, ReadOnlySpan<byte> json, ReadOnlySpan<byte[]> path)
     {
+        Nesting.EnsureStack();
         string? text = null;
         if (path.IsEmpty || reader.TokenType != JsonTokenType.StartObject)
         {

@@ -18,6 +18,7 @@ internal static class NearbyData
 
     private static async Task UploadDataAsync(CliContext context, PipelineClient client, SpecFile spec)
     {
+        Nesting.EnsureStack();
         foreach (var step in WorkflowFile.WithDistinctInputs(spec.Steps))
             await UploadDataAsync(context, client, step with { Updates = spec.Updates });
         await UploadRawFilesAsync(context, client, spec);

@@ -109,7 +109,8 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
             ["map"] = new JsonArray(new JsonObject { ["key"] = cte.Name, ["value"] = cte.Definition.Copy() }),
         };
         var inputs = new List<BoundQuery>();
-        foreach (var table in query.Everything().Where(n => n.Type() == "BASE_TABLE" && n.Text("table_name") != cte.Name).ToList())
+        var own = query.Everything().SelectMany(n => n.Object("cte_map")?.Objects("map") ?? []).Select(n => n.Text("key")).ToHashSet();
+        foreach (var table in query.Everything().Where(n => n.Type() == "BASE_TABLE" && !own.Contains(n.Text("table_name"))).ToList())
         {
             inputs.Add(BindTable(table.Text("table_name")));
             if (table.Text("alias").Length == 0) table["alias"] = table.Text("table_name");

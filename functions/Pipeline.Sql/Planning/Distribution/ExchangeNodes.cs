@@ -32,6 +32,8 @@ internal sealed record PartialStates(IReadOnlyList<string> Names, int Keys, Aggr
 /// <param name="Sql">Gives the SELECT, from the relation with the states.</param>
 internal sealed record MergeNode(IReadOnlyList<ExchangeNode> Partials, AggregateNode Whole, Func<string, string> Sql) : PlanNode
 {
+    public IReadOnlyList<ExchangeNode> Partials { get => SqlNesting.Descend(field); init; } = Partials;
+
     public override IReadOnlyList<PlanColumn> Columns => Whole.Columns;
 
     public override IReadOnlyList<PlanNode> Inputs => Partials;

@@ -7,6 +7,8 @@ namespace Pipeline.Sql;
 internal sealed record InnerJoinNode(
     IReadOnlyList<PlanNode> Relations, IReadOnlyList<SqlExpr> Conditions, IReadOnlyList<PlanColumn>? Output = null) : PlanNode
 {
+    public IReadOnlyList<PlanNode> Relations { get => SqlNesting.Descend(field); init; } = Relations;
+
     public override IReadOnlyList<PlanColumn> Columns => Output ?? [.. Relations.SelectMany(relation => relation.Columns)];
 
     public override IReadOnlyList<PlanNode> Inputs => Relations;
@@ -46,6 +48,10 @@ internal enum JoinMethod
 internal sealed record JoinNode(PlanNode Left, PlanNode Right, JoinKind Kind, JoinMethod Method, IReadOnlyList<SqlExpr> Conditions)
     : PlanNode
 {
+    public PlanNode Left { get => SqlNesting.Descend(field); init; } = Left;
+
+    public PlanNode Right { get => SqlNesting.Descend(field); init; } = Right;
+
     /// <summary>Whether it treats each left row by itself, so that it may run on any subset of them.</summary>
     public bool IsRowWiseOnLeft => Kind is not (JoinKind.Right or JoinKind.Full) && Method != JoinMethod.Positional;
 
@@ -75,6 +81,10 @@ internal enum SubqueryKind
 /// <param name="Result">The column that is added; null if rows are kept where the value is true.</param>
 internal sealed record ApplyNode(PlanNode Input, PlanNode Subquery, SubqueryKind Kind, PlanColumn? Result) : PlanNode
 {
+    public PlanNode Input { get => SqlNesting.Descend(field); init; } = Input;
+
+    public PlanNode Subquery { get => SqlNesting.Descend(field); init; } = Subquery;
+
     /// <summary>What <see cref="SubqueryKind.Any"/> compares with the subquery's columns.</summary>
     public IReadOnlyList<SqlExpr> Operands { get; init; } = [];
 
@@ -103,6 +113,8 @@ internal sealed record ApplyNode(PlanNode Input, PlanNode Subquery, SubqueryKind
 internal sealed record SetNode(string Operator, IReadOnlyList<PlanNode> Sides, IReadOnlyList<PlanColumn> Output) : PlanNode
 {
     public const string UnionAll = "UNION ALL";
+
+    public IReadOnlyList<PlanNode> Sides { get => SqlNesting.Descend(field); init; } = Sides;
 
     public bool IsUnion => Operator == UnionAll;
 

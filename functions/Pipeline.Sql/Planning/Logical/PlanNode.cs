@@ -53,6 +53,8 @@ internal abstract record PlanNode
 /// <summary>An operator with one input, whose columns it emits unless it says otherwise.</summary>
 internal abstract record UnaryNode(PlanNode Input) : PlanNode
 {
+    public PlanNode Input { get => SqlNesting.Descend(field); init; } = Input;
+
     public override IReadOnlyList<PlanColumn> Columns => Input.Columns;
 
     public override IReadOnlyList<PlanNode> Inputs => [Input];

@@ -12,7 +12,7 @@ internal sealed record ScanNode(TableSchema Table, IReadOnlyList<PlanColumn> Rea
 /// <summary>A CTE with several references. Rules replace its plan in place, so that all of them see the change.</summary>
 internal sealed class SharedPlan(PlanNode root)
 {
-    public PlanNode Root { get; set; } = root;
+    public PlanNode Root { get => SqlNesting.Descend(field); set; } = root;
 
     /// <summary>The positions of the columns on which a reference to it is joined.</summary>
     public IReadOnlyList<int> JoinKeys { get; set; } = [];
@@ -33,6 +33,8 @@ internal sealed record SharedNode(SharedPlan Plan, IReadOnlyList<(PlanColumn Col
 internal sealed record OpaqueNode(
     SqlExpr Query, IReadOnlyList<PlanColumn> Output, IReadOnlyList<(PlanNode Plan, IReadOnlyList<string> Names)> Sources) : PlanNode
 {
+    public IReadOnlyList<(PlanNode Plan, IReadOnlyList<string> Names)> Sources { get => SqlNesting.Descend(field); init; } = Sources;
+
     /// <summary>One row without columns.</summary>
     public static OpaqueNode OneRow => new(new SqlExpr("SELECT 1", []), [], []);
 

@@ -14,7 +14,7 @@ internal sealed record SqlExpr(string Text, IReadOnlyList<PlanColumn> Columns)
     public string Kind { get; init; } = "";
 
     /// <summary>The operands of AND, OR and the two equalities.</summary>
-    public IReadOnlyList<SqlExpr> Operands { get; init; } = [];
+    public IReadOnlyList<SqlExpr> Operands { get => SqlNesting.Descend(field); init; } = [];
 
     /// <summary>For a comparison with a plain column, that column: the comparison is not true where it is null.</summary>
     public PlanColumn? Subject { get; init; }

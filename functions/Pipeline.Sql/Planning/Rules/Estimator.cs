@@ -49,6 +49,7 @@ internal sealed class Estimator(TableSizes sizes)
 
     private (double Rows, double Unfiltered) Of(PlanNode node)
     {
+        SqlNesting.EnsureStack();
         if (_rows.TryGetValue(node, out var known)) return known;
         var unfiltered = Math.Clamp(Estimate(node, input => Of(input).Unfiltered, _ => 1), 1, 1e30);
         return _rows[node] = (Math.Clamp(Estimate(node, Rows, selectivity => selectivity), 1, unfiltered), unfiltered);
