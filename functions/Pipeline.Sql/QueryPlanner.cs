@@ -82,6 +82,21 @@ public sealed class QueryPlanner
     public async Task<QueryPlan> PlanAsync(
         string sql, IReadOnlyList<TableSchema> tables, string? largeTable, CancellationToken cancellationToken, Func<IReadOnlyList<TableRead>, Task<TableSizes>>? measure = null)
     {
+        var plan = await PlanAsWrittenAsync(sql, tables, largeTable, measure, cancellationToken);
+        if (!plan.Sql.Contains("asof", StringComparison.OrdinalIgnoreCase)) return plan;
+        using var binder = new QueryBinder([.. tables.Where(table => plan.Reads.Any(read => read.Table == table.Name))]);
+        var query = await binder.Parser.ParseGeneratedAsync(plan.Sql, cancellationToken);
+        if (!AsofNulls.Concern(query)) return plan;
+        var guarded = await binder.Parser.PrintAsync(AsofNulls.AddTo(query, binder.Parser), cancellationToken);
+        var result = await binder.TryDescribeAsync(guarded, cancellationToken);
+        return result?.Select(column => column.Type).SequenceEqual(plan.Result.Select(column => column.Type)) == true
+            ? plan with { Sql = guarded } : throw AsofNulls.NeedsOn();
+    }
+
+    private async Task<QueryPlan> PlanAsWrittenAsync(
+        string sql, IReadOnlyList<TableSchema> tables, string? largeTable, Func<IReadOnlyList<TableRead>, Task<TableSizes>>? measure,
+        CancellationToken cancellationToken)
+    {
         var large = largeTable is null ? null
             : tables.FirstOrDefault(t => string.Equals(t.Name, largeTable, StringComparison.OrdinalIgnoreCase))
                 ?? throw new ArgumentException($"The driving table {largeTable} is not among the tables.", nameof(largeTable));
@@ -147,7 +162,7 @@ public sealed class QueryPlanner
     /// <exception cref="SqlException">The query is wrong or not allowed.</exception>
     internal async Task<ViewAnalysis> AnalyzeAsync(string sql, IReadOnlyList<TableSchema> tables, CancellationToken cancellationToken)
     {
-        sql = (await PlanAsync(sql, tables, null, cancellationToken)).Sql;
+        sql = (await PlanAsWrittenAsync(sql, tables, null, null, cancellationToken)).Sql;
         using var binder = new QueryBinder([]);
         var query = await binder.Parser.ParseGeneratedAsync(sql, cancellationToken);
         var functions = new FunctionRewriter(binder, tables, _time);

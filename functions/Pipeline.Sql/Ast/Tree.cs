@@ -52,6 +52,15 @@ internal static class Tree
         }
     }
 
+    /// <summary>The objects that enclose a node, from the inside out.</summary>
+    public static IEnumerable<JsonObject> Ancestors(this JsonNode node)
+    {
+        for (var parent = node.Parent; parent is not null; parent = parent.Parent)
+        {
+            if (parent is JsonObject ancestor) yield return ancestor;
+        }
+    }
+
     /// <summary>How many objects and lists enclose a node.</summary>
     public static int Depth(this JsonNode node)
     {

@@ -90,7 +90,7 @@ internal sealed class HistoryPlanner(QueryBinder binder, StreamChecks checks, IR
     {
         foreach (var (index, relation) in relations.Index()) relation.Node["table_name"] = Name(index);
         Hide(query, relations, [HistoryPlan.Batch, Due]);
-        return await binder.Parser.PrintAsync(query, cancellationToken);
+        return await binder.Parser.PrintAsync(AsofNulls.AddTo(query, binder.Parser), cancellationToken);
     }
 
     /// <summary>Leaves columns out of what a star stands for.</summary>

@@ -24,7 +24,8 @@ internal sealed class NestedHistory(QueryBinder binder, string sql, StreamChecks
         var inner = await plan(query.Inner.Copy());
         binder.AddTable(NestedQuery.Rows, [.. inner.Result.Select((c, i) => c with { Name = SplitNames.Column(i) })]);
         query.Inner.Become(await binder.Parser.ParseAsync($"SELECT {SplitNames.Select(inner.Result)} FROM {NestedQuery.Rows}", cancellationToken));
-        var (outer, result) = await PrintedPositions.BindAsync(binder, query.Whole, sql, cancellationToken);
+        var (_, result) = await PrintedPositions.BindAsync(binder, query.Whole, sql, cancellationToken);
+        var outer = await binder.Parser.PrintAsync(AsofNulls.AddTo(query.Whole, binder.Parser), cancellationToken);
         var history = inner.History!;
         return inner with
         {

@@ -35,7 +35,7 @@ internal static partial class TableVariants
             variants[table] = await VersionAsync(binder, table, sql, ct);
         foreach (var call in query.Everything().Where(IsFileCall).ToList())
         {
-            var select = Ancestors(call).First(node => node.IsQuery());
+            var select = call.Ancestors().First(node => node.IsQuery());
             var table = TableOf(call, [.. Joined(select.Object("from_table")).Intersect(tables)], sql);
             variants[table] = (variants.GetValueOrDefault(table) ?? new(table.Text("table_name"))) with
             {
@@ -84,7 +84,7 @@ internal static partial class TableVariants
     private static void HideFromStars(JsonObject select, string alias)
     {
         var stars = select.Objects("select_list").SelectMany(item => item.Everything()).Where(node => node.IsExpression("STAR")
-            && Ancestors(node).First(parent => parent.IsQuery()) == select
+            && node.Ancestors().First(parent => parent.IsQuery()) == select
             && node.Text("relation_name") is var relation && (relation.Length == 0 || NameScope.Same(relation, alias)));
         foreach (var star in stars.Where(star => !star.Texts("exclude_list").Contains(MetadataColumns.SourceFile)).ToList())
             star["exclude_list"]!.AsArray().Add((JsonNode)MetadataColumns.SourceFile);
@@ -97,14 +97,6 @@ internal static partial class TableVariants
 
     private static IEnumerable<JsonObject> Joined(JsonObject? from) =>
         from is null ? [] : from.Type() == "JOIN" ? [.. Joined(from.Object("left")), .. Joined(from.Object("right"))] : [from];
-
-    private static IEnumerable<JsonObject> Ancestors(JsonNode node)
-    {
-        for (var parent = node.Parent; parent is not null; parent = parent.Parent)
-        {
-            if (parent is JsonObject ancestor) yield return ancestor;
-        }
-    }
 
     [GeneratedRegex($@"\b(?:version|timestamp)\s*=>|{FileFunction}", RegexOptions.IgnoreCase)]
     private static partial Regex MayUse();

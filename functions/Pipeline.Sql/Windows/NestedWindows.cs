@@ -136,6 +136,7 @@ internal sealed class NestedWindows(QueryBinder binder, string sql, StreamChecks
 
     private async Task<string> ForEachWindowAsync(JsonObject select, int columns, CancellationToken cancellationToken)
     {
+        AsofNulls.AddTo(select, binder.Parser);
         if (select.Objects("modifiers").Any())
         {
             checks.CheckModifiers(select);

@@ -9,6 +9,8 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
 
     private readonly Dictionary<string, PlanColumn> _columns = new(StringComparer.Ordinal);
 
+    public SqlParser Parser => binder.Parser;
+
     public PlanColumn NewColumn(string title, string type, IReadOnlyList<(string, string)>? origins = null, bool isUntypedNull = false) =>
         Add(new PlanColumn(_columns.Count, title, type) { Origins = origins, IsUntypedNull = isUntypedNull });
 

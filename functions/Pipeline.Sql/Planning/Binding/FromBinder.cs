@@ -87,6 +87,7 @@ internal sealed class FromBinder(PlanBuilder builder)
         {
             (JoinKind.Inner, JoinMethod.Regular) => InnerJoinNode.Of([left, right], conditions),
             (JoinKind.Right, JoinMethod.Regular) => new JoinNode(right, left, JoinKind.Left, method, conditions),
+            (_, JoinMethod.Asof) => new JoinNode(left, right, kind, method, conditions) { NullGuards = Guards(conditions, left, right) },
             _ => new JoinNode(left, right, kind, method, conditions),
         };
         if (on is not null && isInner) plan = Filter(plan, expressions, on);
@@ -95,6 +96,14 @@ internal sealed class FromBinder(PlanBuilder builder)
         var visible = leftScope.Visible.Select(column => merged.GetValueOrDefault(column, column))
             .Concat(rightScope.Visible.Except(pairs.Select(pair => pair.Right)));
         return (plan, new NameScope(all, [.. visible], outer));
+    }
+
+    private List<SqlExpr> Guards(List<SqlExpr> conditions, PlanNode left, PlanNode right)
+    {
+        var across = conditions.Where(c => c.Columns.Intersect(left.Columns).Any() && c.Columns.Intersect(right.Columns).Any());
+        var guards = Compiler.Parse(across.Select(condition => condition.Text)).Where(AsofNulls.RejectsNulls)
+            .Select(sides => AsofNulls.Condition(Compiler.Print(sides.Object("left")!), Compiler.Print(sides.Object("right")!)));
+        return [.. guards.Select(Compiler.FromText)];
     }
 
     private static PlanNode Filter(PlanNode join, ExpressionBinder expressions, JsonObject on) => expressions.Filter(join, on) switch

@@ -43,7 +43,7 @@ internal sealed class GroupBinder(
     public AggregateNode Build()
     {
         if (_calls.Any(call => expressions.ColumnsOf(call).ToList() is { Count: > 0 } used && !used.Exists(_ungrouped.Contains)))
-            throw new CannotSplitException("an aggregate references the outer query");
+            throw OuterAggregate();
         var plan = input;
         var keys = _keys.Select(key => expressions.Lower(key, ref plan)).ToList();
         var calls = _calls.Select(call => expressions.Lower(call, ref plan)).ToList();
@@ -56,11 +56,13 @@ internal sealed class GroupBinder(
         return _node = new AggregateNode(plan, groups, _sets, assigned);
     }
 
+    public static CannotSplitException OuterAggregate() => new("an aggregate references the outer query");
+
     public static bool IsGrouping(SqlExpr call) => call.Kind == "GROUPING_FUNCTION";
 
     public JsonObject Rewrite(JsonObject tree) => Rewrite(tree, allowsAliases: true);
 
-    private static bool IsCall(JsonObject node) => AggregateCall.Is(node) || node.Type() == "GROUPING_FUNCTION";
+    public static bool IsCall(JsonObject node) => AggregateCall.Is(node) || node.Type() == "GROUPING_FUNCTION";
 
     private JsonObject Rewrite(JsonObject tree, bool allowsAliases) => tree.Replace(node =>
     {

@@ -18,6 +18,8 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     private const int MaxDepth = 100;
     private const int MaxSubqueries = 200;
 
+    private static readonly string[] s_beforeGrouping = ["from_table", "where_clause", "group_expressions"];
+
     private readonly Dictionary<string, (SharedPlan Plan, IReadOnlyList<string> Names)> _shared = [];
     private int _depth;
 
@@ -46,6 +48,7 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     public BoundQuery Bind(JsonObject query, NameScope? outer)
     {
         if (++_depth + _shared.Count > MaxDepth) throw CannotSplitException.TooComplex();
+        if (HasAggregateBeforeGrouping(query)) throw GroupBinder.OuterAggregate();
         var bound = query.Type() switch
         {
             "SELECT_NODE" => new SelectBinder(this, query, outer).Bind(),
@@ -94,6 +97,17 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
         return new BoundQuery(node with { Output = output }, [.. columns.Select(column => column.Name)]);
     }
 
+    // DuckDB accepts an aggregate in these places only if it belongs to an enclosing query.
+    private static bool HasAggregateBeforeGrouping(JsonObject query)
+    {
+        var arguments = RowWise.OwnExpressions(query).Where(AggregateCall.Is).SelectMany(Tree.Below);
+        return s_beforeGrouping.SelectMany(clause => Tree.ObjectsIn(query[clause])).Concat(arguments).Any(HasAggregate);
+
+        // The USING clause of a PIVOT has aggregates of its own.
+        static bool HasAggregate(JsonObject node) => node.Type() == "PIVOT" ? HasAggregate(node.Object("source")!)
+            : !node.IsQuery() && (GroupBinder.IsCall(node) || node.Below().Any(HasAggregate));
+    }
+
     // Reading a table again costs less than storing a copy, and lets each reference prune it.
     private static bool IsCheap(JsonObject body) => body.Type() == "SET_OPERATION_NODE"
         ? body.Text("setop_type") == "UNION" && body.Flag("setop_all") && !body.Objects("modifiers").Any()
@@ -117,7 +131,7 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
             table["table_name"] = SplitNames.Input(inputs.Count - 1);
         }
 
-        return BindOpaque(query, inputs);
+        return BindOpaque(AsofNulls.AddTo(query, compiler.Parser), inputs);
     }
 
     private BoundQuery BindSetOperation(JsonObject query, NameScope? outer)

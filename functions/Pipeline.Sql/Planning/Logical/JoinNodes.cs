@@ -52,6 +52,9 @@ internal sealed record JoinNode(PlanNode Left, PlanNode Right, JoinKind Kind, Jo
 
     public PlanNode Right { get => SqlNesting.Descend(field); init; } = Right;
 
+    /// <summary>For an ASOF join, the conditions of <see cref="AsofNulls"/>. They read only columns that the others read.</summary>
+    public IReadOnlyList<SqlExpr> NullGuards { get; init; } = [];
+
     /// <summary>Whether it treats each left row by itself, so that it may run on any subset of them.</summary>
     public bool IsRowWiseOnLeft => Kind is not (JoinKind.Right or JoinKind.Full) && Method != JoinMethod.Positional;
 

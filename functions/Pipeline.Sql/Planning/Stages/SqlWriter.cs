@@ -78,7 +78,8 @@ internal sealed class SqlWriter(Func<PlanNode, string> leaf)
     private string Write(JoinNode join)
     {
         var kind = join.Kind.ToString().ToUpperInvariant();
-        var on = $" ON {(join.Conditions.Count == 0 ? "true" : string.Join(" AND ", join.Conditions.Select(Term)))}";
+        var conditions = join.NullGuards.Concat(join.Conditions).Select(Term).DefaultIfEmpty("true");
+        var on = $" ON {string.Join(" AND ", conditions)}";
         return $"SELECT {List(join.Columns)} FROM {From(join.Left)} " + join.Method switch
         {
             JoinMethod.Positional => $"POSITIONAL JOIN {From(join.Right)}",
