@@ -133,7 +133,8 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
         }
 
         var insert = (InsertStatement)statement;
-        query = With(query, ChangeQuery.Of(insert, target, await DescribeAsync(query, ChangeQuery.Outline(insert), ct)));
+        var inserted = await InsertedRows.BindAsync(insert, sql => DescribeAsync(query, sql, ct));
+        query = With(query, ChangeQuery.Of(insert, target, inserted));
         return query with
         {
             Spec = query.Spec with { Output = query.Spec.Output! with { PartitionBy = dataset.PartitionColumns } },

@@ -73,21 +73,22 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
     /// <summary>The SELECT of the rows that an INSERT appends, with the target's columns and types.</summary>
     /// <param name="statement">The statement.</param>
     /// <param name="target">The table.</param>
-    /// <param name="given">The columns of the statement's query.</param>
+    /// <param name="rows">The statement's rows.</param>
     /// <exception cref="SqlException">They do not fit the target's.</exception>
-    public static string Of(InsertStatement statement, StatementTarget target, IReadOnlyList<ColumnSchema> given)
+    public static string Of(InsertStatement statement, StatementTarget target, InsertedRows rows)
     {
-        var names = given.Select(column => column.Name).ToList();
+        var names = rows.Columns.Select(column => column.Name).ToList();
         var columns = statement.ByName ? names : statement.Columns;
         if (columns is not null && columns.Count != names.Count)
             throw new SqlException(SqlErrorKind.Binding, $"INSERT names {columns.Count} columns, but its query has {names.Count}.");
         var aliases = names.Select((_, i) => string.Create(CultureInfo.InvariantCulture, $"\"${i}\"")).ToList();
         var values = target.Assign([.. aliases.Select((alias, i) => (columns?[i], alias))]);
-        var types = aliases.Zip(given, (alias, column) => (alias, column.Type)).ToDictionary();
+        var given = aliases.Zip(rows.Columns).ToDictionary();
         var select = from column in target.Schema.Columns
                      let value = values.GetValueOrDefault(column.Name)
-                     select $"{target.Cast(value, value is null ? null : types[value], column)} AS {SqlText.Name(column.Name)}";
-        return $"{statement.With} SELECT {string.Join(", ", select)} FROM ({statement.Query}) AS {Source}({string.Join(", ", aliases)})";
+                     let cast = value is null ? target.Cast(null, null, column) : given[value].CastTo(target, column, value)
+                     select $"{cast} AS {SqlText.Name(column.Name)}";
+        return $"{statement.With} SELECT {string.Join(", ", select)} FROM ({rows.Query}) AS {Source}({string.Join(", ", aliases)})";
     }
 
     /// <summary>

@@ -17,8 +17,12 @@ internal static class LosslessCast
     /// <param name="column">The column.</param>
     public static string Of(string value, string type, ColumnSchema column)
     {
-        var cast = $"CAST({Value} AS {column.Type})";
-        if (LossCondition(DuckDbType.Parse(type), DuckDbType.Parse(column.Type), cast) is not { } isLossy)
+        var from = DuckDbType.Parse(type);
+        var to = DuckDbType.Parse(column.Type);
+        // DuckDB's cast of a long DECIMAL rounds twice, and may miss the nearest floating-point number. Its parser does not.
+        var source = IsDecimal(from) && to.Name is "FLOAT" or "DOUBLE" ? $"CAST({Value} AS VARCHAR)" : Value;
+        var cast = $"CAST({source} AS {column.Type})";
+        if (LossCondition(from, to, cast) is not { } isLossy)
             return $"CAST({value} AS {column.Type})";
         var name = SqlText.Name(column.Name);
         var advice = " without changing it, so nothing was written. Cast or round the value yourself, or widen the column: "
