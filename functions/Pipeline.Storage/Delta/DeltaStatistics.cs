@@ -87,10 +87,27 @@ internal static class DeltaStatistics
                 ? max.AddMilliseconds(1).UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.ffffff", CultureInfo.InvariantCulture) + (column.Type.EndsWith("ZONE", StringComparison.Ordinal) ? "+00" : "") : null,
         // A text may be cut, which makes a minimum less, but a maximum too small: the cut ones end with the last character there is.
         { ValueKind: JsonValueKind.String } text => text.GetString(),
+        { ValueKind: JsonValueKind.Number } number when column.Type.StartsWith("DECIMAL(", StringComparison.Ordinal) =>
+            DecimalBound(number, column.Type, isMax: kind == "maxValues"),
         // Not what a number of many digits becomes as a double.
         { ValueKind: JsonValueKind.Number } number => number.GetRawText(),
         _ => null,
     };
+
+    // delta-rs computes the bounds of a DECIMAL as doubles, and clamps those without a scale to 64 bits. So a bound is the outermost value
+    // of the type that such a double may stand for, which for up to 14 digits is the number itself.
+    private static string? DecimalBound(JsonElement number, string type, bool isMax)
+    {
+        const double RelativeError = 4e-15;
+        if (number.TryGetInt64(out var integer) && integer == (isMax ? long.MaxValue : long.MinValue)) return null;
+        var digits = type["DECIMAL(".Length..^1].Split(',').Select(part => int.Parse(part, CultureInfo.InvariantCulture)).ToList();
+        var scale = digits.ElementAtOrDefault(1);
+        var unscaled = number.GetDouble() * Math.Pow(10, scale);
+        var error = Math.Abs(unscaled) * RelativeError;
+        if (!double.IsFinite(unscaled + error)) return null;
+        var bound = new BigInteger(isMax ? Math.Floor(unscaled + error) : Math.Ceiling(unscaled - error));
+        return BigInteger.Abs(bound) < BigInteger.Pow(10, digits[0]) ? StatisticsReader.Decimal(bound, scale) : null;
+    }
 
     private static Comparer<string>? Order(string type) => DuckDbType.Parse(type).Name switch
     {
@@ -115,7 +132,10 @@ internal static class DeltaStatistics
     // Milliseconds are what others keep: a maximum is rounded up, as its rows would be skipped.
     private static string Moment(string value, bool isMax)
     {
-        var time = DateTime.ParseExact(value.Replace("+00", "", StringComparison.Ordinal), "yyyy-MM-dd HH:mm:ss.FFFFFF", CultureInfo.InvariantCulture);
+        // A file may count nanoseconds, but these types are read as microseconds.
+        const string Format = "yyyy-MM-dd HH:mm:ss.FFFFFF";
+        var text = value.Replace("+00", "", StringComparison.Ordinal);
+        var time = DateTime.ParseExact(text[..Math.Min(text.Length, Format.Length)], Format, CultureInfo.InvariantCulture);
         var rest = time.Ticks % TimeSpan.TicksPerMillisecond;
         if (isMax && rest > 0 && time < DateTime.MaxValue.AddMilliseconds(-1)) time = time.AddMilliseconds(1);
         return time.AddTicks(-(time.Ticks % TimeSpan.TicksPerMillisecond)).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);

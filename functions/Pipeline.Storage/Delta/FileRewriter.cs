@@ -29,6 +29,7 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
         // A file's recorded origin refers to its row numbers, so such a file stays whole.
         var hasOrigin = FileOrigin.WriterOf(file) is not null || DatasetFolders.IsOfOldStream(DeltaPath.ToObject(dataset, file.Path));
         var parts = Parts(footer, hasOrigin ? long.MaxValue : MaxPartBytes);
+        await EnsureNoNanosecondIsLostAsync(DatasetListing.ObjectOf(dataset, file), footer, ct);
         var copies = new List<DeltaAdd>();
         foreach (var rowGroups in parts)
             copies.Add(await RewriteAsync(dataset, file, schema, rowGroups, null, ct));
@@ -68,6 +69,46 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
         session.Confine();
         var sql = $"SELECT 1 FROM {Table} WHERE epoch_ns({SqlText.Name(column.Name)}) % 1000 <> 0 LIMIT 1";
         return await ReadingAsync(file.Object.Path, () => session.RunAsync(sql, reader => reader.Read(), ct));
+    }
+
+    // DuckDB reads nanoseconds with a time zone as microseconds. Only a copy that calls them local times shows what that drops.
+    private async Task EnsureNoNanosecondIsLostAsync(ObjectInfo file, ParquetFooter footer, CancellationToken ct)
+    {
+        if (ParquetAnnotations.WithLocalNanoseconds(footer) is not { } patched) return;
+        var exact = await FooterParser.ParseAsync(patched, file.Length, ct);
+        foreach (var (column, local) in footer.Columns.Zip(exact.Columns).Where(pair => pair.First.Type != pair.Second.Type))
+        {
+            foreach (var rowGroups in Parts(footer, MaxPartBytes))
+            {
+                var slice = new ParquetSlice(file.Container, file.Path, file.ETag, [column.Name], rowGroups);
+                if (!await LosesNanosecondsAsync(slice, column.Type, new ColumnSchema(local.Name, local.Type), ct)) continue;
+                throw new DamagedFileException(DatasetUploads.ShownName(file.Path),
+                    $"Column '{column.Name}' has nanoseconds, but a timestamp with a time zone holds only microseconds. Round it "
+                    + "(in pandas, dt.round('us')), or write it in UTC without a zone (dt.tz_convert(None)), which keeps them.");
+            }
+        }
+    }
+
+    private async Task<bool> LosesNanosecondsAsync(ParquetSlice slice, string type, ColumnSchema local, CancellationToken ct)
+    {
+        using var folder = TaskFolder.Create();
+        var fetched = await _fetcher.FetchAsync(slice, folder, ct);
+        var path = folder.File("local.parquet");
+        var footer = ParquetAnnotations.WithLocalNanoseconds(await FooterReader.ReadAsync(fetched.Path, slice.Path, ct))!;
+        await using (var content = File.OpenRead(fetched.Path))
+        await using (var copy = File.Create(path))
+        {
+            await content.CopyToAsync(copy, ct);
+            copy.Position -= footer.Length;
+            await copy.WriteAsync(footer, ct);
+        }
+
+        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        session.AddTable(new TableSchema(Table, [local]), [new ParquetFile(path)]);
+        session.Confine();
+        var value = SqlText.Name(local.Name);
+        var sql = $"SELECT 1 FROM {Table} WHERE CAST(CAST({value} AS {type}) AS {local.Type}) IS DISTINCT FROM {value} LIMIT 1";
+        return await ReadingAsync(slice.Path, () => session.RunAsync(sql, reader => reader.Read(), ct));
     }
 
     private static List<List<int>> Parts(ParquetFooter footer, long maxBytes)

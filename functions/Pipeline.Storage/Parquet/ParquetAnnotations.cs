@@ -4,26 +4,37 @@ namespace Pipeline.Storage;
 /// <remarks>Field and enum numbers are those of parquet.thrift.</remarks>
 internal static class ParquetAnnotations
 {
+    private const int Micros = 2;
+    private const int Nanos = 3;
+
     /// <summary>Whether the file avoids encodings that Delta's types lack: timestamps in other units than microseconds, enums, half
     /// floats, fixed-length binaries and decimals of more than 38 digits.</summary>
     public static bool AreStandard(ParquetFooter footer) => Scan(footer.Bytes.Span, []);
 
     /// <summary>The footer with every local timestamp marked as UTC, which leaves its length and the data pages unchanged.</summary>
     /// <returns>Null if there is no such timestamp, or an embedded Arrow schema would contradict the change.</returns>
-    public static byte[]? WithUtcTimestamps(ParquetFooter footer)
+    public static byte[]? WithUtcTimestamps(ParquetFooter footer) =>
+        footer.Bytes.Span.IndexOf("ARROW:schema"u8) >= 0 ? null : WithFlag(footer, flag => !flag.IsUtc, ThriftType.True);
+
+    /// <summary>The footer with every UTC timestamp in nanoseconds marked as local: DuckDB keeps the nanoseconds only of those.</summary>
+    /// <returns>Null if there is no such timestamp.</returns>
+    public static byte[]? WithLocalNanoseconds(ParquetFooter footer) =>
+        WithFlag(footer, flag => flag is { IsUtc: true, Unit: Nanos }, ThriftType.False);
+
+    private static byte[]? WithFlag(ParquetFooter footer, Predicate<UtcFlag> isChanged, ThriftType value)
     {
-        var flags = new List<int>();
+        var flags = new List<UtcFlag>();
         Scan(footer.Bytes.Span, flags);
-        if (flags.Count == 0 || footer.Bytes.Span.IndexOf("ARROW:schema"u8) >= 0)
+        if (!flags.Exists(isChanged))
             return null;
         var bytes = footer.Bytes.ToArray();
         // Thrift's compact protocol stores a boolean in the low bits of its field header.
-        foreach (var position in flags)
-            bytes[position] = (byte)((bytes[position] & 0xF0) | (int)ThriftType.True);
+        foreach (var flag in flags.FindAll(isChanged))
+            bytes[flag.Position] = (byte)((bytes[flag.Position] & 0xF0) | (int)value);
         return bytes;
     }
 
-    private static bool Scan(ReadOnlySpan<byte> footer, List<int> localFlags)
+    private static bool Scan(ReadOnlySpan<byte> footer, List<UtcFlag> flags)
     {
         var reader = new ThriftCompactReader(footer[..^FooterParser.TrailerLength]);
         reader.BeginStruct();
@@ -37,14 +48,14 @@ internal static class ParquetAnnotations
 
             var isStandard = true;
             for (var elements = reader.ReadListOf(ThriftType.Struct); elements > 0; elements--)
-                isStandard &= SchemaElement(ref reader, localFlags);
+                isStandard &= SchemaElement(ref reader, flags);
             return isStandard;
         }
 
         return true;
     }
 
-    private static bool SchemaElement(ref ThriftCompactReader reader, List<int> localFlags)
+    private static bool SchemaElement(ref ThriftCompactReader reader, List<UtcFlag> flags)
     {
         const int FixedLength = 7, Enum = 4, Decimal = 5, TimestampMillis = 9;
         var (physical, converted, precision, logical, isMicros) = (-1, -1, 0, -1, true);
@@ -54,7 +65,7 @@ internal static class ParquetAnnotations
             if (id == 1) physical = reader.ReadInt32();
             else if (id == 6) converted = reader.ReadInt32();
             else if (id == 8) precision = reader.ReadInt32();
-            else if (id == 10) (logical, isMicros) = LogicalType(ref reader, localFlags);
+            else if (id == 10) (logical, isMicros) = LogicalType(ref reader, flags);
             else reader.Skip(type);
         }
 
@@ -62,28 +73,28 @@ internal static class ParquetAnnotations
             && (physical != FixedLength || converted == Decimal || logical == Decimal);
     }
 
-    private static (int Kind, bool IsMicros) LogicalType(ref ThriftCompactReader reader, List<int> localFlags)
+    private static (int Kind, bool IsMicros) LogicalType(ref ThriftCompactReader reader, List<UtcFlag> flags)
     {
         const int Timestamp = 8;
         var (kind, isMicros) = (-1, true);
         reader.BeginStruct();
         for (var id = 0; reader.NextField(ref id, out var type); kind = id)
         {
-            if (id == Timestamp) isMicros = TimestampType(ref reader, localFlags);
+            if (id == Timestamp) isMicros = TimestampType(ref reader, flags);
             else reader.Skip(type);
         }
 
         return (kind, isMicros);
     }
 
-    private static bool TimestampType(ref ThriftCompactReader reader, List<int> localFlags)
+    private static bool TimestampType(ref ThriftCompactReader reader, List<UtcFlag> flags)
     {
-        const int Micros = 2;
-        var isMicros = false;
+        UtcFlag? flag = null;
+        var unit = 0;
         reader.BeginStruct();
         for (var (id, header) = (0, reader.Position); reader.NextField(ref id, out var type); header = reader.Position)
         {
-            if (id == 1 && type == ThriftType.False) localFlags.Add(header);
+            if (id == 1) flag = new UtcFlag(header, type == ThriftType.True);
             if (id != 2)
             {
                 reader.Skip(type);
@@ -91,10 +102,14 @@ internal static class ParquetAnnotations
             }
 
             reader.BeginStruct();
-            for (var unit = 0; reader.NextField(ref unit, out var empty); isMicros = unit == Micros)
+            for (var member = 0; reader.NextField(ref member, out var empty); unit = member)
                 reader.Skip(empty);
         }
 
-        return isMicros;
+        if (flag is not null) flags.Add(flag with { Unit = unit });
+        return unit == Micros;
     }
+
+    /// <summary>A timestamp's field <c>isAdjustedToUTC</c>, by the position of its header.</summary>
+    private sealed record UtcFlag(int Position, bool IsUtc, int Unit = 0);
 }

@@ -100,7 +100,8 @@ internal static class StatisticsReader
         return (value, zone == "TIMESTAMP WITH TIME ZONE" ? text + "+00" : text);
     }
 
-    private static string Decimal(BigInteger unscaled, int scale)
+    /// <summary>The text of a DECIMAL.</summary>
+    public static string Decimal(BigInteger unscaled, int scale)
     {
         var digits = BigInteger.Abs(unscaled).ToString(CultureInfo.InvariantCulture).PadLeft(scale + 1, '0');
         var text = scale == 0 ? digits : $"{digits[..^scale]}.{digits[^scale..]}";
