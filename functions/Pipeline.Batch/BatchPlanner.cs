@@ -122,6 +122,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             if (query.Reads.FirstOrDefault(r => Same(r.Table, table.Schema.Name)) is { } reads)
                 read.Add(await ReadAsync(table, shared is null ? reads : reads with { Columns = shared }, shared is not null, cancellationToken));
             else if (!tables.Any(variant => Same(variant.VariantOf ?? "", table.Schema.Name))
+                && !Same(spec.Statement?.Target ?? "", table.Schema.Name)
                 && spec.Checks?.Parents.Values.Contains(table.Dataset.Name) != true)
                 notes.Add($"The query does not read table '{table.Schema.Name}'.");
             if (table.Incremental?.Position is { } at)

@@ -37,6 +37,16 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     /// <param name="cancellationToken">Gives up.</param>
     public async Task CheckAsync(BatchOutputSpec output, IReadOnlyList<ColumnSchema>? columns, string? jobId, List<SpecFault> faults, CancellationToken cancellationToken)
     {
+        try
+        {
+            await datasets.Names.EnsureIsAvailableAsync(output.Dataset, cancellationToken);
+        }
+        catch (StorageException e) when (!e.MayHeal && !e.IsOutage)
+        {
+            faults.Add(new SpecFault("/output/dataset", e.Message));
+            return;
+        }
+
         if (output.Mode == BatchOutputSpec.Replace) return;
         var files = await listing.ReadAsync(output.Dataset, null, cancellationToken);
         var isOccupied = files.Any(file => !IsOf(jobId, file.Path));

@@ -52,20 +52,19 @@ internal sealed class JobNode
     /// <summary>Whether <c>tables</c> has a name.</summary>
     public bool Maps(string table) => Entry(table).Key is not null;
 
-    /// <summary>The names of the tables that its query reads, and that its checks reference.</summary>
+    /// <summary>The names of the tables that its query reads, and that its checks reference, in each of their spellings.</summary>
     public async Task<IReadOnlyList<string>> TablesAsync(CancellationToken ct)
     {
         if (Sql is null) return [];
         try
         {
             var query = Statement is null ? Sql : ChangeQuery.Outline(Statement);
-            var names = await QueryPlanner.TablesAsync(
+            var names = await QueryPlanner.SpellingsAsync(
                 query, [.. StepTemplate.ParametersOf(query).Select(name => KeyValuePair.Create(name, "NULL"))], ct);
             var output = Statement is null ? DatasetOf(Json["output"]) : DatasetOf(Statement.Target);
             var parents = (Json["checks"] as JsonArray ?? []).Select(TextOf).OfType<string>()
                 .Select(check => DataCheck.Parse(check).Parent);
-            return [.. names.Union(
-                parents.OfType<string>().Where(parent => DatasetOf(parent) != output), StringComparer.OrdinalIgnoreCase)];
+            return [.. names.Union(parents.OfType<string>().Where(parent => !NameScope.Same(DatasetOf(parent), output ?? "")))];
         }
         catch (SqlException)
         {

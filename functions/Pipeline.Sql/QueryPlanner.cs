@@ -44,14 +44,20 @@ public sealed class QueryPlanner
 
     /// <summary>The tables that a query reads, by the names that it gives them, each once.</summary>
     /// <exception cref="SqlException">It is not one SELECT in DuckDB's dialect, or does what is not allowed.</exception>
-    public static async Task<IReadOnlyList<string>> TablesAsync(string sql, IReadOnlyList<KeyValuePair<string, string>> parameters, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<string>> TablesAsync(
+        string sql, IReadOnlyList<KeyValuePair<string, string>> parameters, CancellationToken cancellationToken) =>
+        [.. (await SpellingsAsync(sql, parameters, cancellationToken)).Distinct(StringComparer.OrdinalIgnoreCase)];
+
+    /// <summary>The same, with each spelling of a name that the query writes in several cases.</summary>
+    internal static async Task<IReadOnlyList<string>> SpellingsAsync(
+        string sql, IReadOnlyList<KeyValuePair<string, string>> parameters, CancellationToken cancellationToken)
     {
         if (CopyStatement.Parse(sql) is { } copy) (sql, parameters) = (copy.Query, copy.OfQuery(parameters));
         using var binder = new QueryBinder([]);
         var names = new List<string>();
         new SqlChecker(sql, []) { Unknown = names.Add, Found = _ => { } }
             .Check(await binder.Parser.ParseAsync(sql, parameters, cancellationToken));
-        return [.. names.Distinct(StringComparer.OrdinalIgnoreCase)];
+        return [.. names.Distinct()];
     }
 
     /// <summary>Puts values in place of the parameters of a query. They get there as constants of its syntax tree, so that no text can become SQL.</summary>

@@ -47,6 +47,7 @@ public sealed class StreamService
     {
         CheckName(name);
         var document = await _sources.ResolveAsync(SpecJson.Parse(json), cancellationToken);
+        document = await _compiler.ResolveDatasetsAsync(document, cancellationToken);
         await using var made = await _compiler.CompileAsync(name, document, null, cancellationToken);
         var newHubs = await _sources.PrepareAsync(made, isTrial, cancellationToken);
         var compiled = made.GathersEvents && !(isTrial && newHubs.Count > 0)

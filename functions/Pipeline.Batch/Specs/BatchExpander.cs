@@ -16,14 +16,20 @@ internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
         if (spec.Kind is not ("batch" or WorkflowSpec.Kind)) return null;
         var document = JsonObject.Create(spec.Document)!;
         var hasTables = document["tables"] is not (null or JsonObject { Count: 0 });
-        var jobs = JobNode.AllIn(document).Where(job => job.Sql is not null).ToList();
+        var all = JobNode.AllIn(document).ToList();
+        var jobs = all.FindAll(job => job.Sql is not null);
+        var resolver = new TableResolver(datasets.Names, all);
         // The step that defines a view reads its sources, whatever an earlier definition read.
-        var views = jobs.Where(_ => spec.Kind == WorkflowSpec.Kind)
-            .Where(job => job.Statement is CatalogStatement { Action: CatalogAction.ReplaceView or CatalogAction.DropView })
-            .Select(job => job.DatasetOf(job.Statement!.Target)).Distinct().ToDictionary(name => name, _ => default(ViewDefinition));
-        foreach (var job in jobs) await CompleteAsync(job, spec.Kind == WorkflowSpec.Kind, views, ct);
+        var views = new Dictionary<string, ViewDefinition?>();
+        foreach (var job in jobs.Where(_ => spec.Kind == WorkflowSpec.Kind))
+        {
+            if (job.Statement is CatalogStatement { Action: CatalogAction.ReplaceView or CatalogAction.DropView } statement)
+                views[await resolver.ResolveAsync(job.DatasetOf(statement.Target), ct)] = null;
+        }
+
+        foreach (var job in jobs) await CompleteAsync(job, spec.Kind == WorkflowSpec.Kind, resolver, views, ct);
         if (spec.Kind == "batch" && !isStep && !hasTables && jobs is [{ Statement: ViewStatement { Query: null } refresh }])
-            await new StackedRefresh(this, refresh).ExpandAsync(document, ct);
+            await new StackedRefresh(this, refresh with { Target = jobs[0].DatasetOf(refresh.Target) }).ExpandAsync(document, ct);
         return JsonNode.DeepEquals(document, JsonObject.Create(spec.Document)) ? null : document;
     }
 
@@ -40,13 +46,14 @@ internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
         }
     }
 
-    private async Task CompleteAsync(JobNode job, bool isInWorkflow, Dictionary<string, ViewDefinition?> views, CancellationToken ct)
+    private async Task CompleteAsync(
+        JobNode job, bool isInWorkflow, TableResolver resolver, Dictionary<string, ViewDefinition?> views, CancellationToken ct)
     {
         if (job.Json["tables"] is not (null or JsonObject)) return;
         var tables = job.Json["tables"] as JsonObject ?? [];
         foreach (var stale in tables.Select(table => table.Key).Where(ViewDefinition.IsSourceName).ToList()) tables.Remove(stale);
         if (job.Statement is ViewStatement { Query: null } refresh
-            && await FindMaterializedAsync(job.DatasetOf(refresh.Target), ct) is { } state)
+            && await FindMaterializedAsync(await resolver.ResolveAsync(job.DatasetOf(refresh.Target), ct), ct) is { } state)
         {
             foreach (var source in state.Sources.Where(source => !ViewDefinition.IsSourceName(source.Table) && !job.Maps(source.Table)))
                 tables[source.Table] = source.Dataset;
@@ -54,17 +61,25 @@ internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
 
         // Beside other tables, a name that is no dataset's is most likely a misspelling of one of those.
         var takesAll = isInWorkflow || tables.Count == 0;
-        foreach (var name in (await job.TablesAsync(ct)).Where(name => !job.Maps(name)))
+        var read = await job.TablesAsync(ct);
+        foreach (var name in read.Distinct(StringComparer.OrdinalIgnoreCase).Where(name => !job.Maps(name)))
         {
-            if (ConnectedName.Is(name) || (IsDataset(name) && (takesAll || await ExistsAsync(name, ct)))) tables[name] = name;
+            if (ConnectedName.Is(name) || (IsDataset(name) && (takesAll || await resolver.ExistsAsync(name, ct)))) tables[name] = name;
         }
 
-        var open = new Queue<string>(tables.Select(table => JobNode.DatasetOf(table.Value)).OfType<string>());
+        await resolver.ResolveAsync(job, tables, read, ct);
+        // A view that is only dropped or replaced may have lost its sources.
+        var inputs = tables.Where(table => !NameScope.Same(table.Key, job.Statement?.Target ?? "")
+            || read.Contains(table.Key, StringComparer.OrdinalIgnoreCase));
+        var open = new Queue<string>(inputs.Select(table => JobNode.DatasetOf(table.Value)).OfType<string>());
         while (open.TryDequeue(out var dataset))
         {
             if (!views.TryGetValue(dataset, out var view)) view = views[dataset] = await FindViewAsync(dataset, ct);
-            foreach (var source in (view?.Tables.Values ?? []).Where(source => tables.TryAdd(ViewDefinition.SourceName(source), source)))
-                open.Enqueue(source);
+            foreach (var source in view?.Tables.Values ?? [])
+            {
+                var stored = await resolver.ResolveAsync(source, ct);
+                if (tables.TryAdd(ViewDefinition.SourceName(source), stored)) open.Enqueue(stored);
+            }
         }
 
         if (tables is { Count: > 0, Parent: null }) job.Json["tables"] = tables;
@@ -81,9 +96,6 @@ internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
             return null; // The job is judged for it next.
         }
     }
-
-    private async Task<bool> ExistsAsync(string dataset, CancellationToken ct) =>
-        await datasets.Store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).AnyAsync(ct);
 
     // A name that no dataset can have is left for the job's validation to report.
     private static bool IsDataset(string name) => BatchSpec.CheckDataset(name, "", []);

@@ -22,6 +22,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
         TableRules.EnsureWritable(table, new TableChange("CLONE") { Columns = [] });
         await ViewFiles.EnsureIsNoViewAsync(store, name, ct);
         if (await datasets.ExistsAsync(name, ct)) throw Taken(name);
+        await datasets.Names.EnsureIsAvailableAsync(name, ct);
         var logged = table.Files.Keys.Concat(table.Removed.Keys).Select(key => DeltaPath.ToObject(table.Dataset, key.Path)).ToHashSet();
         var others = store.ListAsync(DatasetFolders.Container, $"{table.Dataset}/", ct).Select(file => file.Path).Where(path =>
             !logged.Contains(path) && !DatasetFolders.IsHiddenFile(path)

@@ -163,6 +163,9 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     /// <summary>The store that has the datasets.</summary>
     internal IObjectStore Store => store;
 
+    /// <summary>Resolves and reserves names.</summary>
+    internal DatasetNames Names { get; } = new(store);
+
     /// <summary>The logs of the datasets that are tables.</summary>
     internal DeltaLog Log => listing.Log;
 

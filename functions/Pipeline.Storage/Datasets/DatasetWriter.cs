@@ -55,7 +55,7 @@ public sealed class DatasetWriter(
         if (DeltaPath.IsOfLog(target)) return await WriteLogAsync(dataset, target, content, ct);
         var format = formats?.FirstOrDefault(known => path.EndsWith(known.Extension, StringComparison.OrdinalIgnoreCase));
         if (format is null && options.Overwrites is null && DatasetFolders.IsFileByName(path))
-            return await store.WriteAsync(DatasetFolders.Container, target, content, WriteCondition.None, ct);
+            return await StoreAsync(target, content, WriteCondition.None, ct);
 
         // The whole file has to be here before it can be judged: a footer, for one, is at its end.
         using var folder = TaskFolder.Create();
@@ -81,7 +81,7 @@ public sealed class DatasetWriter(
         {
             var waiting = options.IsHeld ? DatasetUploads.HeldName(target, options.Id)
                 : DatasetUploads.PseudonymisedName(target, $"{Guid.NewGuid()}");
-            return await store.WriteAsync(DatasetFolders.Container, waiting, file, WriteCondition.None, ct) with { Path = target };
+            return await StoreAsync(waiting, file, WriteCondition.None, ct) with { Path = target };
         }
 
         var table = await listing.Log.FindAsync(dataset, ct);
@@ -98,7 +98,7 @@ public sealed class DatasetWriter(
         }
 
         file.Position = 0;
-        var written = await store.WriteAsync(DatasetFolders.Container, PlaceOf(target, table), file, WriteCondition.None, ct);
+        var written = await StoreAsync(PlaceOf(target, table), file, WriteCondition.None, ct);
         await AutoCommitAsync(dataset, written, options, ct);
         return written with { Path = target };
     }
@@ -122,7 +122,7 @@ public sealed class DatasetWriter(
         // It has not been checked yet, so it must not overwrite a file of a plain folder.
         var isHeld = options.IsHeld || (table is null && await store.FindAsync(DatasetFolders.Container, target, ct) is not null);
         var place = isHeld ? DatasetUploads.HeldName(target, options.Id) : PlaceOf(target, table);
-        var written = await store.WriteAsync(DatasetFolders.Container, place, content, WriteCondition.None, ct);
+        var written = await StoreAsync(place, content, WriteCondition.None, ct);
         try
         {
             var footer = await catalog.Footers.ReadAsync(written, ct);
@@ -183,13 +183,17 @@ public sealed class DatasetWriter(
         }
     }
 
+    // Any file may be the first of its dataset.
+    private Task<ObjectInfo> StoreAsync(string path, Stream content, WriteCondition condition, CancellationToken ct) =>
+        catalog.Names.CreateAsync(path.Split('/')[0], () => store.WriteAsync(DatasetFolders.Container, path, content, condition, ct), ct);
+
     private async Task<ObjectInfo> WriteRawAsync(string target, FileStream file, string? overwrites, CancellationToken ct)
     {
         var existing = overwrites is null ? null : await store.FindAsync(DatasetFolders.Container, target, ct);
         if (existing is not null && await IsSameAsync(existing, file, ct)) return existing;
         if (existing is not null && existing.ETag != overwrites) throw ConditionFailedException.Changed(DatasetFolders.Container, target);
         file.Position = 0;
-        return await store.WriteAsync(DatasetFolders.Container, target, file, WriteCondition.None, ct);
+        return await StoreAsync(target, file, WriteCondition.None, ct);
     }
 
     private async Task ReportColumnsAsync(string dataset, string target, ParquetFooter footer, UploadOptions options, CancellationToken ct)
@@ -230,7 +234,7 @@ public sealed class DatasetWriter(
     {
         var target = TargetOf(dataset, path);
         await HiddenAsync(dataset, target, ct);
-        return await store.WriteAsync(DatasetFolders.Container, target, content, WriteCondition.None, ct);
+        return await StoreAsync(target, content, WriteCondition.None, ct);
     }
 
     /// <summary>Closes an upload: its files join the dataset, if they fit together, and a marker says that it is whole.</summary>
@@ -300,7 +304,7 @@ public sealed class DatasetWriter(
         var isHint = DeltaPath.Parse(target) is null && target.EndsWith("_last_checkpoint", StringComparison.Ordinal);
         try
         {
-            var written = await store.WriteAsync(DatasetFolders.Container, target, file, isHint ? WriteCondition.None : WriteCondition.IfAbsent, ct);
+            var written = await StoreAsync(target, file, isHint ? WriteCondition.None : WriteCondition.IfAbsent, ct);
             listing.Log.Forget(dataset);
             return written;
         }

@@ -258,7 +258,8 @@ public sealed class TableCommitter(
         List<DeltaAction> actions = [.. TableRules.Describe(before, change, columns, now), .. FileActions(change, now)];
         if (change.Repairs && actions.Count == 0) return before;
         if (change.Audit is { } audit) await audit(Preview(dataset, before, actions));
-        if (await listing.Log.TryCommitAsync(dataset, before, change.Operation, actions, ct, change.Id) is not { } after) return null;
+        Task<DeltaSnapshot?> WriteAsync() => listing.Log.TryCommitAsync(dataset, before, change.Operation, actions, ct, change.Id);
+        if (await (before is null ? catalog.Names.CreateAsync(dataset, WriteAsync, ct) : WriteAsync()) is not { } after) return null;
         try
         {
             await listing.Upkeep.CheckpointAsync(after, ct);

@@ -24,7 +24,8 @@ internal static class ViewFiles
         try
         {
             var condition = replaces ? WriteCondition.None : WriteCondition.IfAbsent;
-            await store.WriteAsync(DatasetFolders.Container, PathOf(name), new MemoryStream(json), condition, ct);
+            await new DatasetNames(store).CreateAsync(
+                name, () => store.WriteAsync(DatasetFolders.Container, PathOf(name), new MemoryStream(json), condition, ct), ct);
             return true;
         }
         catch (ConditionFailedException)
@@ -42,5 +43,6 @@ internal static class ViewFiles
             throw new StorageException($"'{name}' is a view, so it cannot hold rows. Choose another name, or drop the view first.");
     }
 
-    private static string PathOf(string name) => $"{name}/{FileName}";
+    /// <summary>The file of a view.</summary>
+    public static string PathOf(string name) => $"{name}/{FileName}";
 }

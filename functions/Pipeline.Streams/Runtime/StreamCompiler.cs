@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -10,6 +11,27 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     IDataPolicy policy)
 {
     private readonly List<IStreamSinkKind> _kinds = [.. kinds];
+
+    /// <summary>A spec with the stored names of its reference tables, which it may write in any case.</summary>
+    /// <exception cref="SpecException">One of them is ambiguous.</exception>
+    public async Task<JsonElement> ResolveDatasetsAsync(JsonElement document, CancellationToken cancellationToken)
+    {
+        if (document.ValueKind != JsonValueKind.Object || JsonObject.Create(document)!["tables"] is not JsonObject tables) return document;
+        foreach (var (table, value) in tables.ToList())
+        {
+            try
+            {
+                if (JobNode.TextOf(value) is { } written)
+                    tables[table] = await datasets.Names.ResolveAsync(written, cancellationToken) ?? written;
+            }
+            catch (AmbiguousNameException e)
+            {
+                throw new SpecException($"/tables/{SpecReader.Escape(table)}", e.Message);
+            }
+        }
+
+        return JsonSerializer.SerializeToElement(tables.Root);
+    }
 
     /// <summary>Compiles a spec.</summary>
     /// <param name="name">The stream.</param>
@@ -49,6 +71,7 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
                 sinks.Add(sink);
         }
         var late = spec.Late.Dataset is { } dataset ? LateSink(name, spec, dataset, sinkReaders.Count, faults) : null;
+        if (faults.Count == 0 && generation is null) await CheckOutputNamesAsync(document, faults, cancellationToken);
         if (faults.Count == 0)
         {
             query = Partitioned(query!, spec, sinks, result!, isSeeded: generation?.CatchUpTo is not null);
@@ -67,6 +90,23 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         foreach (var sink in late is null ? sinks : [.. sinks, late])
             await sink.DisposeAsync();
         throw new SpecException(faults);
+    }
+
+    private async Task CheckOutputNamesAsync(JsonElement document, List<SpecFault> faults, CancellationToken cancellationToken)
+    {
+        foreach (var spellings in StreamDatasets.Of(document).Distinct().GroupBy(dataset => dataset, StringComparer.OrdinalIgnoreCase))
+        {
+            if (spellings.ToList() is [var one, var other, ..])
+                faults.Add(new SpecFault("/sinks", $"The datasets '{one}' and '{other}' differ only by case. Rename one."));
+            try
+            {
+                await datasets.Names.EnsureIsAvailableAsync(spellings.Key, cancellationToken);
+            }
+            catch (StorageException e) when (!e.MayHeal && !e.IsOutage)
+            {
+                faults.Add(new SpecFault("/sinks", e.Message));
+            }
+        }
     }
 
     private static StreamQuery Partitioned(
