@@ -234,7 +234,8 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         }
 
         var summary = await writer.CompleteAsync(name, upload, replace, cancellationToken);
-        return Responses.Ok(await datasets.DescribeAsync(name, cancellationToken) with { Upload = summary });
+        var leftOut = upload is null ? await writer.Completer.DescribeLeftOutAsync(name, cancellationToken) : null;
+        return Responses.Ok(await datasets.DescribeAsync(name, cancellationToken) with { Upload = summary, LeftOut = leftOut });
     }
 
     /// <summary>Aborts an upload: deletes its files, unless it has been completed.</summary>

@@ -27,6 +27,9 @@ public sealed record DatasetView(
 
     /// <summary>In the response that completes an upload, what it has done; null elsewhere, and if it had no files left to add.</summary>
     public UploadSummary? Upload { get; init; }
+
+    /// <summary>After an upload without an id, which files in the folder did not join the table, and why; null if there are none.</summary>
+    public string? LeftOut { get; init; }
 }
 
 /// <summary>A version of a dataset (<c>GET /api/datasets/{name}/history</c>).</summary>

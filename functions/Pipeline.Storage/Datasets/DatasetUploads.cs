@@ -36,6 +36,12 @@ internal static partial class DatasetUploads
     /// <summary>Whether the API stored a file, so that a client has the original.</summary>
     public static bool IsRenamed(string path) => Renamed().IsMatch(path);
 
+    /// <summary>
+    /// Whether a file in a table's folder is named as Delta writers such as Spark and delta-rs name theirs. They write files first and
+    /// commit them later or never, so only their own commit may add such a file.
+    /// </summary>
+    public static bool IsOfOtherWriter(string path) => !IsRenamed(path) && OtherWriter().IsMatch(path);
+
     /// <summary>Whether the log has this version of a file, as a part of the table or as a tombstone.</summary>
     public static bool IsKnown(DeltaSnapshot? table, DeltaAdd file) => table?.Files.GetValueOrDefault(file.Key) is { } live
         ? IsVersion(live, file.Size, file.ModificationTime)
@@ -52,7 +58,7 @@ internal static partial class DatasetUploads
     /// <summary>The name of a file that a run of an import makes of an uploaded one.</summary>
     public static string ImportName(string path, string run, int number) => string.Create(CultureInfo.InvariantCulture, $"{path}.import~{run}-{number:D6}{DatasetFolders.Extension}");
 
-    /// <summary>The files that wait.</summary>
+    /// <summary>The data files that the log lacks: those that wait, and those that <see cref="IsOfOtherWriter"/>.</summary>
     /// <param name="store">Where datasets are.</param>
     /// <param name="dataset">The dataset.</param>
     /// <param name="table">Its latest version; null where it has no log.</param>
@@ -98,6 +104,9 @@ internal static partial class DatasetUploads
 
     private static string WithSuffix(string path, string suffix) =>
         $"{(path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase) ? path[..^DatasetFolders.Extension.Length] : path)}.{suffix}{DatasetFolders.Extension}";
+
+    [GeneratedRegex("/(?:part-[^/]*|[0-9]+-|duckdb_)?[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}[^/]*$", RegexOptions.IgnoreCase)]
+    private static partial Regex OtherWriter();
 
     [GeneratedRegex(@"\.(?:(?:upload[~-]|pseudonyms-)[0-9a-f]{12}|staged~(?<id>[0-9a-f]{12}))\.parquet$", RegexOptions.RightToLeft)]
     private static partial Regex Renamed();

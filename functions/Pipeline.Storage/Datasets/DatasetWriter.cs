@@ -311,7 +311,9 @@ public sealed class DatasetWriter(
         catch (ConditionFailedException)
         {
             if (await store.FindAsync(DatasetFolders.Container, target, ct) is { } there && await IsSameAsync(there, file, ct)) return there;
-            throw new IncompatibleColumnsException($"Dataset '{dataset}' has a different history from the table being uploaded: '{target}' differs. Delete the dataset first, or give the table another name.");
+            var deleted = await Completer.AbortTableAsync(dataset, ct) > 0 ? " The data files that waited for it were deleted." : "";
+            throw new IncompatibleColumnsException($"Dataset '{dataset}' has a different history from the table being uploaded: "
+                + $"'{target}' differs.{deleted} Delete the dataset first, or give the table another name.");
         }
     }
 

@@ -36,13 +36,14 @@ internal sealed class UploadCompleter(
     /// <summary>
     /// Commits the files that no client will complete. Nobody is there to retry, so a bad file does not hold back the others.
     /// </summary>
-    /// <returns>Why files were rejected.</returns>
+    /// <returns>Why files were rejected or left out.</returns>
     public async Task<IReadOnlyList<string>> CommitUnattendedAsync(string dataset, CancellationToken ct)
     {
         var waiting = await WaitingAsync(dataset, path => !DatasetUploads.IsHeld(path), ct);
         if (waiting.Count == 0 && !await MayAwaitLogAsync(dataset, ct))
             await tables.FindAsync(dataset, ct);
-        return waiting.Count == 0 ? [] : await CommitGoodAsync([.. waiting.OrderBy(file => file.LastModified)]);
+        var rejections = waiting.Count == 0 ? [] : await CommitGoodAsync([.. waiting.OrderBy(file => file.LastModified)]);
+        return await DescribeLeftOutAsync(dataset, ct) is { } leftOut ? [.. rejections, leftOut] : rejections;
 
         async Task<IReadOnlyList<string>> CommitGoodAsync(ObjectInfo[] files)
         {
@@ -71,6 +72,28 @@ internal sealed class UploadCompleter(
             await store.DeleteAsync(file.Container, file.Path, ct);
     }
 
+    /// <summary>Deletes the files that wait for a Delta log, after that log was rejected.</summary>
+    /// <returns>The number of files.</returns>
+    public async Task<int> AbortTableAsync(string dataset, CancellationToken ct)
+    {
+        var files = await WaitingAsync(
+            dataset, path => DatasetUploads.IsRenamed(path) && DatasetUploads.UploadOf(path) is null
+                && DatasetUploads.IsOfOtherWriter(DatasetUploads.ShownName(path)), ct);
+        foreach (var file in files)
+            await store.DeleteAsync(file.Container, file.Path, ct);
+        return files.Count;
+    }
+
+    /// <summary>Names the files that other writers have put into a table's folder and not committed; null if there are none.</summary>
+    public async Task<string?> DescribeLeftOutAsync(string dataset, CancellationToken ct)
+    {
+        if (await listing.Log.FindAsync(dataset, ct) is not { } table) return null;
+        var files = (await DatasetUploads.FindAsync(store, dataset, table, ct)).Where(file => DatasetUploads.IsOfOtherWriter(file.Path));
+        return files.Select(file => file.Path[(dataset.Length + 1)..]).ToList() is not { Count: > 0 } paths ? null
+            : $"The table's log does not have {FileNames.Some(paths)}. Files that are named as Spark and delta-rs name theirs join a "
+                + "table only by their writer's commit. If you copied them here, upload them instead, or rename them.";
+    }
+
     private static bool IsRejection(StorageException e) =>
         e is IncompatibleColumnsException or SchemaMismatchException or CorruptParquetException or DamagedFileException;
 
@@ -78,7 +101,8 @@ internal sealed class UploadCompleter(
     {
         ObjectName.CheckSegment(dataset);
         var table = await listing.Log.FindAsync(dataset, ct);
-        return [.. (await DatasetUploads.FindAsync(store, dataset, table, ct)).Where(file => isWanted(file.Path))];
+        var files = await DatasetUploads.FindAsync(store, dataset, table, ct);
+        return [.. files.Where(file => isWanted(file.Path) && (table is null || !DatasetUploads.IsOfOtherWriter(file.Path)))];
     }
 
     // A pause in the upload of a Delta table must not create a second log.

@@ -6,6 +6,7 @@ import pandas
 import polars
 import pyarrow.parquet
 from deltalake import DeltaTable, write_deltalake
+from deltalake.exceptions import CommitFailedError
 
 
 def merge(table, file, on, clauses):
@@ -29,6 +30,16 @@ def convert(writer, source, file):
         {"pandas csv": frame.to_csv, "pandas arrow": frame.to_feather, "pandas parquet": frame.to_parquet}[writer](file)
 
 
+def conflict(table):
+    """Updates the version before the latest, which writes a data file and then fails to commit it."""
+    stale = DeltaTable(table, version=DeltaTable(table).version() - 1)
+    try:
+        stale.update({"id": "id + 1000"})
+    except CommitFailedError:
+        return
+    raise AssertionError("The update was committed.")
+
+
 def run(action, table, file, partitionBy=None, on=None, clauses=None):
     if action == "delta-rs read":
         pyarrow.parquet.write_table(DeltaTable(table).to_pyarrow_table(), file)
@@ -40,6 +51,8 @@ def run(action, table, file, partitionBy=None, on=None, clauses=None):
         polars.read_parquet(file).write_delta(table, mode="append", delta_write_options={"partition_by": partitionBy})
     elif action == "delta-rs merge":
         merge(table, file, on, clauses)
+    elif action == "delta-rs conflict":
+        conflict(table)
     elif action == "pyarrow copy":
         pyarrow.parquet.write_table(pyarrow.parquet.read_table(file), file)
     elif action.startswith("convert "):

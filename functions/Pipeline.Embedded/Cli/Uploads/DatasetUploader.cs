@@ -124,15 +124,18 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         return await client.GetDatasetAsync(upload.Dataset, cancellationToken) with { Upload = summary };
     }
 
-    private async Task<IReadOnlyList<string>> ColumnsAsync(string dataset, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<string>> ColumnsAsync(string dataset, CancellationToken cancellationToken) =>
+        [.. (await FindAsync(dataset, cancellationToken))?.Columns?.Select(column => column.Name) ?? []];
+
+    private async Task<DatasetView?> FindAsync(string dataset, CancellationToken cancellationToken)
     {
         try
         {
-            return [.. (await client.GetDatasetAsync(dataset, cancellationToken)).Columns?.Select(column => column.Name) ?? []];
+            return await client.GetDatasetAsync(dataset, cancellationToken);
         }
         catch (CliException e) when (e.Fault.Status is 400 or 404)
         {
-            return [];
+            return null;
         }
     }
 
@@ -144,6 +147,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         var total = local.Bytes;
         var gate = new Lock();
         ConcurrentBag<(string, IReadOnlyList<string>)> columns = EarlierColumns is null ? [] : [("the earlier files", EarlierColumns)];
+        await CheckHistoryAsync(local, upload, cancellationToken);
         await Parallel.ForEachAsync(local.Files.Where(f => !f.IsLog), new ParallelOptions { MaxDegreeOfParallelism = FilesAtOnce, CancellationToken = cancellationToken }, async (file, token) => await OneAsync(file, token));
         // The log of a table comes last, and in its order: no version may name files that are not there yet.
         foreach (var file in local.Files.Where(f => f.IsLog)) await OneAsync(file, cancellationToken);
@@ -180,6 +184,17 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
                     total == 0 ? null : Math.Min(1, (double)bytesDone / total)));
             }
         }
+    }
+
+    // The files of a Delta table belong to no upload that could be aborted. So a commit that the dataset should have already is sent
+    // first: the app rejects it if it differs, and no data file has arrived by then.
+    private async Task CheckHistoryAsync(LocalDataset local, DatasetUpload upload, CancellationToken cancellationToken)
+    {
+        if (!local.Files.Any(file => file.IsLog)) return;
+        var stored = (await FindAsync(upload.Dataset, cancellationToken))?.Version;
+        var commits = local.Files.Where(file => DeltaPath.Parse($"/{file.Path}") is { IsCheckpoint: false } log && log.Version <= stored);
+        if (commits.MaxBy(file => file.Path, StringComparer.Ordinal) is { } last)
+            await client.SendFileAsync(upload, last.Path, last.FullPath, _ => { }, cancellationToken);
     }
 
     private static string Label(string dataset) => $"Uploading {Shown.Text(dataset)}";
