@@ -42,7 +42,9 @@ internal sealed class S3Buckets : IBuckets
                 Read("region") ?? throw new StorageException($"Set {shown}__region, or {shown}__serviceUrl for a compatible store."));
         }
 
-        return new S3ObjectStore(new AmazonS3Client(credentials, config), shown);
+        if (!bool.TryParse(Read("requesterPays") ?? "false", out var requesterPays))
+            throw new StorageException($"{shown}__requesterPays must be true or false.");
+        return new S3ObjectStore(new AmazonS3Client(credentials, config), shown) { Payer = requesterPays ? RequestPayer.Requester : null };
 
         string? Read(string key) => KeyVaultReference.Error($"{shown}__{key}", settings[key]) is { } error
             ? throw new StorageException(error) : settings[key]?.Trim() is { Length: > 0 } value ? value : null;

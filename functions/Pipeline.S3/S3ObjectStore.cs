@@ -4,7 +4,6 @@ using System.Runtime.CompilerServices;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Amazon.S3.Transfer;
 using Pipeline.Storage;
 
 namespace Pipeline.S3;
@@ -14,17 +13,18 @@ namespace Pipeline.S3;
 /// <param name="shown">How messages call the connection's settings.</param>
 internal sealed class S3ObjectStore(IAmazonS3 client, string shown) : IObjectStore
 {
-    // S3 takes 10,000 parts.
-    private const int PartBytes = 32 << 20;
-
     private static readonly TimeSpan s_requestTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>Who pays for requests; null for the bucket's owner.</summary>
+    public RequestPayer? Payer { get; init; }
 
     public async Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct)
     {
-        ObjectName.CheckPath(path);
+        ObjectName.CheckPath(path, allowsColons: true);
         try
         {
-            var found = await CallAsync(container, path, "read", token => client.GetObjectMetadataAsync(container, path, token), ct);
+            var request = new GetObjectMetadataRequest { BucketName = container, Key = path, RequestPayer = Payer };
+            var found = await CallAsync(container, path, "read", token => client.GetObjectMetadataAsync(request, token), ct);
             return new ObjectInfo(container, path, found.ContentLength, found.ETag, Utc(found.LastModified));
         }
         catch (ObjectNotFoundException)
@@ -35,8 +35,8 @@ internal sealed class S3ObjectStore(IAmazonS3 client, string shown) : IObjectSto
 
     public async IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, [EnumeratorCancellation] CancellationToken ct)
     {
-        ObjectName.CheckPrefix(prefix);
-        var request = new ListObjectsV2Request { BucketName = container, Prefix = prefix };
+        ObjectName.CheckPrefix(prefix, allowsColons: true);
+        var request = new ListObjectsV2Request { BucketName = container, Prefix = prefix, RequestPayer = Payer };
         do
         {
             var page = await CallAsync(container, prefix, "listed", token => client.ListObjectsV2Async(request, token), ct);
@@ -51,10 +51,11 @@ internal sealed class S3ObjectStore(IAmazonS3 client, string shown) : IObjectSto
     // Only logs and policies are read whole. In memory, a connection that breaks is an error of this call.
     public Task<Stream> OpenReadAsync(string container, string path, CancellationToken ct)
     {
-        ObjectName.CheckPath(path);
+        ObjectName.CheckPath(path, allowsColons: true);
+        var request = new GetObjectRequest { BucketName = container, Key = path, RequestPayer = Payer };
         return CallAsync<Stream>(container, path, "read", async token =>
         {
-            using var response = await client.GetObjectAsync(container, path, token);
+            using var response = await client.GetObjectAsync(request, token);
             var content = new MemoryStream();
             await response.ResponseStream.CopyToAsync(content, token);
             content.Position = 0;
@@ -64,13 +65,14 @@ internal sealed class S3ObjectStore(IAmazonS3 client, string shown) : IObjectSto
 
     public Task<int> ReadRangeAsync(string container, string path, long offset, Memory<byte> buffer, string? ifMatch, CancellationToken ct)
     {
-        ObjectName.CheckPath(path);
+        ObjectName.CheckPath(path, allowsColons: true);
         var request = new GetObjectRequest
         {
             BucketName = container,
             Key = path,
             ByteRange = new Amazon.S3.Model.ByteRange(offset, offset + Math.Max(1, buffer.Length) - 1),
             EtagToMatch = ifMatch,
+            RequestPayer = Payer,
         };
         return CallAsync(container, path, "read", async token =>
         {
@@ -94,21 +96,11 @@ internal sealed class S3ObjectStore(IAmazonS3 client, string shown) : IObjectSto
 
     public async Task<ObjectInfo> WriteAsync(string container, string path, Stream content, WriteCondition condition, CancellationToken ct)
     {
-        ObjectName.CheckPath(path);
+        ObjectName.CheckPath(path, allowsColons: true);
         if (condition != WriteCondition.None) throw new NotSupportedException("Exports are written without a condition.");
-        using var transfer = new TransferUtility(client);
         try
         {
-            await transfer.UploadAsync(
-                new TransferUtilityUploadRequest
-                {
-                    BucketName = container,
-                    Key = path,
-                    InputStream = content,
-                    AutoCloseStream = false,
-                    PartSize = PartBytes,
-                },
-                ct);
+            await new S3Upload(client, container, path, Payer).WriteAsync(content, ct);
         }
         catch (Exception e) when (IsOfService(e) && !ct.IsCancellationRequested)
         {
@@ -152,14 +144,22 @@ internal sealed class S3ObjectStore(IAmazonS3 client, string shown) : IObjectSto
         {
             0 => $"{error.Message.TrimEnd('.')}. Check that the store in {shown} is reachable",
             404 => $"there is no such bucket. Check {shown}__bucket",
-            401 or 403 => $"access was denied ({code}). Check the keys in {shown}, and that they may list the bucket",
-            301 or 400 => $"{status} {code}. Check {shown}__region",
+            401 or 403 => $"access was denied ({code}). Check the keys in {shown}, and that they may list the bucket. "
+                + $"If its requesters pay, set {shown}__requesterPays=true",
+            400 when code is "ExpiredToken" or "InvalidToken" or "TokenRefreshRequired" =>
+                $"the session token has expired or is invalid ({code}). Renew the keys and {shown}__sessionToken",
+            _ when status == 301 || code is "AuthorizationHeaderMalformed" or "IllegalLocationConstraintException" =>
+                $"{status} {code}. Check {shown}__region",
+            // The response to a HEAD request has no body that would tell.
+            400 when code is null or "BadRequest" => $"400 {code}. Check {shown}__region, and that no session token has expired",
+            400 => $"400 {code}: {error.Message.TrimEnd('.')}",
+            501 => $"the store in {shown} does not implement the request (501 {code}: {error.Message.TrimEnd('.')})",
             _ => $"{status} {code}. Try again",
         };
         return new StorageException($"'{path}' in bucket '{bucket}' could not be {what}: {reason}.", error)
         {
             IsUnavailable = true,
-            MayHeal = status is 0 or 408 or 429 or >= 500,
+            MayHeal = status is 0 or 408 or 429 or (>= 500 and not 501),
         };
     }
 }

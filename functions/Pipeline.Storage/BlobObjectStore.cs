@@ -42,6 +42,9 @@ public sealed class BlobObjectStore : IObjectStore
         Retry = { MaxRetries = 5, MaxDelay = TimeSpan.FromSeconds(5) },
     };
 
+    /// <summary>Whether paths may have colons.</summary>
+    internal bool AllowsColons { get; init; }
+
     /// <inheritdoc/>
     public async Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct)
     {
@@ -65,7 +68,7 @@ public sealed class BlobObjectStore : IObjectStore
     public IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, CancellationToken ct)
     {
         var client = Container(container);
-        ObjectName.CheckPrefix(prefix);
+        ObjectName.CheckPrefix(prefix, AllowsColons);
         return ListAsync(client, prefix, ct);
     }
 
@@ -202,7 +205,7 @@ public sealed class BlobObjectStore : IObjectStore
     public string? LocalPath(string container, string path)
     {
         ObjectName.CheckContainer(container);
-        ObjectName.CheckPath(path);
+        ObjectName.CheckPath(path, AllowsColons);
         return null;
     }
 
@@ -245,7 +248,7 @@ public sealed class BlobObjectStore : IObjectStore
     private BlobClient Blob(string container, string path)
     {
         var client = Container(container);
-        ObjectName.CheckPath(path);
+        ObjectName.CheckPath(path, AllowsColons);
         return client.GetBlobClient(path);
     }
 

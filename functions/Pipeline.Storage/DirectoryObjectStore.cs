@@ -42,6 +42,9 @@ public sealed class DirectoryObjectStore : IObjectStore
     /// <summary>Whether the directory itself is the container, whatever that is called.</summary>
     internal bool IsOneContainer { get; init; }
 
+    /// <summary>Whether paths may have colons. On Windows, one would name a drive or a file's stream.</summary>
+    internal bool AllowsColons { get; init => field = value && !OperatingSystem.IsWindows(); }
+
     /// <summary>Makes a temporary file's stream; tests put a full disk here.</summary>
     internal Func<string, Stream> CreateFile { get; init; } =
         file => new FileStream(file, FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0);
@@ -59,7 +62,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     public IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, CancellationToken ct)
     {
         ObjectName.CheckContainer(container);
-        ObjectName.CheckPrefix(prefix);
+        ObjectName.CheckPrefix(prefix, AllowsColons);
         return List(container, prefix, ct).ToAsyncEnumerable();
     }
 
@@ -229,7 +232,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     private string FileOf(string container, string path)
     {
         ObjectName.CheckContainer(container);
-        ObjectName.CheckPath(path);
+        ObjectName.CheckPath(path, AllowsColons);
         return Path.Combine(FolderOf(container), path.Replace('/', Path.DirectorySeparatorChar));
     }
 

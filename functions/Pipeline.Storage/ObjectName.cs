@@ -40,10 +40,13 @@ public static class ObjectName
 
     /// <summary>Checks an object's path: segments joined by '/', such as <c>flights/month=2001-01/part-0.parquet</c>.</summary>
     /// <exception cref="InvalidObjectNameException">It is no such path; the message says what is wrong with it.</exception>
-    public static void CheckPath(string path)
+    public static void CheckPath(string path) => CheckPath(path, allowsColons: false);
+
+    /// <summary>The same, but the keys that other programs wrote behind a connection may have colons, as times do.</summary>
+    internal static void CheckPath(string path, bool allowsColons)
     {
         ArgumentNullException.ThrowIfNull(path);
-        if (PathFault(path) is { } fault)
+        if (PathFault(allowsColons ? WithoutColons(path) : path) is { } fault)
             throw new InvalidObjectNameException($"'{Show(path)}' is not a valid object name: {fault}.");
     }
 
@@ -61,9 +64,10 @@ public static class ObjectName
 
     /// <summary>Checks what a listing's paths are to start with: the start of a path, or nothing.</summary>
     /// <exception cref="InvalidObjectNameException">No path can start so; the message says why.</exception>
-    internal static void CheckPrefix(string prefix)
+    internal static void CheckPrefix(string prefix, bool allowsColons = false)
     {
         ArgumentNullException.ThrowIfNull(prefix);
+        if (allowsColons) prefix = WithoutColons(prefix);
         var slash = prefix.LastIndexOf('/');
         var folder = slash < 0 ? "" : prefix[..slash];
         var rest = prefix[(slash + 1)..];
@@ -73,6 +77,8 @@ public static class ObjectName
         fault ??= prefix.Length > MaxPathLength ? TooLong(prefix) : null;
         if (fault is not null) throw new InvalidObjectNameException($"'{Show(prefix)}' is not a valid path prefix: {fault}.");
     }
+
+    private static string WithoutColons(string path) => path.Replace(':', '-');
 
     private static string? ContainerFault(string name)
     {

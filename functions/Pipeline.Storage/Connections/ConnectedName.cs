@@ -14,4 +14,12 @@ internal sealed record ConnectedName(string Connection, string Table)
 
     /// <summary>Whether a name is of this form.</summary>
     public static bool Is(string name) => Parse(name) is not null;
+
+    /// <summary>A path in this folder.</summary>
+    public ConnectedName Below(string path) => this with { Table = Table.Length == 0 ? path : $"{Table}/{path}" };
+
+    /// <summary>The folder that a position of the path is in.</summary>
+    public ConnectedName FolderAt(int index) => this with { Table = Table[..Math.Max(0, Table.LastIndexOf('/', index))] };
+
+    public override string ToString() => $"{Connection}:{Table}";
 }

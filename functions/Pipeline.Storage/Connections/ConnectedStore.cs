@@ -10,8 +10,8 @@ internal sealed class ConnectedStore(IObjectStore inner, StorageConnections conn
     /// <inheritdoc/>
     public IObjectStore Inner => inner;
 
-    /// <summary>The name under which a folder of a connection is mounted.</summary>
-    public static string MountOf(ConnectedName folder) => $"{folder.Connection}:{folder.Table.Replace('/', ':')}";
+    /// <summary>The name under which a folder of a connection is mounted. A bar, which no path has, stands for a colon.</summary>
+    public static string MountOf(ConnectedName folder) => $"{folder.Connection}:{folder.Table.Replace(':', '|').Replace('/', ':')}";
 
     /// <inheritdoc/>
     public Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct)
@@ -70,7 +70,7 @@ internal sealed class ConnectedStore(IObjectStore inner, StorageConnections conn
         if (NameOf(container, path) is not var (name, rest)) return null;
         var connection = connections.Get(name);
         var slash = rest.IndexOf('/', StringComparison.Ordinal);
-        var inside = slash < 0 ? rest : slash == 0 ? rest[1..] : rest[..slash].Replace(':', '/') + rest[slash..];
+        var inside = slash < 0 ? rest : slash == 0 ? rest[1..] : rest[..slash].Replace(':', '/').Replace('|', ':') + rest[slash..];
         return new Location(connection.Store, connection.Container, connection.Prefix + inside);
     }
 

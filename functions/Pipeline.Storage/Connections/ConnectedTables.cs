@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace Pipeline.Storage;
 
 /// <summary>Opens the tables that queries name as <c>CONNECTION:TABLE</c>.</summary>
-internal sealed class ConnectedTables(DatasetCatalog catalog, DeltaLog log)
+internal sealed partial class ConnectedTables(DatasetCatalog catalog, DeltaLog log)
 {
     /// <summary>Opens a database table, a Delta table, or Parquet or CSV files.</summary>
     /// <exception cref="StorageException">There is no such table, or it cannot be read.</exception>
@@ -13,83 +15,129 @@ internal sealed class ConnectedTables(DatasetCatalog catalog, DeltaLog log)
                 : throw new StorageException($"'{wanted.Name}' is a database table, which has no versions. Give only its name.");
         }
 
-        var options = name.Table.Split('?', 2) is [_, var text] ? CsvSource.ParseOptions(text) : null;
-        name = name with { Table = name.Table.Split('?')[0] };
-        if (name.Table.Length == 0) throw new StorageException($"Name a table of the connection: '{name.Connection}:FOLDER'.");
-        ObjectName.CheckPath(name.Table);
-        var mount = ConnectedStore.MountOf(name);
+        var parts = OptionsMark().Split(name.Table, 2);
+        var options = parts is [_, var text] ? CsvSource.ParseOptions(text) : null;
+        name = name with { Table = parts[0] };
+        CheckPath(name);
+        if (await IsGlobAsync(name, ct)) return await DescribeAsync(await MatchAsync(name, ct), wanted, options, ct);
+
         await CheckParentsAsync(name, ct);
         // A policy is found by the table's name, which options would change.
-        if (options is not null && await IsTableAsync(name, ct))
-            throw new StorageException($"'{name.Connection}:{name.Table}' is a Delta table or has a policy, so it takes no options.");
-        var file = await FindFileAsync(name, ct);
-        if (file is not null || await log.FindAsync(mount, ct) is null)
-        {
-            var files = file is null ? await ListFolderAsync(name, ct) : [file];
-            if (wanted != new DatasetVersion(wanted.Name))
-                throw new StorageException($"'{wanted.Name}' is a file or a folder of files, which has no versions. Give only its name.");
-            if (!files.Exists(found => DatasetFolders.IsDataFile(found.Path)))
-                return await CsvSource.DescribeAsync(catalog.Store, wanted.Name, files, options ?? TextOptions.None, ct);
-            if (options is not null) throw new StorageException($"'{wanted.Name}' has Parquet files, which take no options.");
-            if (file is not null) return await catalog.DescribeFolderAsync(wanted.Name, files, ct);
-        }
+        if (options is not null && await MarkerOfAsync(name, ct) is { IsReadable: true })
+            throw new StorageException($"'{name}' is a Delta table or has a policy, so it takes no options.");
+        var mount = ConnectedStore.MountOf(name);
+        // Spark gives the names of files to folders, too.
+        var hasExtension = DatasetFolders.IsDataFile(PathOfFile(name)) || CsvSource.Is(PathOfFile(name));
+        var file = hasExtension ? await FindFileAsync(name, ct) : null;
+        if (file is null && await log.FindAsync(mount, ct) is not null) return await FindMountedAsync();
 
-        return await catalog.FindMountedAsync(wanted with { Name = mount }, ct) with { Name = wanted.Name };
+        var folder = file is null ? await ListFolderAsync(name, ct) : null;
+        var files = folder ?? file ?? await FindFileAsync(name, ct) ?? throw NotFound(name);
+        // It may be a dataset of another app, whose compaction and settings decide which files count.
+        var mayBeDataset = folder?.Files.All(found => DatasetFolders.IsDataFile(found.Path)) == true;
+        return mayBeDataset && options is null && wanted == new DatasetVersion(wanted.Name) ? await FindMountedAsync()
+            : await DescribeAsync(files, wanted, options, ct);
+
+        async Task<DatasetSnapshot> FindMountedAsync() =>
+            await catalog.FindMountedAsync(wanted with { Name = mount }, ct) with { Name = wanted.Name };
     }
 
-    /// <summary>The Delta table or the folder with a policy that a path lies in; null if there is none.</summary>
-    public async Task<ConnectedName?> FindEnclosingAsync(ConnectedName name, CancellationToken ct)
+    /// <summary>The table or the folder with a policy that a path lies in; null if there is none.</summary>
+    public async Task<(ConnectedName Table, TableMarker Marker)?> FindEnclosingAsync(ConnectedName name, CancellationToken ct)
     {
         var segments = name.Table.Split('/');
         for (var count = 0; count < segments.Length; count++)
         {
             var parent = name with { Table = string.Join('/', segments[..count]) };
-            if (await IsTableAsync(parent, ct)) return parent;
+            if (await MarkerOfAsync(parent, ct) is { } marker) return (parent, marker);
         }
 
         return null;
     }
 
-    private async Task<bool> IsTableAsync(ConnectedName folder, CancellationToken ct) =>
-        await catalog.Store.ListAsync(DatasetFolders.Container, $"{ConnectedStore.MountOf(folder)}/{DeltaPath.Log}/", ct).AnyAsync(ct)
-        || await catalog.Store.FindAsync(DatasetFolders.Container, $"{ConnectedStore.MountOf(folder)}/{DataUse.PolicyFile}", ct)
-            is not null;
+    /// <summary>Checks a path that may have wildcards. Policies take a colon in its first name for a slash, as in a mount.</summary>
+    /// <exception cref="StorageException">It is not valid.</exception>
+    private static void CheckPath(ConnectedName name)
+    {
+        if (name.Table.Length == 0) throw new StorageException($"Name a table of the connection: '{name.Connection}:FOLDER'.");
+        ObjectName.CheckPath(name.Table.Replace('*', '-').Replace('?', '-'), allowsColons: true);
+        if (!name.Table.Split('/')[0].Contains(':', StringComparison.Ordinal)) return;
+        throw new InvalidObjectNameException($"'{name}' cannot be read: it contains ':' in its first name. Write * in that place.");
+    }
+
+    // A file or folder that really has brackets in its name is no glob.
+    private async Task<bool> IsGlobAsync(ConnectedName name, CancellationToken ct)
+    {
+        if (Glob.IndexOfWildcard(name.Table) < 0) return false;
+        if (name.Table.AsSpan().ContainsAny('*', '?')) return true;
+        return await catalog.Store.FindAsync(DatasetFolders.Container, PathOfFile(name), ct) is null
+            && !await catalog.Store.ListAsync(DatasetFolders.Container, $"{ConnectedStore.MountOf(name)}/", ct).AnyAsync(ct);
+    }
+
+    private async Task<ConnectedFiles> MatchAsync(ConnectedName glob, CancellationToken ct)
+    {
+        var folder = glob.FolderAt(Glob.IndexOfWildcard(glob.Table));
+        var pattern = glob.Table[folder.Table.Length..].TrimStart('/');
+        await CheckParentsAsync(folder.Below(pattern.Split('/')[0]), ct);
+        try
+        {
+            var files = await ConnectedFiles.ListAsync(catalog.Store, folder, Glob.ForPaths(pattern), ct);
+            return files.Count > 0 ? await ConnectedFiles.ClassifyAsync(catalog.Store, folder, files, ct)
+                : throw new DatasetNotFoundException($"No file matches '{glob}'. Check the path, which is case-sensitive.");
+        }
+        catch (FormatException e)
+        {
+            throw new StorageException($"'{glob}' is not a valid glob. {e.Message}", e);
+        }
+    }
+
+    private async Task<DatasetSnapshot> DescribeAsync(
+        ConnectedFiles found, DatasetVersion wanted, TextOptions? options, CancellationToken ct)
+    {
+        if (wanted != new DatasetVersion(wanted.Name))
+            throw new StorageException($"'{wanted.Name}' is a file or a folder of files, which has no versions. Give only its name.");
+        if (!found.AreParquet)
+            return await CsvSource.DescribeAsync(catalog.Store, wanted.Name, found.Files, options ?? TextOptions.None, ct);
+        return options is null ? await catalog.DescribeFolderAsync(wanted.Name, found.Files, ct)
+            : throw new StorageException($"'{wanted.Name}' has Parquet files, which take no options.");
+    }
+
+    private Task<TableMarker?> MarkerOfAsync(ConnectedName folder, CancellationToken ct) =>
+        TableMarker.FindAsync(catalog.Store, ConnectedStore.MountOf(folder), ct);
 
     // Reading a part of a table as a folder would bypass its log and its policy.
     private async Task CheckParentsAsync(ConnectedName name, CancellationToken ct)
     {
-        if (await FindEnclosingAsync(name, ct) is not { } parent) return;
+        if (await FindEnclosingAsync(name, ct) is not var (parent, marker)) return;
+        if (!marker.IsReadable) throw marker.Unsupported($"{parent}");
         throw new StorageException(parent.Table.Length == 0
             ? $"Connection '{name.Connection}' points at a table. Point it at the folder that contains the table."
-            : $"'{name.Connection}:{name.Table}' is inside the table '{parent.Connection}:{parent.Table}'. "
-                + "Name that table, and filter it with WHERE.");
+            : $"'{name}' is inside the table '{parent}'. Name that table, and filter it with WHERE.");
     }
 
-    // Spark gives such names to folders, too.
-    private async Task<ObjectInfo?> FindFileAsync(ConnectedName name, CancellationToken ct)
+    private static string PathOfFile(ConnectedName name) =>
+        $"{ConnectedStore.MountOf(name.FolderAt(name.Table.Length - 1))}/{name.Table[(name.Table.LastIndexOf('/') + 1)..]}";
+
+    private async Task<ConnectedFiles?> FindFileAsync(ConnectedName name, CancellationToken ct)
     {
-        var start = name.Table.LastIndexOf('/') + 1;
-        var path = $"{ConnectedStore.MountOf(name with { Table = name.Table[..Math.Max(0, start - 1)] })}/{name.Table[start..]}";
-        return DatasetFolders.IsDataFile(path) || CsvSource.Is(path)
-            ? await catalog.Store.FindAsync(DatasetFolders.Container, path, ct)
-            : null;
+        var file = await catalog.Store.FindAsync(DatasetFolders.Container, PathOfFile(name), ct);
+        // An account with a hierarchical namespace shows a folder as an empty blob.
+        return file is not { Length: > 0 } || DatasetFolders.IsHiddenFile(file.Path) ? null
+            : await ConnectedFiles.ClassifyAsync(catalog.Store, name.FolderAt(name.Table.Length - 1), [file], ct);
     }
 
-    // So would reading several tables as one folder.
-    private async Task<List<ObjectInfo>> ListFolderAsync(ConnectedName name, CancellationToken ct)
+    private async Task<ConnectedFiles?> ListFolderAsync(ConnectedName name, CancellationToken ct)
     {
-        var (shown, files) = ($"{name.Connection}:{name.Table}", new List<ObjectInfo>());
-        await foreach (var file in catalog.Store.ListAsync(DatasetFolders.Container, $"{ConnectedStore.MountOf(name)}/", ct))
-        {
-            var segments = file.Path.Split('/');
-            if (Array.FindIndex(segments, segment => segment is DeltaPath.Log or DataUse.PolicyFile) is > 1 and var at)
-                throw new StorageException(
-                    $"'{shown}' is a folder of tables. Name one of them, such as '{shown}/{string.Join('/', segments[1..at])}'.");
-            if (DatasetFolders.IsDataFile(file.Path) || (CsvSource.Is(file.Path) && file.Length > 0)) files.Add(file);
-        }
-
-        return files.Count > 0 ? files : throw new DatasetNotFoundException(
-            $"Connection '{name.Connection}' has no Delta table, Parquet or CSV files in '{name.Table}'. "
-            + "Check the folder's name, which is case-sensitive, and the connection's container.");
+        if (await MarkerOfAsync(name, ct) is { IsReadable: false } marker) throw marker.Unsupported($"{name}");
+        var files = await ConnectedFiles.ListAsync(catalog.Store, name, null, ct);
+        return files.Count == 0 ? null : await ConnectedFiles.ClassifyAsync(catalog.Store, name, files, ct);
     }
+
+    private static DatasetNotFoundException NotFound(ConnectedName name) => new(
+        $"Connection '{name.Connection}' has no Delta table, Parquet or CSV files in '{name.Table}'. "
+        + "Check the folder's name, which is case-sensitive, and the connection's container.");
+
+    // Any other question mark is a wildcard.
+    [GeneratedRegex(@"\?(?=[A-Za-z]+=[^/]*$)")]
+    private static partial Regex OptionsMark();
 }

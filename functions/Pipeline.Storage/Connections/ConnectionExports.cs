@@ -15,11 +15,11 @@ internal sealed class ConnectionExports(DatasetCatalog catalog)
                 + $"An operator allows exports with {StorageConnection.Section}__{file.Connection}__writable=true.");
         }
 
-        ObjectName.CheckPath(file.Table);
+        ObjectName.CheckPath(file.Table, allowsColons: true);
         if (DatasetFolders.IsHiddenFile($"{file.Connection}/{file.Table}"))
             throw new StorageException($"Readers would not find '{file.Table}'. Use names that do not start with '_' or '.'.");
-        if (await new ConnectedTables(catalog, catalog.Log).FindEnclosingAsync(file, ct) is { } table)
-            throw new StorageException($"'{table.Connection}:{table.Table}' is a Delta table or has a policy. Export to another folder.");
+        if (await new ConnectedTables(catalog, catalog.Log).FindEnclosingAsync(file, ct) is var (table, marker))
+            throw new StorageException($"'{table}' is {marker.Kind}. Export to another folder.");
     }
 
     /// <summary>Creates or replaces a file, and returns its size.</summary>

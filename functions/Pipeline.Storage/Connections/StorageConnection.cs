@@ -41,11 +41,11 @@ internal sealed record StorageConnection(IObjectStore Store, string Container, s
         StorageConnection Open()
         {
             var prefix = Part("path")?.Trim('/') is { Length: > 0 } path ? $"{path}/" : "";
-            ObjectName.CheckPrefix(prefix);
+            ObjectName.CheckPrefix(prefix, allowsColons: true);
             if (Part("directory") is { Length: > 0 } directory)
             {
-                return Directory.Exists(directory)
-                    ? new StorageConnection(new DirectoryObjectStore(directory) { IsOneContainer = true }, DatasetFolders.Container, prefix)
+                var folder = new DirectoryObjectStore(directory) { IsOneContainer = true, AllowsColons = true };
+                return Directory.Exists(directory) ? new StorageConnection(folder, DatasetFolders.Container, prefix)
                     : throw new StorageException($"The folder in {shown}__directory does not exist.");
             }
 
@@ -72,5 +72,5 @@ internal sealed record StorageConnection(IObjectStore Store, string Container, s
 
     // The Azure libraries load only where they are used.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static BlobObjectStore CreateBlobStore(StorageAccountSettings account) => new(account.CreateClient());
+    private static BlobObjectStore CreateBlobStore(StorageAccountSettings account) => new(account.CreateClient()) { AllowsColons = true };
 }

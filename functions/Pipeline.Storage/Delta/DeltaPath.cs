@@ -48,7 +48,8 @@ internal static partial class DeltaPath
         if (path.Contains("://", StringComparison.Ordinal) || path.StartsWith('/') || path.StartsWith("file:", StringComparison.OrdinalIgnoreCase))
             throw new DeltaException(dataset, $"it refers to '{path}', a file outside its folder, as a shallow clone does", "Copy the table with a deep clone, and upload that.");
         var target = $"{dataset}/{Uri.UnescapeDataString(path)}";
-        ObjectName.CheckPath(ConnectedName.Is(dataset) ? target[(dataset.Length + 1)..] : target);
+        var isConnected = ConnectedName.Is(dataset);
+        ObjectName.CheckPath(isConnected ? target[(dataset.Length + 1)..] : target, allowsColons: isConnected);
         return target;
     }
 

@@ -3,19 +3,19 @@ using Pipeline.Storage;
 
 namespace Pipeline.Embedded.Cli.Uploads;
 
-/// <summary>Paths with wildcards: <c>*</c>, <c>?</c> and <c>[a-z]</c> within a name, and <c>**</c> for any number of folders.</summary>
-internal static partial class LocalGlob
+/// <summary>Finds the local files that a <see cref="Glob"/> matches.</summary>
+internal static class LocalGlob
 {
     /// <summary>Whether a path is a glob. A file that really has such a name is not.</summary>
     public static bool Is(string path, string workingFolder) =>
-        Wildcard().IsMatch(path) && !Path.Exists(Path.GetFullPath(path, workingFolder));
+        Glob.IndexOfWildcard(path) >= 0 && !Path.Exists(Path.GetFullPath(path, workingFolder));
 
     /// <summary>The files that match, and those in folders that match, by their paths from the last folder before a wildcard.</summary>
     /// <exception cref="CliException">There are none, or the glob is invalid.</exception>
     public static List<LocalDataset.DataFile> Match(string glob, string workingFolder)
     {
         char[] separators = ['/', Path.DirectorySeparatorChar];
-        var start = glob.LastIndexOfAny(separators, Wildcard().Match(glob).Index) + 1;
+        var start = glob.LastIndexOfAny(separators, Glob.IndexOfWildcard(glob)) + 1;
         var root = Path.GetFullPath(start == 0 ? "." : glob[..start], workingFolder);
         if (!Directory.Exists(root))
             throw MissingFile.Of($"No file matches {glob}: there is no folder {glob[..start]}.", Path.TrimEndingDirectorySeparator(root));
@@ -65,24 +65,13 @@ internal static partial class LocalGlob
 
     private static Regex NameOf(string segment, string glob)
     {
-        var pattern = string.Concat(Wildcard().Split(segment).Select((part, i) => i % 2 == 0 ? Regex.Escape(part) : part switch
-        {
-            "*" => ".*",
-            "?" => ".",
-            ['[', '!', _, _, ..] => $"[^{part[2..].Replace(@"\", @"\\", StringComparison.Ordinal)}",
-            _ => part.Replace(@"\", @"\\", StringComparison.Ordinal),
-        }));
         try
         {
-            var casing = OperatingSystem.IsWindows() ? RegexOptions.IgnoreCase : RegexOptions.None;
-            return new Regex($@"\A{pattern}\z", RegexOptions.NonBacktracking | RegexOptions.Singleline | casing);
+            return Glob.ForName(segment, OperatingSystem.IsWindows() ? RegexOptions.IgnoreCase : RegexOptions.None);
         }
-        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        catch (FormatException e)
         {
-            throw new CliException(CliFault.InvalidInput($"{glob} is not a valid glob.", "Write ranges in ascending order: [0-9]."), e);
+            throw new CliException(CliFault.InvalidInput($"{glob} is not a valid glob.", e.Message), e);
         }
     }
-
-    [GeneratedRegex(@"(\*|\?|\[[^\]/]+\])")]
-    private static partial Regex Wildcard();
 }

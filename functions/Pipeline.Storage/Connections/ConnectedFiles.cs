@@ -1,0 +1,89 @@
+using System.Text.RegularExpressions;
+
+namespace Pipeline.Storage;
+
+/// <summary>The files that a path behind a connection stands for. They are read as one table, all of them or none.</summary>
+/// <param name="Files">The files, which are all Parquet or all CSV.</param>
+/// <param name="AreParquet">Which of the two.</param>
+internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, bool AreParquet)
+{
+    private const int ParallelReads = 16;
+
+    private enum Format
+    {
+        Other,
+        Parquet,
+        Csv,
+    }
+
+    /// <summary>The visible, non-empty files in a folder.</summary>
+    /// <param name="store">The store in which it is mounted.</param>
+    /// <param name="folder">The folder.</param>
+    /// <param name="glob">Chooses files by their paths in the folder; null for all.</param>
+    /// <param name="ct">Cancels the work.</param>
+    /// <exception cref="StorageException">Some are files of tables, whose logs and policies this would bypass.</exception>
+    public static async Task<List<ObjectInfo>> ListAsync(IObjectStore store, ConnectedName folder, Regex? glob, CancellationToken ct)
+    {
+        var prefix = $"{ConnectedStore.MountOf(folder)}/";
+        var files = new List<ObjectInfo>();
+        var tables = new Dictionary<string, TableMarker>();
+        await foreach (var file in store.ListAsync(DatasetFolders.Container, prefix, ct))
+        {
+            if (TableMarker.Of(file.Path) is var (table, marker) && table != prefix) tables.TryAdd(table, marker);
+            if (HasContent(file) && glob?.IsMatch(file.Path[prefix.Length..]) != false) files.Add(file);
+        }
+
+        foreach (var (table, marker) in tables)
+        {
+            if (glob is not null && !files.Exists(file => file.Path.StartsWith(table, StringComparison.Ordinal))) continue;
+            var inner = folder.Below(table[prefix.Length..^1]);
+            throw marker.IsReadable ? new StorageException($"'{folder}' is a folder of tables. Name one of them, such as '{inner}'.")
+                : marker.Unsupported($"{inner}");
+        }
+
+        return files;
+    }
+
+    /// <summary>Finds the format of files: by their extensions, or else by their first bytes, as Athena and Hive write none.</summary>
+    /// <param name="store">The store in which they are mounted.</param>
+    /// <param name="folder">The folder that they are in.</param>
+    /// <param name="files">The files.</param>
+    /// <param name="ct">Cancels the work.</param>
+    /// <exception cref="StorageException">Some of them would be left out.</exception>
+    public static async Task<ConnectedFiles> ClassifyAsync(
+        IObjectStore store, ConnectedName folder, IReadOnlyList<ObjectInfo> files, CancellationToken ct)
+    {
+        var formats = new Format[files.Count];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };
+        await Parallel.ForAsync(0, files.Count, options, async (i, token) => formats[i] = await FormatOfAsync(store, files[i], token));
+        var format = formats.Contains(Format.Parquet) ? Format.Parquet : Format.Csv;
+        var paths = files.Index().ToLookup(file => formats[file.Index] == format, file => file.Item.Path.Split('/', 2)[1]);
+        if (!paths[false].Any()) return new ConnectedFiles(files, format == Format.Parquet);
+        var others = FileNames.Some([.. paths[false]]);
+        throw new StorageException(paths[true].Any()
+            ? $"'{folder}' has {(format == Format.Parquet ? "Parquet" : "CSV")} files, and others that would be left out: {others}. "
+                + $"Move those, or choose the files with a glob, such as '{folder.Below($"**/{PatternOf([.. paths[true]])}")}'."
+            : $"'{folder}' has no Delta table, Parquet or CSV files, but {others}. Upload files of other formats as a dataset.");
+    }
+
+    // Other programs mark folders with empty files. Pipeline's own data files count only in a log.
+    private static bool HasContent(ObjectInfo file) => DatasetFolders.IsDataFile(file.Path)
+        || (file.Length > 0 && !DatasetFolders.IsHiddenFile(file.Path) && !DatasetFolders.IsTableFile(file.Path));
+
+    private static async Task<Format> FormatOfAsync(IObjectStore store, ObjectInfo file, CancellationToken ct)
+    {
+        if (file.Path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase)) return Format.Parquet;
+        if (CsvSource.Is(file.Path)) return Format.Csv;
+        var magic = new byte[4];
+        await store.ReadRangeAsync(file.Container, file.Path, 0, magic, null, ct);
+        return magic.AsSpan().SequenceEqual("PAR1"u8) ? Format.Parquet : Format.Other;
+    }
+
+    // The extension that all files share, or else the characters that their names start with.
+    private static string PatternOf(List<string> paths)
+    {
+        var names = paths.ConvertAll(path => path[(path.LastIndexOf('/') + 1)..]);
+        return names.Select(Path.GetExtension).Distinct().ToList() is [{ Length: > 0 } extension] ? $"*{extension}"
+            : $"[{string.Concat(names.Select(name => name[0]).Distinct().Order())}]*";
+    }
+}
