@@ -13,7 +13,7 @@ internal sealed record TableMarker(string Kind, string Name, bool IsReadable)
         new("a Delta table", $"{DeltaPath.Log}/", IsReadable: true),
         s_iceberg,
         new("a Hudi table", ".hoodie/", IsReadable: false),
-        new("a folder with a policy", DataUse.PolicyFile, IsReadable: true),
+        new("a folder that has a policy", DataUse.PolicyFile, IsReadable: true),
     ];
 
     /// <summary>The marker of a mounted folder; null for a plain one.</summary>

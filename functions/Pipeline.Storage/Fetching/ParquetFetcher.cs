@@ -31,6 +31,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         if (rowGroups.Exists(g => g < 0 || g >= footer.RowGroups.Count))
             throw new ArgumentException(
                 $"'{slice.Path}' has {footer.RowGroups.Count} row groups; there is no row group {rowGroups[^1]}.", nameof(slice));
+        WarnOfNanoseconds(slice, footer);
         var deleted = slice.Deletes is { } deletes ? await deletes.ReadAsync(store, slice.Path[..slice.Path.IndexOf('/', StringComparison.Ordinal)], ct) : null;
         // A column of that name would hide the numbers by which DuckDB picks the rows of a file in place.
         var canPickRows = !footer.Columns.Any(c => c.Name.Equals("file_row_number", StringComparison.OrdinalIgnoreCase));
@@ -77,6 +78,16 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         ArgumentNullException.ThrowIfNull(slice);
         ArgumentNullException.ThrowIfNull(local);
         if (local.IsInPlace) await CurrentAsync(slice, ct);
+    }
+
+    // An upload rejects a file whose nanoseconds would be lost. Of one that is read in place, only the footer is known.
+    private static void WarnOfNanoseconds(ParquetSlice slice, ParquetFooter footer)
+    {
+        var readsZonedTimes = footer.Columns.Any(column => column.Type.Contains("TIMESTAMP WITH TIME ZONE", StringComparison.Ordinal)
+            && slice.Columns.Contains(column.Name, StringComparer.OrdinalIgnoreCase));
+        if (!readsZonedTimes || ParquetAnnotations.WithLocalNanoseconds(footer) is null) return;
+        ReadWarnings.Add(ReadWarnings.ForFile(Path.GetFileName(slice.Path),
+            ["Timestamps with a time zone are read as microseconds, but the file has them in nanoseconds. Any further digits are dropped."]));
     }
 
     // A file that was named for its table's log is never written again, so it takes no request to know its version.

@@ -9,6 +9,7 @@ using Pipeline.EndToEnd.Fixtures;
 using Pipeline.EndToEnd.Gateway;
 using Pipeline.Gateway;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 using Pipeline.Tests.Storage;
 using Xunit.Abstractions;
 
@@ -93,6 +94,28 @@ public sealed class ConnectionFileTests(ConnectedApp site, ITestOutputHelper out
 
         Assert.Equal([Warning, Warning, Warning, Warning], warnings);
         Assert.Equal("[2]", await App.QueryAsync("select count(*) from 'lake:gaps.csv?keep=empty-rows'"));
+    }
+
+    [Fact]
+    public async Task Parquet_WithZonedNanoseconds_WarnsWhereTheyAreRead()
+    {
+        var file = site.Folder["nanos.parquet"];
+        using var duck = new DuckDb();
+        duck.Write("select 1 as id, timestamp_ns '2026-05-06 07:08:09.123456789' as seen", file);
+        // DuckDB writes nanoseconds only as local times.
+        var footer = ParquetAnnotations.WithUtcTimestamps(await FooterReader.ReadAsync(file, file, default))!;
+        await File.WriteAllBytesAsync(file, [.. (await File.ReadAllBytesAsync(file))[..^footer.Length], .. footer]);
+        var key = App.Http.DefaultRequestHeaders.GetValues("x-functions-key").Single();
+        using var client = new PipelineClient(PipelineClient.CreateHttp(App.Http.BaseAddress!, key));
+
+        Assert.Contains("microseconds", Assert.Single(await WarningsAsync("seen")), StringComparison.Ordinal);
+        Assert.Empty(await WarningsAsync("id"));
+
+        async Task<IReadOnlyList<string>> WarningsAsync(string column)
+        {
+            var query = JsonSerializer.SerializeToUtf8Bytes(new { query = $"select {column} from 'lake:nanos.parquet'" });
+            return (await client.QueryAsync(query, top: 1)).Rows!.Warnings ?? [];
+        }
     }
 
     [Theory]
