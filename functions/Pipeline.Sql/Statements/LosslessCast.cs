@@ -19,9 +19,7 @@ internal static class LosslessCast
     {
         var from = DuckDbType.Parse(type);
         var to = DuckDbType.Parse(column.Type);
-        // DuckDB's cast of a long DECIMAL rounds twice, and may miss the nearest floating-point number. Its parser does not.
-        var source = IsDecimal(from) && to.Name is "FLOAT" or "DOUBLE" ? $"CAST({Value} AS VARCHAR)" : Value;
-        var cast = $"CAST({source} AS {column.Type})";
+        var cast = $"CAST({Operand(Value, from, to)} AS {column.Type})";
         if (LossCondition(from, to, cast) is not { } isLossy)
             return $"CAST({value} AS {column.Type})";
         var name = SqlText.Name(column.Name);
@@ -38,13 +36,17 @@ internal static class LosslessCast
     /// <param name="to">The column's type.</param>
     public static string Rejects(string value, DuckDbType from, DuckDbType to)
     {
-        var cast = $"TRY_CAST({Value} AS {to.Text})";
+        var cast = $"TRY_CAST({Operand(Value, from, to)} AS {to.Text})";
         var isRejected = $"({Value} IS NOT NULL AND {cast} IS NULL)";
         if (LossCondition(from, to, cast) is { } isLossy) isRejected += $" OR coalesce({isLossy}, false)";
         // Most strings are spelled as the type prints them, and need no further look.
         if (from.Name == "VARCHAR") isRejected = $"CASE WHEN CAST({cast} AS VARCHAR) = {Value} THEN false ELSE {isRejected} END";
         return $"({isRejected.Replace(Value, value, StringComparison.Ordinal)})";
     }
+
+    /// <summary>What is cast in place of a value: DuckDB may miss the floating-point number nearest to a DECIMAL, but not to its text.</summary>
+    public static string Operand(string value, DuckDbType from, DuckDbType to) =>
+        IsDecimal(from) && to.Name is "FLOAT" or "DOUBLE" ? $"CAST({value} AS VARCHAR)" : value;
 
     // Null where the cast keeps every value, or fails by itself.
     private static string? LossCondition(DuckDbType from, DuckDbType to, string cast)

@@ -14,9 +14,9 @@ public sealed partial class RecursionTests
         "ThriftCompactReader.Skip", "VariantGuard.CheckValue",
 
         // The depth of their input was limited when it was read.
-        "ArrowTable", "BinaryValues.Of", "ClassicNetCdfReader.Read", "DurableFolder.Create", "IncrementalSteps.JobsOf",
-        "JobVolunteers.Check", "JsonEventDecoder.ReadObject", "LocalStateEraser.RedactStrings", "ResidualLayer", "SpecFile.get_UsesModel",
-        "TextValues.Of", "WorkflowGraph.get_Size", "WorkflowGraph.Use",
+        "ArrowCells", "ArrowTable", "BinaryValues.Of", "ClassicNetCdfReader.Read", "DurableFolder.Create", "IncrementalSteps.JobsOf",
+        "JobVolunteers.Check", "JsonEventDecoder.ReadObject", "JsonShape", "LocalStateEraser.RedactStrings", "NestedSpeller",
+        "ResidualLayer", "SpecFile.get_UsesModel", "TextValues.Of", "TypeChooser.Infer", "WorkflowGraph.get_Size", "WorkflowGraph.Use",
 
         // They halve their input, or descend a balanced tree.
         "ClockSql.Gcd", "ColumnUse.DropAsync", "DatasetSubjects.SearchAsync", "MetadataColumns.Search", "OnnxPredictor.Bisect",

@@ -93,10 +93,13 @@ internal static class CellCast
         return column.Fallback is { } fallback ? column with { Type = fallback } : throw misfit;
     }
 
-    // A nested cell is JSON with strings for all scalars, so that no number passes through a DOUBLE.
-    private static string Parsed(string cell, ColumnCast column) =>
-        column.From is null && DuckDbType.Parse(column.Type) is { Children.Count: > 0 } type
-            ? $"CAST(CAST({cell} AS JSON) AS {WithStrings(type)})" : cell;
+    private static string Parsed(string cell, ColumnCast column)
+    {
+        var type = DuckDbType.Parse(column.Type);
+        if (column.From is { } from) return LosslessCast.Operand(cell, DuckDbType.Parse(from), type);
+        // A nested cell is JSON with strings for all scalars, so that no number passes through a DOUBLE.
+        return type.Children.Count > 0 ? $"CAST(CAST({cell} AS JSON) AS {WithStrings(type)})" : cell;
+    }
 
     private static string WithStrings(DuckDbType type) => type.Name switch
     {
