@@ -96,6 +96,8 @@ public partial class PipelineClient
         var own = new[] { upload.Replaces ? "wait=1" : null, sha256 is null ? null : $"sha256={sha256}" }.OfType<string>();
         if (upload.Appends)
             own = own.Append("append=1");
+        if (upload.HasLog)
+            own = own.Append("log=1");
         if (upload.Overwrites is { } etag)
             own = own.Append($"overwrite={Uri.EscapeDataString(etag)}");
         var query = Query([.. upload.ToQuery(), .. own, .. upload.Text.ToQuery()]);

@@ -13,6 +13,7 @@ internal sealed class FileReceiver(
     {
         Id = UploadId.Read(query),
         Replaces = Responses.Number(query, "replace", 0, 1) == 1,
+        AwaitsLog = Responses.Number(query, "log", 0, 1) == 1,
         Overwrites = query["overwrite"].ToString() is { Length: > 0 } etag ? etag : null,
     };
 

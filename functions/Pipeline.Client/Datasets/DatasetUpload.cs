@@ -14,6 +14,9 @@ internal sealed record DatasetUpload(string Dataset, TextOptions Text, bool Repl
     /// <summary>Whether the files are added beside earlier ones of the same names, instead of replacing those.</summary>
     public bool Appends { get; init; }
 
+    /// <summary>Whether the files are a Delta table's, so that only its log adds them.</summary>
+    public bool HasLog { get; init; }
+
     /// <summary>The ETag of the only version of a raw file that may be overwritten; null for any.</summary>
     public string? Overwrites { get; init; }
 

@@ -57,6 +57,8 @@ public sealed class DatasetWriter(
         if (format is null && options.Overwrites is null && DatasetFolders.IsFileByName(path))
             return await StoreAsync(target, content, WriteCondition.None, ct);
 
+        if (await FindLoggedAsync(dataset, target, options, ct) is { } logged) return logged;
+
         // The whole file has to be here before it can be judged: a footer, for one, is at its end.
         using var folder = TaskFolder.Create();
         await using var received = await CopyAsync(content, folder, target, ct);
@@ -90,7 +92,7 @@ public sealed class DatasetWriter(
             await _target.CheckAsync(dataset, new ObjectInfo(DatasetFolders.Container, target, file.Length, "", default), footer, ct);
             options.OnAdded?.Invoke(new UploadSummary(footer.Rows, await RowsOfAsync(target, ct), []));
         }
-        else if (table.Files.ContainsKey((DeltaPath.FromObject(dataset, target), null))
+        else if (IsInHistory(target, table)
             && await store.FindAsync(DatasetFolders.Container, target, ct) is { } there && await IsSameAsync(there, file, ct))
         {
             options.OnAdded?.Invoke(new UploadSummary(0, 0, []));
@@ -98,7 +100,7 @@ public sealed class DatasetWriter(
         }
 
         file.Position = 0;
-        var written = await StoreAsync(PlaceOf(target, table), file, WriteCondition.None, ct);
+        var written = await StoreAsync(PlaceOf(target, table, options), file, WriteCondition.None, ct);
         await AutoCommitAsync(dataset, written, options, ct);
         return written with { Path = target };
     }
@@ -118,10 +120,11 @@ public sealed class DatasetWriter(
         if (!path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase) || DeltaPath.IsOfLog(target)
             || options.Text.Types.Count > 0 || (await HiddenAsync(dataset, target, ct)).Count > 0)
             return await WriteAsync(dataset, path, content, options, ct);
+        if (await FindLoggedAsync(dataset, target, options, ct) is { } logged) return logged;
         var table = await listing.Log.FindAsync(dataset, ct);
         // It has not been checked yet, so it must not overwrite a file of a plain folder.
         var isHeld = options.IsHeld || (table is null && await store.FindAsync(DatasetFolders.Container, target, ct) is not null);
-        var place = isHeld ? DatasetUploads.HeldName(target, options.Id) : PlaceOf(target, table);
+        var place = isHeld ? DatasetUploads.HeldName(target, options.Id) : PlaceOf(target, table, options);
         var written = await StoreAsync(place, content, WriteCondition.None, ct);
         try
         {
@@ -210,10 +213,27 @@ public sealed class DatasetWriter(
             options.OnHint(hint);
     }
 
-    // A file that a version of the table has is never overwritten. Files that an uploaded log will name keep their names.
-    private static string PlaceOf(string target, DeltaSnapshot? table)
+    // When a Delta table is uploaded again, the files of its earlier versions come too. Adding them would bring deleted rows back.
+    private async Task<ObjectInfo?> FindLoggedAsync(string dataset, string target, UploadOptions options, CancellationToken ct)
     {
-        if (table is null) return target;
+        if (!options.AwaitsLog || await listing.Log.FindAsync(dataset, ct) is not { } table) return null;
+        var key = (DeltaPath.FromObject(dataset, target), (string?)null);
+        return table.Files.ContainsKey(key) || table.Removed.ContainsKey(key)
+            ? await store.FindAsync(DatasetFolders.Container, target, ct) : null;
+    }
+
+    // Earlier clients do not say that a log follows, so a removed file of another engine's table counts as well.
+    private static bool IsInHistory(string target, DeltaSnapshot table)
+    {
+        var key = (DeltaPath.FromObject(table.Dataset, target), (string?)null);
+        return table.Files.ContainsKey(key)
+            || (table.Removed.ContainsKey(key) && !table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline));
+    }
+
+    // A file that a version of the table has is never overwritten. Files that an uploaded log will name keep their names.
+    private static string PlaceOf(string target, DeltaSnapshot? table, UploadOptions options)
+    {
+        if (table is null || options.AwaitsLog) return target;
         var key = (DeltaPath.FromObject(table.Dataset, target), (string?)null);
         var isNamedByLog = !table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) || DatasetFolders.IsTableFile(target);
         return isNamedByLog && !table.Files.ContainsKey(key) && !table.Removed.ContainsKey(key) ? target
@@ -223,7 +243,7 @@ public sealed class DatasetWriter(
     // The log is read after the write: a plain folder may have become a table meanwhile, without this file.
     private async Task AutoCommitAsync(string dataset, ObjectInfo file, UploadOptions options, CancellationToken ct)
     {
-        if (DatasetFolders.IsDataFile(file.Path)
+        if (!options.AwaitsLog && DatasetFolders.IsDataFile(file.Path)
             && (await listing.Log.FindAsync(dataset, ct))?.Metadata.Configuration.ContainsKey(TableRules.AutoCommit) == true
             && await Completer.CommitAsync(dataset, file, ct) is { } summary)
             options.OnAdded?.Invoke(summary);

@@ -18,6 +18,9 @@ internal sealed record UploadOptions(TextOptions Text, bool Waits = false, Actio
     /// <summary>Whether the upload will replace all of the dataset.</summary>
     public bool Replaces { get; init; }
 
+    /// <summary>Whether the file is of a Delta table whose log is uploaded next: it keeps its name, and only that log adds it.</summary>
+    public bool AwaitsLog { get; init; }
+
     /// <summary>The ETag of the only version of a raw file that may be overwritten with other content; null for any.</summary>
     public string? Overwrites { get; init; }
 

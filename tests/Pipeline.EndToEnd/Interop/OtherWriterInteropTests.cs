@@ -54,4 +54,44 @@ public sealed class OtherWriterInteropTests : IDisposable
         Assert.Contains("different history", rejected.Error, StringComparison.Ordinal);
         Assert.Single(Directory.GetFiles(_folder[".pipeline", "store", "datasets", "t"], "*.parquet"));
     }
+
+    [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Upload_OfATableThatHasMovedOn_HasTheRowsOfItsLastVersion(bool isOurs)
+    {
+        using var engines = await DeltaEngines.StartAsync();
+        await using var app = await RunningApp.StartAsync();
+        var table = _folder["table"];
+        for (var id = 1; id <= 3; id++) _duck.Write($"select {id}::bigint as id", _folder[$"{id}.parquet"]);
+        if (isOurs)
+        {
+            await UploadAsync("1.parquet");
+            CopyFolder(Path.Combine(app.Root, "store", "datasets", "t"), table);
+        }
+        else
+        {
+            await engines.RunAsync("delta-rs append", table, _folder["1.parquet"]);
+        }
+
+        await engines.RunAsync("delta-rs overwrite", table, _folder["2.parquet"]);
+        await UploadAsync("table");
+        await engines.RunAsync("delta-rs append", table, _folder["3.parquet"]);
+        await UploadAsync("table");
+
+        Assert.Equal("[2] [3]", await app.QueryAsync("from t order by id"));
+
+        async Task UploadAsync(string source) => (await PipelineCommand.RunAsync(_folder.Path, "upload", source, "t", "--url",
+            $"{app.Http.BaseAddress}", "--key", app.Http.DefaultRequestHeaders.GetValues("x-functions-key").Single())).Expect(0);
+    }
+
+    private static void CopyFolder(string source, string target)
+    {
+        foreach (var file in Directory.GetFiles(source, "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(target, Path.GetRelativePath(source, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+    }
 }

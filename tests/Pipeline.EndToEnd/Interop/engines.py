@@ -47,6 +47,8 @@ def run(action, table, file, partitionBy=None, on=None, clauses=None):
         polars.read_delta(table).write_parquet(file)
     elif action == "delta-rs append":
         write_deltalake(table, pyarrow.parquet.read_table(file), mode="append", partition_by=partitionBy)
+    elif action == "delta-rs overwrite":
+        write_deltalake(table, pyarrow.parquet.read_table(file), mode="overwrite")
     elif action == "polars append":
         polars.read_parquet(file).write_delta(table, mode="append", delta_write_options={"partition_by": partitionBy})
     elif action == "delta-rs merge":

@@ -36,7 +36,7 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
         var upload = new DatasetUpload(dataset, text ?? TextOptions.None, replace) { Appends = Appends };
         if (local.Files.Any(file => file.IsLog))
         {
-            upload = !Appends ? upload with { Id = null } : throw new CliException(CliFault.InvalidInput(
+            upload = !Appends ? upload with { Id = null, HasLog = true } : throw new CliException(CliFault.InvalidInput(
                 $"{local.Source} is a Delta table, whose log decides its rows.", "Upload it as another dataset, and INSERT its rows."));
         }
 
