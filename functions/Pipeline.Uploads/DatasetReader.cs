@@ -49,7 +49,7 @@ public sealed class DatasetReader(DatasetCatalog catalog, ParquetFetcher fetcher
         var columns = table.Columns;
         using var folder = TaskFolder.Create();
         using var session = DuckDbSession.Open();
-        session.AddTable(table, await FetchAsync(dataset, top, folder, [], cancellationToken));
+        session.AddTable(table, await FetchAsync(dataset, top, folder, cancellationToken));
         session.Confine();
         var rows = await session.ReadRowsAsync($"SELECT {ResultValues.ForJson(columns)} FROM dataset", columns, top, cancellationToken);
         return new JobResult(
@@ -69,27 +69,15 @@ public sealed class DatasetReader(DatasetCatalog catalog, ParquetFetcher fetcher
                 + "for one request. Add &top=ROWS, query a part of it, or export it with COPY TO.");
         }
 
-        var (folder, fetched) = (TaskFolder.Create(), new List<(ParquetSlice, LocalSlice)>());
-        IDisposable owner = folder;
-        try
-        {
-            var table = OpenResult.Open(folder, dataset, await FetchAsync(dataset, top ?? long.MaxValue, folder, fetched, ct));
-            owner = table;
-            var file = await table.WriteAsync(format, forExcel, top, ct);
-            owner = file;
-            foreach (var (slice, local) in fetched) await fetcher.EnsureUnchangedAsync(slice, local, ct);
-            return file;
-        }
-        catch
-        {
-            owner.Dispose();
-            throw;
-        }
+        var columns = dataset.Table("dataset").Columns;
+        var files = dataset.Files.Select(file =>
+            new ExportedFile(file.Slice(columns), file.Footer, local => local.ToFile(dataset.PartitionColumns, file.Partition)));
+        return await new ResultExport(fetcher, files, (folder, fetched) => OpenResult.Open(folder, dataset, fetched))
+            .OpenAsync(format, forExcel, top, ct);
     }
 
     // As many files and row groups as hold the rows, and one file at least, by which the columns are known.
-    private async Task<List<ParquetFile>> FetchAsync(
-        Dataset dataset, long top, TaskFolder folder, List<(ParquetSlice, LocalSlice)> fetched, CancellationToken cancellationToken)
+    private async Task<List<ParquetFile>> FetchAsync(Dataset dataset, long top, TaskFolder folder, CancellationToken cancellationToken)
     {
         var files = new List<ParquetFile>();
         var columns = dataset.Table("dataset").Columns;
@@ -100,7 +88,6 @@ public sealed class DatasetReader(DatasetCatalog catalog, ParquetFetcher fetcher
             var groups = file.Deletes is null ? file.Footer.RowGroups.TakeWhile(group => group.FirstRow < top - rows).Count() : file.Footer.RowGroups.Count;
             var slice = file.Slice(columns, groups);
             var local = await fetcher.FetchAsync(slice, folder, cancellationToken);
-            fetched.Add((slice, local));
             files.Add(local.ToFile(dataset.PartitionColumns, file.Partition));
             rows += file.Footer.RowGroups.Take(groups).Sum(group => group.Rows) - (file.Deletes?.Cardinality ?? 0);
         }

@@ -38,19 +38,28 @@ public sealed class JobResultReader(IObjectStore store, FooterReader footers, Pa
     /// <exception cref="ConflictException">The format cannot hold the result.</exception>
     public async Task<Stream> ExportAsync(JobOutput output, ResultFormat format, bool forExcel, long? top, CancellationToken cancellationToken)
     {
-        var folder = TaskFolder.Create();
-        var (files, _) = await FetchAsync(output, 0, top ?? long.MaxValue, folder, cancellationToken);
-        var table = OpenResult.Open(folder, output.Columns, files);
-        try
+        var (files, rows) = (new List<ExportedFile>(), 0L);
+        foreach (var path in output.AllFiles().TakeWhile(_ => rows < (top ?? long.MaxValue)))
         {
-            return await table.WriteAsync(format, forExcel, top, cancellationToken);
+            var (file, footer) = await OpenAsync(output, path, cancellationToken);
+            var slice = SliceOf(file, footer, [.. Enumerable.Range(0, footer.RowGroups.Count)]);
+            files.Add(new ExportedFile(slice, footer, local => local.ToFile([], [])));
+            rows += footer.Rows;
         }
-        catch
-        {
-            table.Dispose();
-            throw;
-        }
+
+        EnsureHasColumns(output);
+        return await new ResultExport(fetcher, files, (folder, fetched) => OpenResult.Open(folder, output.Columns, fetched))
+            .OpenAsync(format, forExcel, top, cancellationToken);
     }
+
+    private static void EnsureHasColumns(JobOutput output)
+    {
+        if (output.Columns.Count == 0)
+            throw new StorageException("The list of the result's columns no longer exists, or is damaged. Submit the job again.");
+    }
+
+    private static ParquetSlice SliceOf(ObjectInfo file, ParquetFooter footer, IReadOnlyList<int> groups) =>
+        new(file.Container, file.Path, file.ETag, [.. footer.Columns.Select(c => c.Name)], groups);
 
     // As many files and row groups as hold the rows, or one file without rows, by which the columns are known; and how many rows come before them.
     private async Task<(List<ParquetFile> Files, long Skipped)> FetchAsync(JobOutput output, long first, long top, TaskFolder folder, CancellationToken cancellationToken)
@@ -77,8 +86,8 @@ public sealed class JobResultReader(IObjectStore store, FooterReader footers, Pa
                 var (file, footer) = await OpenAsync(output, output.Files[0], cancellationToken);
                 files.Add(await FetchAsync(file, footer, [], folder, cancellationToken));
             }
-            return output.Columns.Count > 0 ? (files, skipped)
-                : throw new StorageException("The list of the result's columns no longer exists, or is damaged. Submit the job again.");
+            EnsureHasColumns(output);
+            return (files, skipped);
         }
         catch
         {
@@ -96,7 +105,7 @@ public sealed class JobResultReader(IObjectStore store, FooterReader footers, Pa
 
     private async Task<ParquetFile> FetchAsync(ObjectInfo file, ParquetFooter footer, IReadOnlyList<int> groups, TaskFolder folder, CancellationToken cancellationToken)
     {
-        var slice = new ParquetSlice(file.Container, file.Path, file.ETag, [.. footer.Columns.Select(c => c.Name)], groups);
+        var slice = SliceOf(file, footer, groups);
         return (await fetcher.FetchAsync(slice, folder, cancellationToken)).ToFile([], []);
     }
 }

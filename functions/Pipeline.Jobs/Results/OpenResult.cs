@@ -72,14 +72,23 @@ internal sealed class OpenResult : IDisposable
     /// <param name="top">How many rows at most; null for all.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>The file, which goes when it is closed, and this table with it.</returns>
-    public async Task<Stream> WriteAsync(ResultFormat format, bool forExcel, long? top, CancellationToken cancellationToken)
+    public async Task<Stream> WriteAsync(ResultFormat format, bool forExcel, long? top, CancellationToken cancellationToken) =>
+        await WritePartAsync(format, forExcel, top, PartPlace.Whole, cancellationToken);
+
+    /// <summary>The number of rows.</summary>
+    public Task<long> CountAsync(CancellationToken cancellationToken) =>
+        _session.RunAsync($"SELECT count(*) FROM {Table}", reader => reader.Read() ? reader.GetInt64(0) : 0, cancellationToken);
+
+    /// <summary>Writes the rows as <see cref="WriteAsync"/> does, as one part of a file. Only the first part of CSV has a header.</summary>
+    public async Task<ResultStream> WritePartAsync(
+        ResultFormat format, bool forExcel, long? top, PartPlace place, CancellationToken cancellationToken)
     {
         var start = 0;
         var from = top is null ? Table : $"(FROM {Table} LIMIT {SqlText.Number(top.Value)})";
         switch (format)
         {
             case ResultFormat.Csv:
-                start = await WriteCsvAsync(from, forExcel, cancellationToken);
+                start = await WriteCsvAsync(from, forExcel, place, cancellationToken);
                 break;
             case ResultFormat.Jsonl:
                 await WriteLinesAsync(from, cancellationToken);
@@ -106,15 +115,17 @@ internal sealed class OpenResult : IDisposable
     }
 
     // Excel takes a file for Windows-1252 unless a byte-order mark says otherwise. Where all is ASCII, none is needed, and the file begins behind it.
-    private Task<int> WriteCsvAsync(string from, bool forExcel, CancellationToken cancellationToken)
+    private Task<int> WriteCsvAsync(string from, bool forExcel, PartPlace place, CancellationToken cancellationToken)
     {
         var mark = Encoding.UTF8.GetPreamble();
         return _session.RunAsync($"SELECT {ResultValues.ForText(_columns)} FROM {from}", reader =>
         {
-            using var writer = new StreamWriter(Output, append: false, new UTF8Encoding(encoderShouldEmitUTF8Identifier: forExcel), 1 << 16);
+            var encoding = new UTF8Encoding(encoderShouldEmitUTF8Identifier: forExcel && place != PartPlace.Later);
+            using var writer = new StreamWriter(Output, append: false, encoding, 1 << 16);
             var (fields, isAscii) = (new string?[_columns.Count], _columns.All(c => Ascii.IsValid(c.Name)));
             var isEscaped = _columns.Select(c => forExcel && CsvFormulas.AppliesTo(c.Type)).ToArray();
-            CsvText.WriteRecord(writer, [.. _columns.Select(c => forExcel ? CsvFormulas.Escape(c.Name) : c.Name)]);
+            if (place != PartPlace.Later)
+                CsvText.WriteRecord(writer, [.. _columns.Select(c => forExcel ? CsvFormulas.Escape(c.Name) : c.Name)]);
             while (reader.Read())
             {
                 for (var i = 0; i < fields.Length; i++)
@@ -127,7 +138,7 @@ internal sealed class OpenResult : IDisposable
                 CsvText.WriteRecord(writer, fields);
             }
 
-            return forExcel && isAscii ? mark.Length : 0;
+            return forExcel && isAscii && place == PartPlace.Whole ? mark.Length : 0;
         }, cancellationToken);
     }
 

@@ -43,6 +43,13 @@ internal static partial class Spreadsheet
         }, cancellationToken);
     }
 
+    /// <summary>Checks that a sheet has room for so many rows.</summary>
+    /// <exception cref="ConflictException">It has not.</exception>
+    public static void EnsureHolds(long rows)
+    {
+        if (rows >= MostRows) throw TooLarge($"{MostRows - 1:N0} rows below its header", "more");
+    }
+
     private static async Task Write(DbDataReader reader, IReadOnlyList<ColumnSchema> columns, List<string> types, string path, CancellationToken cancellationToken)
     {
         await using var file = File.Create(path);
@@ -56,7 +63,7 @@ internal static partial class Spreadsheet
         var cells = new Cell[columns.Count];
         for (var row = 2; reader.Read(); row++)
         {
-            if (row > MostRows) throw TooLarge($"{MostRows - 1:N0} rows below its header", "more");
+            EnsureHolds(row - 1);
             for (var i = 0; i < cells.Length; i++)
             {
                 cells[i] = reader.IsDBNull(i) ? default : (types[i], reader.GetValue(i)) switch

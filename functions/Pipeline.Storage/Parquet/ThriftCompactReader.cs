@@ -47,6 +47,9 @@ internal ref struct ThriftCompactReader(ReadOnlySpan<byte> bytes)
         return value is >= int.MinValue and <= int.MaxValue ? (int)value : throw Malformed("a number is out of range");
     }
 
+    /// <summary>Reads a 64-bit number.</summary>
+    public long ReadInt64() => ReadZigZag();
+
     /// <summary>Reads bytes.</summary>
     public ReadOnlySpan<byte> ReadBinary()
     {

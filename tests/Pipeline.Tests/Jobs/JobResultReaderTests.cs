@@ -81,6 +81,33 @@ public sealed class JobResultReaderTests : IDisposable
         Assert.Equal(["n", "0", "1", "2", "3", "4", "5", "6", "7"], (await reader.ReadToEndAsync()).Split("\r\n", StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(',')[0]));
     }
 
+    [Theory]
+    [InlineData(ResultFormat.Csv, null)]
+    [InlineData(ResultFormat.Jsonl, 700_001)]
+    [InlineData(ResultFormat.Parquet, null)]
+    [InlineData(ResultFormat.Arrow, 1_000_001)]
+    public async Task Export_OfALargeResult_IsFetchedAsItIsReadAndIsOneFile(ResultFormat format, int? top)
+    {
+        const int Rows = 1_100_000;
+        var output = await OutputAsync(Rows, 600_000, 0, 500_000);
+        var file = _folder[$"all.{format}".ToLowerInvariant()];
+
+        await using (var content = await _reader.ExportAsync(output, format, forExcel: true, top, CancellationToken.None))
+        {
+            Assert.InRange(_store.BytesRead, 1, output.Bytes / 2);
+            await using var copy = File.Create(file);
+            await content.CopyToAsync(copy);
+        }
+
+        using var work = TaskFolder.Create();
+        if (format == ResultFormat.Arrow) (file, _) = await TableFile.ConvertAsync(file, "all.arrow", TextOptions.None, work, default);
+        using var duckDb = new DuckDb();
+        var source = format == ResultFormat.Csv ? $"read_csv('{file}', types = {{h: varchar}})" : $"'{file}'";
+        var rows = $"(select *, row_number() over () - 1 as place from {source})";
+        Assert.Equal($"{top ?? Rows} true", duckDb.Value(
+            $"select count(*) || ' ' || bool_and(n = place and h::varchar = hash(place)::varchar) from {rows}"));
+    }
+
     [Fact]
     public async Task Read_FewRowsOfMany_FetchesOneRowGroup()
     {
