@@ -42,6 +42,7 @@ public sealed class AccountBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task App_MovedUnderLoadToAClusterAndBack_KeepsItsJobsRowsAndCounts()
     {
         await NodeTools.InstallAsync();
@@ -102,6 +103,11 @@ public sealed class AccountBackupTests(ITestOutputHelper output) : IDisposable
 
         Assert.Contains("shows 1 as failed", await PipelineAsync(0, from, "backup", "b.zip", "--root", "source"));
         Assert.Matches("Paused, .*: counts", await PipelineAsync(0, to, "restore", "b.zip", "--root", "target"));
+
+        foreach (var container in (string[])["grid-secrets", "subject-secrets"])
+            await AccountsOf(to).Of(container).WriteAsync(container, "a", new MemoryStream([1]), default, Token);
+        Assert.Contains("only the app's working state", await PipelineAsync(2, SettingsOf(host), "backup", "c.zip", "--root", "half"));
+        Assert.Contains("only the app's data", await PipelineAsync(2, SettingsOf(data), "backup", "c.zip", "--root", "half"));
 
         foreach (var version in versions)
         {

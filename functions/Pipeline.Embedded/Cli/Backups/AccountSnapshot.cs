@@ -35,6 +35,7 @@ internal sealed class AccountSnapshot(AppAccounts accounts, string root, TimePro
 
         if ((await accounts.ListContainersAsync(ct)).Count == 0)
             throw new CliException(CliFault.NotFound($"There is nothing to back up: {accounts.Name} has no containers of an app."));
+        await accounts.EnsureAreWholeAsync(ct);
         var hasHubs = await HasHubsAsync(ct);
         UsesPseudonyms = await accounts.ListAsync(PseudonymKeys.Container, ct).AnyAsync(ct);
 

@@ -14,6 +14,9 @@ internal sealed class AppAccounts
     /// <summary>How many requests a backup or a restore has in flight.</summary>
     public const int Parallelism = 16;
 
+    // Where the templates put the deployment package, in the host's account.
+    private const string Package = "app-package";
+
     private readonly BlobServiceClient _data;
     private readonly BlobServiceClient _working;
     private readonly BlobObjectStore _dataStore;
@@ -68,12 +71,28 @@ internal sealed class AppAccounts
     public async Task<List<string>> ListContainersAsync(CancellationToken ct)
     {
         var names = await NamesAsync(_data).Where(name => !IsWorking(name)).Concat(NamesAsync(_working).Where(IsWorking)).ToListAsync(ct);
-        return names.FindAll(name => name is not ("app-package" or "scm-releases" or ['$', ..])
+        return names.FindAll(name => name is not (Package or "scm-releases" or ['$', ..])
             && !name.StartsWith("azure-webjobs-", StringComparison.Ordinal)
             && !name.StartsWith($"{HubName}-", StringComparison.OrdinalIgnoreCase));
 
         IAsyncEnumerable<string> NamesAsync(BlobServiceClient account) =>
             account.GetBlobContainersAsync(cancellationToken: ct).Select(container => container.Name);
+    }
+
+    /// <summary>Checks that the settings do not name only one of an app's two accounts.</summary>
+    /// <exception cref="CliException">They do.</exception>
+    public async Task EnsureAreWholeAsync(CancellationToken ct)
+    {
+        if (_data.Uri != _working.Uri) return;
+        var own = await ListContainersAsync(ct);
+        // The templates create all containers in advance. An app with one account has 'grid' before it has the grid's secrets.
+        var isDataOnly = !own.Exists(IsWorking) && own.Contains("grid-secrets") && own.Contains("subject-secrets");
+        var isHostOnly = (own.Count > 0 && own.TrueForAll(IsWorking)) || await _data.GetBlobContainerClient(Package).ExistsAsync(ct);
+        if (!isDataOnly && !isHostOnly) return;
+        throw new CliException(CliFault.Usage(
+            isDataOnly ? $"{Name} has only the app's data. Its jobs, stream state and pseudonym keys are in a second account."
+                : $"{Name} has only the app's working state. Its datasets, if it has any, are in a second account.",
+            $"Set {ObjectStoreFactory.HostAccount} to the host's account, and {ObjectStoreFactory.DataAccount} to the data account."));
     }
 
     /// <summary>The blobs of a container, without the placeholders of folders.</summary>
