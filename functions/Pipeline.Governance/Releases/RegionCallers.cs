@@ -11,8 +11,6 @@ internal sealed record RegionCallers(IReadOnlyList<(byte[] Hash, string Region)>
     /// <summary>Below it, each region that may ask has the hashes of its keys.</summary>
     public const string Setting = "PipelineReleaseKeys";
 
-    private const string Bearer = "Bearer ";
-
     /// <summary>Reads the settings.</summary>
     /// <exception cref="InvalidOperationException">One is not what it should be.</exception>
     public static RegionCallers Read(IConfiguration configuration) => new([.. configuration.GetSection(Setting).GetChildren().SelectMany(region =>
@@ -24,12 +22,12 @@ internal sealed record RegionCallers(IReadOnlyList<(byte[] Hash, string Region)>
         Region.Normalise(text) ?? throw new InvalidOperationException(
             $"The setting {setting}__{text} does not end in a region name. Use a name such as {setting}__westeurope.");
 
-    /// <summary>The region whose key an Authorization header has; null where it has none that is known.</summary>
-    public string? Find(string authorization)
+    /// <summary>The region of a key; null if it is not known.</summary>
+    public string? Find(string? key)
     {
-        if (!authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase))
+        if (key is null)
             return null;
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(authorization[Bearer.Length..].Trim()));
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(key));
         string? found = null;
         // All are compared, each in constant time.
         foreach (var (known, region) in Keys)

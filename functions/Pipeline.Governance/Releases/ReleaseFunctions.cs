@@ -56,7 +56,7 @@ public sealed class ReleaseFunctions(ReleaseApprovals releases, ReleaseTotals to
     }
 
     /// <summary>Returns the released totals to another region's app: 200, or 202 while they are being computed. The caller sends its
-    /// region's key as <c>Authorization: Bearer KEY</c>.</summary>
+    /// region's key as <c>x-pipeline-token</c> or <c>Authorization: Bearer KEY</c>.</summary>
     [Function("GetReleasedTotals")]
     [OpenToAll]
     [NotAudited("Each response has its own audit record, which names the region.")]
@@ -69,7 +69,7 @@ public sealed class ReleaseFunctions(ReleaseApprovals releases, ReleaseTotals to
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
-        var region = totals.RegionOf(request.Headers.Authorization.ToString());
+        var region = totals.RegionOf(VolunteerToken.Of(request));
         new Caller(Role.Submitter, $"region:{region}").SetOn(request.HttpContext);
         return await totals.AnswerAsync(new HubJobs(jobs, client), name, region, cancellationToken) is { } answer ? Responses.Ok(answer) : new StatusCodeResult(StatusCodes.Status202Accepted);
     }

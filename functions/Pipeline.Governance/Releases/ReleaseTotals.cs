@@ -34,9 +34,9 @@ public sealed class ReleaseTotals
         (_releases, _budgets, _approvals, _judge, _audit, _region, _callers, _noise, _results, _time) = (releases, budgets, approvals, judge, audit, region, callers, noise, results, time);
 
     /// <summary>The region that makes a request.</summary>
-    /// <param name="authorization">The request's Authorization header.</param>
+    /// <param name="key">The key that it has sent.</param>
     /// <exception cref="DataPolicyException">It has no key of a region.</exception>
-    internal string RegionOf(string authorization) => _callers.Find(authorization) ?? throw new DataPolicyException(
+    internal string RegionOf(string? key) => _callers.Find(key) ?? throw new DataPolicyException(
         "release/caller", $"The request has no key for an authorised region. Send it as Authorization: Bearer KEY; its hash must be in this app's setting {RegionCallers.Setting}__REGION.");
 
     /// <summary>The totals for a region; null while they are being made.</summary>

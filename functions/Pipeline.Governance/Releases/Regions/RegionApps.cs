@@ -58,11 +58,10 @@ public sealed class RegionApps : IDisposable
             return new RegionReply(RegionState.Refused, $"the setting {Setting}__{region}__url is missing");
         if (KeyVaultReference.IsUnresolved(app.Key))
             return new RegionReply(RegionState.Refused, $"the setting {Setting}__{region}__key is an unresolved Key Vault reference");
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(app.Address, $"api/releases/{Uri.EscapeDataString(release)}/totals"));
-        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", app.Key);
+        var address = new Uri(app.Address, $"api/releases/{Uri.EscapeDataString(release)}/totals");
         try
         {
-            using var response = await _http.SendAsync(request, cancellationToken);
+            using var response = await PostAsync(address, app.Key, cancellationToken);
             if (response.StatusCode == HttpStatusCode.Accepted)
                 return new RegionReply(RegionState.Working, "it is still aggregating");
             if (response.StatusCode == HttpStatusCode.OK)
@@ -85,6 +84,22 @@ public sealed class RegionApps : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
+
+    // Earlier versions read only a bearer token, which App Service authentication may reject before the app sees it.
+    private async Task<HttpResponseMessage> PostAsync(Uri address, string key, CancellationToken cancellationToken)
+    {
+        var response = await SendAsync(new AuthenticationHeaderValue("Bearer", key));
+        if (response.StatusCode != HttpStatusCode.Unauthorized) return response;
+        response.Dispose();
+        return await SendAsync(null);
+
+        async Task<HttpResponseMessage> SendAsync(AuthenticationHeaderValue? authorization)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, address) { Headers = { Authorization = authorization } };
+            request.Headers.Add(VolunteerToken.Header, key);
+            return await _http.SendAsync(request, cancellationToken);
+        }
+    }
 
     private static async Task<string> ReasonAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
