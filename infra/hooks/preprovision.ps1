@@ -22,20 +22,29 @@ if (-not $pending -or $env:PIPELINE_ENTRA_CLIENT_ID) {
     exit 0
 }
 
+# Many environments of a tenant have the same name.
 $name = "pipeline-$env:AZURE_ENV_NAME"
+if ($env:AZURE_SUBSCRIPTION_ID) { $name += '-' + ($env:AZURE_SUBSCRIPTION_ID -replace '(?<=^.{8}).*') }
 azd env set PIPELINE_ENTRA_PENDING true
+$client = $null
+$status = 1
 try {
-    $client = & (Join-Path $PSScriptRoot 'register.ps1') $name
-    $hasRole = $LASTEXITCODE -eq 0
+    $client = & (Join-Path $PSScriptRoot 'register.ps1') $name $env:PIPELINE_ENTRA_UNFINISHED
+    $status = $LASTEXITCODE
 } catch {
     Write-Output "$_"
+}
+
+if ($status -notin 0, 2) {
+    if ($client) { azd env set PIPELINE_ENTRA_UNFINISHED $client }
     Write-Output "Could not register the app in Microsoft Entra; sign-in will use keys. The next 'azd up' tries again. See infra/README.md#sign-in."
     exit 0
 }
 
 azd env set PIPELINE_ENTRA_CLIENT_ID $client
 azd env set PIPELINE_ENTRA_PENDING false
-if ($hasRole) {
+if ($env:PIPELINE_ENTRA_UNFINISHED) { azd env set PIPELINE_ENTRA_UNFINISHED '' }
+if ($status -eq 0) {
     Write-Output "Microsoft Entra sign-in is enabled, and you have the operator role. To give others access, assign them an app role in $name."
 } else {
     Write-Output "Microsoft Entra sign-in is enabled, but you have no role yet. Ask an administrator for the app role Operator in $name."

@@ -20,17 +20,20 @@ if [ "$pending" != true ] || [ -n "${PIPELINE_ENTRA_CLIENT_ID:-}" ]; then
   exit 0
 fi
 
-name=pipeline-$AZURE_ENV_NAME
+# Many environments of a tenant have the same name.
+name=pipeline-$AZURE_ENV_NAME${AZURE_SUBSCRIPTION_ID:+-$(printf %.8s "$AZURE_SUBSCRIPTION_ID")}
 azd env set PIPELINE_ENTRA_PENDING true
 status=0
-client=$(sh "$(dirname "$0")/register.sh" "$name") || status=$?
-if [ -z "$client" ]; then
+client=$(sh "$(dirname "$0")/register.sh" "$name" "${PIPELINE_ENTRA_UNFINISHED:-}") || status=$?
+if [ "$status" -ne 0 ] && [ "$status" -ne 2 ]; then
+  [ -z "$client" ] || azd env set PIPELINE_ENTRA_UNFINISHED "$client"
   echo "Could not register the app in Microsoft Entra; sign-in will use keys. The next 'azd up' tries again. See infra/README.md#sign-in."
   exit 0
 fi
 
 azd env set PIPELINE_ENTRA_CLIENT_ID "$client"
 azd env set PIPELINE_ENTRA_PENDING false
+[ -z "${PIPELINE_ENTRA_UNFINISHED:-}" ] || azd env set PIPELINE_ENTRA_UNFINISHED ""
 if [ "$status" -eq 0 ]; then
   echo "Microsoft Entra sign-in is enabled, and you have the operator role. To give others access, assign them an app role in $name."
 else

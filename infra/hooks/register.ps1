@@ -1,6 +1,7 @@
 # Registers the app in Microsoft Entra under a name, with its roles, lets the Azure CLI sign people in to it, and makes whoever runs this an
-# operator. Prints the registration's client id; exits with 2 if only the role could not be assigned. Running it again changes nothing.
-param([Parameter(Mandatory)][string] $name)
+# operator. Prints the new registration's client id; exits with 2 if only the role could not be assigned. After a failure, pass that id
+# as the second argument to finish the same registration.
+param([Parameter(Mandatory)][ValidatePattern('^[^"\\]+$')][string] $name, [string] $client)
 $ErrorActionPreference = 'Stop'
 Set-StrictMode -Version Latest
 
@@ -46,8 +47,13 @@ if ($env:AZURE_SUBSCRIPTION_ID) {
 
 $body = [IO.Path]::GetTempFileName()
 try {
-    $client = Get-Value ad app create --display-name $name --sign-in-audience AzureADMyOrg --query appId
-    if (-not $client) { throw 'Could not create the registration.' }
+    # 'az ad app create' would take over anybody's registration with the same display name.
+    if (-not $client) {
+        [IO.File]::WriteAllText($body, "{`"displayName`": `"$name`", `"signInAudience`": `"AzureADMyOrg`"}")
+        $client = Get-Value rest --method POST --url "$graph/applications" --headers Content-Type=application/json --query appId --body "@$body"
+        if (-not $client) { throw 'Could not create the registration.' }
+    }
+    $client
     $application = Invoke-WithRetry "find the new registration $client" { Get-Value ad app list --app-id $client --query '[0].id' }
     [IO.File]::WriteAllText($body, "{`"identifierUris`": [`"api://$client`"]}")
     foreach ($patch in $body, (Join-Path $infra 'entra-app.json'), (Join-Path $infra 'entra-clients.json')) {
@@ -58,7 +64,6 @@ try {
         if ($found) { $found } else { Get-Value ad sp create --id $client --query id }
     }
     $assignments = "servicePrincipals/$principal/appRoleAssignedTo"
-    $client
     try {
         $me = Get-Value ad signed-in-user show --query id
         if (-not $me) { throw 'Could not assign you the operator role: az is not signed in as a user.' }
@@ -70,6 +75,11 @@ try {
         exit 2
     }
     exit 0
+}
+catch {
+    # The caller still needs the id that was printed.
+    [Console]::Error.WriteLine("$_")
+    exit 1
 }
 finally {
     [IO.File]::Delete($body)

@@ -1,9 +1,11 @@
 #!/bin/sh
 # Registers the app in Microsoft Entra under a name, with its roles, lets the Azure CLI sign people in to it, and makes whoever runs this an
-# operator. Prints the registration's client id; exits with 2 if only the role could not be assigned. Running it again changes nothing.
+# operator. Prints the new registration's client id; exits with 2 if only the role could not be assigned. After a failure, pass that id
+# as the second argument to finish the same registration.
 set -eu
 
 name=${1:?Specify the name of the app registration.}
+client=${2:-}
 infra=$(cd "$(dirname "$0")/.." && pwd)
 graph=https://graph.microsoft.com/v1.0
 operator=0b9a4c7e-3d52-4f7b-8a61-2f0f6b0e1c03
@@ -43,15 +45,19 @@ if [ -n "${AZURE_SUBSCRIPTION_ID:-}" ]; then
     || fail "az uses another tenant than the subscription. Run: az account set --subscription $AZURE_SUBSCRIPTION_ID"
 fi
 
-client=$(get ad app create --display-name "$name" --sign-in-audience AzureADMyOrg --query appId) \
-  || fail "could not create the registration."
+# 'az ad app create' would take over anybody's registration with the same display name.
+if [ -z "$client" ]; then
+  case $name in *[\"\\]*) fail "the name must not contain quotation marks or backslashes." ;; esac
+  client=$(get rest --method POST --url "$graph/applications" --headers Content-Type=application/json --query appId \
+    --body "{\"displayName\": \"$name\", \"signInAudience\": \"AzureADMyOrg\"}") || fail "could not create the registration."
+fi
+echo "$client"
 application=$(retry get ad app list --app-id "$client" --query '[0].id') || fail "could not find the new registration $client."
-retry send PATCH "applications/$application" "{\"identifierUris\": [\"api://$client\"]}"
-retry send PATCH "applications/$application" "@$infra/entra-app.json"
-retry send PATCH "applications/$application" "@$infra/entra-clients.json"
+for patch in "{\"identifierUris\": [\"api://$client\"]}" "@$infra/entra-app.json" "@$infra/entra-clients.json"; do
+  retry send PATCH "applications/$application" "$patch" || fail "could not configure the registration $client."
+done
 principal=$(retry service_principal) || fail "could not create the enterprise application."
 assignments=servicePrincipals/$principal/appRoleAssignedTo
-echo "$client"
 if ! { me=$(get ad signed-in-user show --query id) && retry assign_role; }; then
   echo "register: could not assign you the operator role." >&2
   exit 2

@@ -13,7 +13,7 @@ public sealed class HookTests : IDisposable
         case "$*" in *"$PIPELINE_TEST_FAILING"*) [ "$(grep -c -e "$PIPELINE_TEST_FAILING" "$CALLS")" -gt "$FAILURES" ] || exit 1 ;; esac
         case "$*" in
           *'keys list'*) echo key-of-default ;;
-          'ad app create'*) echo client-of-test ;;
+          *'POST --url https://graph.microsoft.com/v1.0/applications '*) echo client-of-test ;;
           'ad app list'*) echo object-of-test ;;
           'ad sp create'*) echo principal-of-test ;;
           'ad signed-in-user'*) echo me ;;
@@ -24,6 +24,9 @@ public sealed class HookTests : IDisposable
           *appRoleId==*) [ ! -e "$CALLS.assigned" ] || echo assignment ;;
         esac
         """;
+
+    private const string Create = "POST --url https://graph.microsoft.com/v1.0/applications ";
+    private const string Assign = "POST --url https://graph.microsoft.com/v1.0/servicePrincipals";
 
     private static readonly string[] s_registered = ["ENTRA_PENDING true", "ENTRA_CLIENT_ID client-of-test", "ENTRA_PENDING false"];
 
@@ -174,11 +177,14 @@ public sealed class HookTests : IDisposable
     public void PreProvision_NewEnvironment_GetsTheLeastRoleAndAnOldOneIsTold(string script)
     {
         var (_, told, none) = PreProvision(script, failures: 0, ("AZURE_FUNCTION_APP_NAME", "func-test"));
-        var (exit, output, calls) = PreProvision(script, failures: 0, ("AZURE_SUBSCRIPTION_ID", "own"));
+        var (exit, output, calls) = PreProvision(script, failures: 0, ("AZURE_SUBSCRIPTION_ID", "0123abcd-4567"));
 
         Assert.True(exit == 0, output);
         Assert.Equal(["DEFAULT_ROLE reader", "SIGN_IN app", .. s_registered], Variables(calls));
-        Assert.Contains(calls, call => call.Contains("ad app create --display-name pipeline-new", StringComparison.Ordinal));
+        // That command would take over a registration with the same name (github.com/Azure/azure-cli, create_application).
+        Assert.DoesNotContain(calls, call => call.Contains("ad app create", StringComparison.Ordinal));
+        Assert.Single(calls, call => call.Contains(Create, StringComparison.Ordinal));
+        Assert.Contains("pipeline-new-0123abcd.", output, StringComparison.Ordinal);
         Assert.Single(calls, call => call.Contains("POST", StringComparison.Ordinal)
             && call.Contains("servicePrincipals/principal-of-test/appRoleAssignedTo", StringComparison.Ordinal));
         Assert.Contains("you have the operator role", output, StringComparison.Ordinal);
@@ -201,7 +207,7 @@ public sealed class HookTests : IDisposable
     [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_RegistrationThatFailed_IsRetriedWhenTheAppExists(string script)
     {
-        var (exit, output, calls) = PreProvision(script, failures: 99, ("PIPELINE_TEST_FAILING", "ad app create"));
+        var (exit, output, calls) = PreProvision(script, failures: 99, ("PIPELINE_TEST_FAILING", Create));
         var (_, _, later) = PreProvision(
             script, failures: 0, ("AZURE_FUNCTION_APP_NAME", "func-test"), ("PIPELINE_DEFAULT_ROLE", "reader"),
                 ("PIPELINE_ENTRA_PENDING", "true"));
@@ -214,9 +220,22 @@ public sealed class HookTests : IDisposable
 
     [SkippableTheory]
     [MemberData(nameof(PreProvisionScripts))]
+    public void PreProvision_RegistrationThatIsHalfDone_IsFinishedByItsId(string script)
+    {
+        var (_, output, calls) = PreProvision(script, failures: 99, ("PIPELINE_TEST_FAILING", "PATCH"));
+        var (_, _, later) = PreProvision(script, failures: 0, ("PIPELINE_ENTRA_UNFINISHED", "earlier"));
+
+        Assert.Contains("tries again", output, StringComparison.Ordinal);
+        Assert.Equal("ENTRA_UNFINISHED client-of-test", Variables(calls).Last());
+        Assert.DoesNotContain(later, call => call.Contains(Create, StringComparison.Ordinal));
+        Assert.Equal(["ENTRA_CLIENT_ID earlier", "ENTRA_PENDING false", "ENTRA_UNFINISHED "], Variables(later).TakeLast(3));
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_NewObjectsThatAreNotFoundAtFirst_AreWaitedFor(string script)
     {
-        foreach (var step in new[] { "ad app list", "PATCH", "ad sp create", "POST" })
+        foreach (var step in new[] { "ad app list", "PATCH", "ad sp create", Assign })
         {
             var (_, output, calls) = PreProvision(script, failures: 3, ("PIPELINE_TEST_FAILING", step));
 
@@ -229,7 +248,7 @@ public sealed class HookTests : IDisposable
     [MemberData(nameof(PreProvisionScripts))]
     public void PreProvision_RoleThatCannotBeAssigned_IsNotClaimed(string script)
     {
-        var (exit, output, calls) = PreProvision(script, failures: 99, ("PIPELINE_TEST_FAILING", "POST"));
+        var (exit, output, calls) = PreProvision(script, failures: 99, ("PIPELINE_TEST_FAILING", Assign));
 
         Assert.True(exit == 0, output);
         Assert.Contains("you have no role yet", output, StringComparison.Ordinal);

@@ -19,7 +19,7 @@ internal static class PowerShellScript
             if ($line -like "*$env:PIPELINE_TEST_FAILING*" -and $global:Failures-- -gt 0) { $global:LASTEXITCODE = 1; return }
             switch -wildcard ($line) {
                 '*keys list*' { 'key-of-default' }
-                'ad app create*' { 'client-of-test' }
+                '*POST --url https://graph.microsoft.com/v1.0/applications *' { 'client-of-test'; break }
                 'ad sp create*' { 'principal-of-test' }
                 'ad signed-in-user*' { 'me' }
                 'ad app show*' { 'https://old' }
