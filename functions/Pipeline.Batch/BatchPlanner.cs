@@ -140,6 +140,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             $"Warning: one task gets about {ByteSize.Format(b.Bytes)} of Parquet, because {b.Reason}. It has "
             + $"{ByteSize.Format(spec.Options.MemoryPerTask)} of memory (memoryPerTask) and may fail on an instance with little disk. "
             + "Filter or aggregate earlier, or add a key to the join or window."));
+        if (FlexPlan.NoteOnTimeout(spec.Options.TaskTimeout, "Lower taskSize") is { } tooLong)
+            notes.Add(tooLong);
         var statesAreResult = split is { PartialsAreResult: true } || stages is [.., SortStage];
         if (statesAreResult && spec.Output is { PartitionBy.Count: > 0 })
             stages.Add(new WriteStage(TaskPacking.Partitions(stages.Sum(s => s.Tasks.Sum(t => t.Bytes)), Shares(spec, tables))));

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Configuration;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
@@ -7,8 +8,8 @@ namespace Pipeline.Commands;
 
 /// <summary>Command jobs: native programs, as an array of tasks or as a gang of ranks.</summary>
 internal sealed class CommandJobKind(
-    ProgramPolicy policy, CommandPlanner planner, DatasetOutput dataset, IModelFiles models, TaskPlacement placement, Topology topology)
-    : IJobKind, IResumableJobKind
+    ProgramPolicy policy, CommandPlanner planner, DatasetOutput dataset, IModelFiles models, TaskPlacement placement, Topology topology,
+    IConfiguration configuration) : IJobKind, IResumableJobKind
 {
     public string Kind => CommandSpec.Kind;
 
@@ -32,8 +33,11 @@ internal sealed class CommandJobKind(
         ];
         var summary = gang is null ? $"Runs {command.Command[0]} as {plan.Tasks.Count:N0} {(plan.Tasks.Count == 1 ? "task" : "tasks")}."
             : $"Runs {command.Command[0]} as {gang.Ranks:N0} ranks on {gang.Hosts} {(gang.Hosts == 1 ? "host" : "hosts")}.";
-        return new JobPlan(
-            Kind, spec.Name, summary, [new PlanStage("run", [], gang?.Hosts ?? plan.Tasks.Count, bytes, 0, 0, details)], [], []);
+        // The default timeout says nothing about the program, so it matters only on Azure. Gangs do not run there.
+        var mayRunLong = gang is null && (FlexPlan.IsInUse(configuration) || spec.Document.TryGetProperty("timeout", out _));
+        var note = mayRunLong ? FlexPlan.NoteOnTimeout(command.Timeout, "Split the work into shorter tasks with a 'timeout' of 1h") : null;
+        var stage = new PlanStage("run", [], gang?.Hosts ?? plan.Tasks.Count, bytes, 0, 0, details);
+        return new JobPlan(Kind, spec.Name, summary, [stage], [], note is null ? [] : [note]);
     }
 
     public DataUse Use(JobSpec spec, string by)

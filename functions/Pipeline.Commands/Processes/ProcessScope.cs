@@ -14,6 +14,7 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
     /// <summary>The environment variable with the tag.</summary>
     public const string Variable = "PIPELINE_TASK_TAG";
 
+    private const string SessionStarter = "setsid";
     private const int MaxSweeps = 10;
 
     // It waits for the end of its input, which comes when this process ends, even by SIGKILL.
@@ -59,7 +60,8 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
         var candidates = Path.IsPathRooted(program) ? [program] : folders.Where(Path.IsPathRooted).Select(f => Path.Combine(f, program));
         return _found[program] = candidates.FirstOrDefault(File.Exists) ?? throw new CommandException(
             $"The program '{program}' is not installed on {Environment.MachineName}.",
-            $"Add it to the app's PATH, or write ./{Path.GetFileName(program)} for a file beside the spec.");
+            program == SessionStarter ? "Command jobs need it: install the package util-linux."
+            : $"Add it to the app's PATH, or write ./{Path.GetFileName(program)} for a file beside the spec.");
     }
 
     /// <summary>Starts a program in a session of its own, which a terminal's signals do not reach, with empty input.</summary>
@@ -108,7 +110,7 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
 
     private ProcessStartInfo Describe(IEnumerable<string> command)
     {
-        var start = new ProcessStartInfo(Find("setsid"), command) { RedirectStandardInput = true };
+        var start = new ProcessStartInfo(Find(SessionStarter), command) { RedirectStandardInput = true };
         foreach (var name in start.Environment.Keys.Except(s_inherited).ToList())
             start.Environment.Remove(name);
         return start;
