@@ -62,5 +62,6 @@ public static class PipelineApp
         services.AddWorkflows();
         services.AddApiDocs(PipelineModules.Assemblies);
         services.AddUsers();
+        services.AddSingleton<Timers.MinuteTasks>();
     }
 }

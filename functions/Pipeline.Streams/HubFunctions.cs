@@ -60,9 +60,11 @@ public sealed class HubFunctions
         FunctionContext context,
         CancellationToken cancellationToken) => _runtime.ShuffleAsync(PartitionOf(context).Partition, events, cancellationToken);
 
-    /// <summary>Lets time go on for streams without events.</summary>
+    /// <summary>Lets time go on for streams without events. It also fires on the instance that takes the timer over.</summary>
     [Function("StreamTick")]
-    public Task TickAsync([TimerTrigger("* * * * * *", UseMonitor = false)] TimerInfo timer, CancellationToken cancellationToken) => _runtime.TickAsync(cancellationToken);
+    public Task TickAsync(
+        [TimerTrigger("0 * * * * *", UseMonitor = false, RunOnStartup = true)] TimerInfo timer, CancellationToken cancellationToken) =>
+        _runtime.Timer.FireAsync(cancellationToken);
 
     private Task ProcessAsync(StreamEvent[] events, FunctionContext context, CancellationToken cancellationToken)
     {

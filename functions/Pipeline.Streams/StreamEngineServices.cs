@@ -48,7 +48,7 @@ internal static class StreamEngineServices
             .AddSingleton<LogMove>()
             .AddSingleton<StaleRowGuard>()
             .AddSingleton<PartitionLeases>()
-            .AddSingleton(new StreamOptions())
+            .AddSingleton(new StreamOptions { ScalesToZero = FlexPlan.IsInUse(configuration) })
             .AddSingleton<IPartitionOwnership>(provider => provider.GetService<Topology>() is { IsSingleProcess: false }
                 ? provider.GetRequiredService<PartitionLeases>()
                 : new SoleOwnership())

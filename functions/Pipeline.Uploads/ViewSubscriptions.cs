@@ -16,10 +16,10 @@ public sealed class ViewSubscriptions(
     JobService jobs, JobReceipts receipts, IObjectStore store, DatasetListing datasets, ILogger<ViewSubscriptions> logger)
 {
     /// <summary>Starts each subscription that only refreshes views, if a source has a new version and its last job has ended.</summary>
-    /// <remarks>It runs in the same second as the schedules' timer, which Azure then bills once.</remarks>
+    /// <remarks><c>MinuteTick</c> calls this every minute. Its own timer fires once a day.</remarks>
     [Function("RefreshSubscribedViews")]
     public async Task RunAsync(
-        [TimerTrigger("0 * * * * *", UseMonitor = false)] TimerInfo timer, [DurableClient] DurableTaskClient client,
+        [TimerTrigger("30 15 3 * * *", UseMonitor = false)] TimerInfo timer, [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
         var all = await new SubscriptionStore(jobs, store).ListAsync(cancellationToken);

@@ -9,8 +9,9 @@ namespace Pipeline.Jobs;
 public sealed class ScheduleFunctions(ScheduleService schedules)
 {
     /// <summary>Starts the jobs whose time has come. What it misses while no host runs, it makes up for: schedules know how far they have come.</summary>
+    /// <remarks><c>MinuteTick</c> calls this every minute. Its own timer fires once a day.</remarks>
     [Function("StartScheduledJobs")]
-    public Task StartAsync([TimerTrigger("0 * * * * *", UseMonitor = false)] TimerInfo timer, [DurableClient] DurableTaskClient client, CancellationToken cancellationToken) =>
+    public Task StartAsync([TimerTrigger("30 15 3 * * *", UseMonitor = false)] TimerInfo timer, [DurableClient] DurableTaskClient client, CancellationToken cancellationToken) =>
         schedules.StartDueAsync(client, cancellationToken);
 
     /// <summary>Lists schedules with their next and last runs.</summary>

@@ -36,9 +36,10 @@ public sealed class MetricsFunctions(StreamService streams, IServiceProvider ser
             : Responses.Ok(await services.GetRequiredService<StreamHistoryStore>().ReadAsync(name, cancellationToken));
 
     /// <summary>Samples jobs, streams and members, for histories, exported metrics and notifications.</summary>
+    /// <remarks><c>MinuteTick</c> calls this every minute. Its own timer fires once a day.</remarks>
     [Function("SampleMetrics")]
     public Task SampleAsync(
-        [TimerTrigger("50 * * * * *", UseMonitor = false)] TimerInfo timer,
+        [TimerTrigger("30 15 3 * * *", UseMonitor = false)] TimerInfo timer,
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken) => services.GetRequiredService<Sampler>().RunAsync(client, cancellationToken);
 }

@@ -80,9 +80,7 @@ internal sealed class Sampler(
     }
 
     // Version 1.1 had a timer for each of these parts, and their settings still apply.
-    private bool IsOn(string timer) =>
-        (configuration[$"AzureWebJobs.{timer}.Disabled"] ?? configuration[$"AzureWebJobs_{timer}_Disabled"])?.ToUpperInvariant()
-            is not ("TRUE" or "1");
+    private bool IsOn(string timer) => !FunctionSettings.IsDisabled(configuration, timer);
 
     /// <param name="JobsWatchedAt">Failures until then were counted.</param>
     private sealed record Cursor(DateTimeOffset JobsWatchedAt);

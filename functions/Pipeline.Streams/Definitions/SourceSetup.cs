@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Configuration;
+using Pipeline.Jobs;
 
 namespace Pipeline.Streams;
 
@@ -10,10 +11,6 @@ internal sealed class SourceSetup(
     IHubNamespace? local = null)
 {
     private const string NoConnector = "This app does not include the Kafka connector.";
-
-    // Linux hosts replace the dots in a setting's name with underscores; the local runtime also takes AzureWebJobs__StreamTick__Disabled.
-    private static readonly string[] s_timerSwitches =
-        ["AzureWebJobs.StreamTick.Disabled", "AzureWebJobs_StreamTick_Disabled", "AzureWebJobs:StreamTick:Disabled"];
 
     private static readonly SourceFields s_fields = new(new SpecTable());
 
@@ -107,7 +104,7 @@ internal sealed class SourceSetup(
     // Only the timer starts reading a source that no trigger delivers, such as a Kafka topic.
     private void EnsureTimer(List<string> sources)
     {
-        var isDisabled = s_timerSwitches.Any(name => configuration[name]?.Trim().ToUpperInvariant() is "TRUE" or "1");
+        var isDisabled = FunctionSettings.IsDisabled(configuration, "StreamTick");
         if (isDisabled && sources.Except(slots.Names, StringComparer.OrdinalIgnoreCase).Any())
         {
             throw new SpecException("", "Streams are disabled in this app, so this one would never read its source. "

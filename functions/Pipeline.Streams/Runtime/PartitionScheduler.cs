@@ -29,6 +29,8 @@ internal sealed partial class PartitionScheduler(
     private Dictionary<StreamPlace, long> _freeSince = [];
     private Listed? _listed;
     private long? _sweptAt;
+    private long _adoptsUntil;
+    private volatile bool _hasRunningStreams;
     private ITimer? _timer;
     private bool _isStopped;
 
@@ -41,6 +43,9 @@ internal sealed partial class PartitionScheduler(
         Tick,
         Release,
     }
+
+    /// <summary>Whether the last search for orphans found a running stream, or this instance owns a partition.</summary>
+    public bool HasWork => _hasRunningStreams || workers.All.Count > 0;
 
     /// <summary>Starts the background loop, unless it is running.</summary>
     public void Start()
@@ -70,7 +75,13 @@ internal sealed partial class PartitionScheduler(
             _ = Run(Activity.Renew, null, ownership.RenewAsync);
         if (hasWorkers || !_received.IsEmpty)
             _ = Run(Activity.Schedule, null, ScheduleAsync);
+        if (services.Time.GetTimestamp() < Volatile.Read(ref _adoptsUntil))
+            _ = Run(Activity.Adopt, null, AdoptAllAsync);
     }
+
+    /// <summary>Makes each round of the loop adopt orphans, for some time.</summary>
+    public void AdoptOrphansFor(TimeSpan duration) => Volatile.Write(
+        ref _adoptsUntil, services.Time.GetTimestamp() + (long)(duration.TotalSeconds * services.Time.TimestampFrequency));
 
     /// <summary>Starts adopting the partitions that no other instance has taken.</summary>
     /// <returns>The end of the search. The partitions' work goes on in the background.</returns>
@@ -125,6 +136,7 @@ internal sealed partial class PartitionScheduler(
     private async Task AdoptAllAsync(CancellationToken cancellationToken)
     {
         var (streams, time) = (await catalog.StreamsAsync(cancellationToken), services.Time);
+        _hasRunningStreams = streams.Any(IsRunning);
         var freeSince = new Dictionary<StreamPlace, long>();
         foreach (var stream in streams)
         {

@@ -389,6 +389,9 @@ internal sealed record StreamOptions
     /// <summary>How often an instance ticks its partitions.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Whether instances are billed while a function runs, and removed when none does.</summary>
+    public bool ScalesToZero { get; init; }
+
     /// <summary>A partition's result of up to so many rows is emitted whole, so that <c>pipeline stream</c> can show it.</summary>
     public long MaxWholeResult { get; init; } = 10_000;
 }

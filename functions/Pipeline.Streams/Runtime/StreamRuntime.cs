@@ -23,7 +23,11 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         (_catalog, _services, _generations, _logger) = (catalog, services, generations, services.Logger);
         Workers = new PartitionWorkers(catalog, services, ownership);
         Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, TruncateAsync);
+        Timer = new StreamTimer(Scheduler, services.Options, services.Time);
     }
+
+    /// <summary>What the timer function does.</summary>
+    internal StreamTimer Timer { get; }
 
     /// <summary>The workers of this instance.</summary>
     internal PartitionWorkers Workers { get; }

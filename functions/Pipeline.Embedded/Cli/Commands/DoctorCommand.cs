@@ -9,7 +9,7 @@ internal sealed class DoctorCommand : Verb
     private readonly Option<int?> _port = CommonArguments.Number("--port", "PORT", $"Port that serve will use [default: {ServeCommand.UsualPort}]", 1, 65535);
 
     private readonly Option<int?> _timeout = CommonArguments.Number(
-        "--timeout", "SECONDS", "With --url: how long to wait for the job, upload and stream [default: 50]", 1, 3600);
+        "--timeout", "SECONDS", "With --url: how long to wait for the job, upload and stream [default: 110]", 1, 3600);
 
     public DoctorCommand()
         : base("doctor", "Check ports, storage, keys, libraries, settings and limits, and suggest fixes; with --url, check a remote app")

@@ -6,7 +6,8 @@ namespace Pipeline.Embedded.Cli.Doctor;
 internal static class DeploymentChecks
 {
     // With the cleanup, a broken deployment takes about a minute.
-    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(50);
+    // On Azure, the first stream waits for a timer that fires once a minute.
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(110);
 
     public static async Task<IReadOnlyList<Finding>> RunAsync(CliContext context, Uri url, TimeSpan? timeout)
     {

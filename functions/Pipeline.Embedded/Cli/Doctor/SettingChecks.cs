@@ -71,7 +71,7 @@ internal static class SettingChecks
     private static Finding Hubs(IConfiguration configuration)
     {
         var slots = Enumerable.Range(1, HubSlots.Count).Select(slot => (Setting: $"PipelineHub{slot}", Hub: configuration[$"PipelineHub{slot}"]))
-            .Where(slot => !string.IsNullOrWhiteSpace(slot.Hub)).Append((Setting: "PipelineShuffleHub", Hub: (string?)new HubSlots(configuration).ShuffleHub)).ToList();
+            .Where(slot => HubSlots.IsHub(slot.Hub)).Append((Setting: "PipelineShuffleHub", Hub: (string?)new HubSlots(configuration).ShuffleHub)).ToList();
         return slots.GroupBy(slot => slot.Hub, StringComparer.OrdinalIgnoreCase).FirstOrDefault(group => group.Count() > 1) is { } twice
             ? Finding.Fault(Area, "hubs",
                 $"{string.Join(" and ", twice.Select(slot => slot.Setting))} both refer to hub '{twice.Key}': "

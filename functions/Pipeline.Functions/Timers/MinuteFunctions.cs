@@ -1,0 +1,15 @@
+using Microsoft.Azure.Functions.Worker;
+using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Pipeline.Timers;
+
+/// <summary>One timer for all that is due every minute: Azure bills each timer's firing as a second of an instance of its own.</summary>
+public sealed class MinuteFunctions(IServiceProvider services)
+{
+    /// <summary>Starts scheduled jobs, refreshes subscribed views and samples metrics.</summary>
+    [Function("MinuteTick")]
+    public Task RunAsync(
+        [TimerTrigger("0 * * * * *", UseMonitor = false)] TimerInfo timer, [DurableClient] DurableTaskClient client,
+        CancellationToken cancellationToken) => services.GetRequiredService<MinuteTasks>().RunAsync(timer, client, cancellationToken);
+}

@@ -1,0 +1,57 @@
+using Microsoft.Azure.Functions.Worker;
+using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Pipeline.Jobs;
+using Pipeline.Monitoring;
+using Pipeline.Uploads;
+
+namespace Pipeline.Timers;
+
+/// <summary>
+/// Runs the functions that are due every minute side by side, each unless it is disabled. One that fails or takes longer than a minute
+/// does not hold up the others.
+/// </summary>
+internal sealed partial class MinuteTasks(
+    IServiceProvider services, IConfiguration configuration, TimeProvider time, ILogger<MinuteTasks> logger)
+{
+    // A timer that is still running misses its next firing.
+    private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(55);
+
+    private readonly Dictionary<string, Task> _running = [];
+
+    public async Task RunAsync(TimerInfo timer, DurableTaskClient client, CancellationToken ct)
+    {
+        var all = Task.WhenAll(
+            Start<ScheduleFunctions>("StartScheduledJobs", schedules => schedules.StartAsync(timer, client, ct), ct),
+            Start<ViewSubscriptions>("RefreshSubscribedViews", views => views.RunAsync(timer, client, ct), ct),
+            Start<MetricsFunctions>("SampleMetrics", metrics => metrics.SampleAsync(timer, client, ct), ct));
+        await all.WaitAsync(s_maxWait, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private Task Start<TFunctions>(string function, Func<TFunctions, Task> run, CancellationToken ct)
+    {
+        if (FunctionSettings.IsDisabled(configuration, function)) return Task.CompletedTask;
+        lock (_running)
+        {
+            if (_running.GetValueOrDefault(function) is { IsCompleted: false } earlier) return earlier;
+            return _running[function] = Task.Run(RunLoggedAsync, CancellationToken.None);
+        }
+
+        async Task RunLoggedAsync()
+        {
+            try
+            {
+                await run(ActivatorUtilities.CreateInstance<TFunctions>(services));
+            }
+            catch (Exception e) when (!ct.IsCancellationRequested)
+            {
+                LogFailed(e, function);
+            }
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Error, "{Function} failed, and runs again in a minute")]
+    private partial void LogFailed(Exception error, string function);
+}
