@@ -2,7 +2,7 @@
 name: pipeline
 metadata:
   template: pipeline@1.3.0
-# From this version on, azd passes its environment to the build, which needs PIPELINE_DURABLE_BACKEND.
+# From this version on, azd passes its environment to the build, which needs it for host.json (Publish.props).
 requiredVersions:
   azd: ">= 1.23.7"
 infra:

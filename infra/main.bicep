@@ -7,7 +7,40 @@ metadata description = 'Pipeline on Azure: function app, storage, event hubs, ta
 @description('Name of the environment, from which all resource names derive.')
 param environmentName string
 
-@minLength(1)
+// The regions with Flex Consumption. To find newer ones: az functionapp list-flexconsumption-locations
+@allowed([
+  'australiaeast'
+  'australiasoutheast'
+  'brazilsouth'
+  'canadacentral'
+  'centralindia'
+  'centralus'
+  'eastasia'
+  'eastus'
+  'eastus2'
+  'francecentral'
+  'germanywestcentral'
+  'italynorth'
+  'japaneast'
+  'koreacentral'
+  'northcentralus'
+  'northeurope'
+  'norwayeast'
+  'southafricanorth'
+  'southcentralus'
+  'southeastasia'
+  'southindia'
+  'spaincentral'
+  'swedencentral'
+  'uaenorth'
+  'uksouth'
+  'ukwest'
+  'westcentralus'
+  'westeurope'
+  'westus'
+  'westus2'
+  'westus3'
+])
 @description('Region for all resources. Data stays in this region.')
 @metadata({
   azd: {
@@ -27,6 +60,9 @@ param storageSuffix string
 
 @description('Durable Functions backend: the host storage account or a Durable Task Scheduler.')
 param durableBackend 'azureStorage' | 'durableTaskScheduler'
+
+@description('Name of the task hub. Empty means pipeline.')
+param taskHub string = ''
 
 @description('Pricing tier of the Durable Task Scheduler.')
 param durableTaskSku 'Consumption' | 'Dedicated'
@@ -99,7 +135,7 @@ param logRetentionDays int
 @description('Email address for alerts. If empty, alerts appear only in the portal.')
 param alertEmail string = ''
 
-@description('Stream lag, in events, above which an alert fires after ten minutes.')
+@description('Stream lag, in events, above which an alert fires after 15 minutes.')
 @minValue(1)
 param streamLagEvents int
 
@@ -133,11 +169,13 @@ var shuffleHub = 'pipeline-shuffle'
 var uploadHub = 'pipeline-uploads'
 var consumerGroup = 'pipeline'
 var replayGroup = 'pipeline-replay'
-var taskHubName = 'pipeline'
+var taskHubName = empty(taskHub) ? 'pipeline' : taskHub
 
 // Environment variables hold texts, and no lists. To azd an empty one is not set, so no hubs have a word of their own.
 var inputs = filter(map(split(inputHubs, ','), name => trim(name)), name => !empty(name) && toLower(name) != 'none')
 var streamsEnabled = streams == 'auto' ? !empty(inputs) : streams == 'true'
+// A private network gets its upload notifications through a hub. Deployments are incremental, so an existing namespace stays.
+var hasEventHubs = streamsEnabled || vnetEnabled
 var outputs = filter(map(split(outputHubs, ','), name => trim(name)), name => !empty(name))
 var readers = filter(map(split(dataReaders, ','), id => toLower(trim(id))), id => !empty(id))
 var senderList = empty(eventSenders) ? deployerId : eventSenders
@@ -233,7 +271,7 @@ module undeliveredStorage 'modules/undelivered-storage.bicep' = {
   }
 }
 
-module eventHubs 'modules/event-hubs.bicep' = {
+module eventHubs 'modules/event-hubs.bicep' = if (hasEventHubs) {
   scope: group
   name: 'event-hubs'
   params: {
@@ -307,7 +345,7 @@ module network 'modules/network.bicep' = if (vnetEnabled) {
         }
         {
           name: 'hubs'
-          serviceId: eventHubs.outputs.id
+          serviceId: eventHubs!.outputs.id
           groupId: 'namespace'
           zones: ['privatelink.servicebus.windows.net']
         }
@@ -346,7 +384,8 @@ module app 'modules/function-app.bicep' = {
     dataBlobEndpoint: dataStorage.outputs.blobEndpoint
     dataQueueEndpoint: dataStorage.outputs.queueEndpoint
     componentName: componentName
-    eventHubsHostName: eventHubs.outputs.hostName
+    // Disabled triggers need a connection too. Nobody can register this name.
+    eventHubsHostName: hasEventHubs ? eventHubs!.outputs.hostName : 'none.invalid'
     inputHubs: streamsEnabled ? inputs : []
     streamsEnabled: streamsEnabled
     shuffleHub: shuffleHub
@@ -354,6 +393,7 @@ module app 'modules/function-app.bicep' = {
     consumerGroup: consumerGroup
     replayGroup: replayGroup
     durableBackend: durableBackend
+    taskHub: taskHub
     durableTaskEndpoint: durableTask.?outputs.endpoint
     vnetEnabled: vnetEnabled
     subnetId: network.?outputs.appSubnetId
@@ -402,9 +442,10 @@ module eventGrid 'modules/event-grid.bicep' = {
 output AZURE_LOCATION string = location
 output AZURE_RESOURCE_GROUP string = group.name
 output AZURE_FUNCTION_APP_NAME string = app.outputs.name
+output AZURE_HOST_STORAGE_ACCOUNT string = hostStorage.outputs.name
 output AZURE_DATA_STORAGE_ACCOUNT string = dataStorage.outputs.name
 output AZURE_EVENT_GRID_TOPIC string = eventGrid.outputs.name
-output AZURE_EVENT_HUBS_NAMESPACE string = eventHubs.outputs.hostName
+output AZURE_EVENT_HUBS_NAMESPACE string = hasEventHubs ? eventHubs!.outputs.hostName : ''
 output AZURE_UNDELIVERED_ACCOUNT string = undeliveredStorageName
 output AZURE_UNDELIVERED_CONTAINER string = undeliveredContainerName
 output AZURE_UPLOAD_HUB_ID string = eventGrid.outputs.uploadHubId
@@ -415,4 +456,4 @@ output PIPELINE_UPLOADS_BY string = vnetEnabled ? 'hub' : 'webhook'
 output AZURE_LOG_WORKSPACE string = workspaceName
 output AZURE_ALERT_GROUP string = '${abbreviations.insightsActionGroups}${token}'
 output AZURE_ALERT_EMAIL string = alertEmail
-output AZURE_ALERT_LAG_EVENTS string = string(streamLagEvents)
+output AZURE_ALERT_LAG_EVENTS string = string(streamsEnabled ? streamLagEvents : 0)

@@ -13,17 +13,17 @@ param email string = ''
 param workspaceName string
 param systemTopicName string
 
-@description('Host name of the Event Hubs namespace.')
+@description('Host name of the Event Hubs namespace; empty if there is none.')
 param eventHubsHostName string
 
-@description('Stream lag, in events, above which an alert fires.')
-@minValue(1)
+@description('Stream lag, in events, above which an alert fires. 0 means that streams are disabled, and need no rules.')
+@minValue(0)
 param streamLagEvents int
 
 var tags = { 'azd-env-name': environmentName }
 var workspaceId = resourceId('Microsoft.OperationalInsights/workspaces', workspaceName)
 var systemTopicId = resourceId('Microsoft.EventGrid/systemTopics', systemTopicName)
-var eventHubNamespaceId = resourceId('Microsoft.EventHub/namespaces', split(eventHubsHostName, '.')[0])
+var eventHubNamespaceId = resourceId('Microsoft.EventHub/namespaces', empty(eventHubsHostName) ? 'none' : split(eventHubsHostName, '.')[0])
 
 // The app's own figures, each sent once a minute. A rule fires for every value of its dimension by itself.
 var rules = [
@@ -35,7 +35,7 @@ var rules = [
     measure: 'sum(Sum)'
     dimension: 'kind'
     threshold: 0
-    window: 'PT15M'
+    window: 'PT30M'
   }
   {
     name: 'dead-lettered-events'
@@ -45,7 +45,7 @@ var rules = [
     measure: 'max(Sum) - min(Sum)'
     dimension: 'stream'
     threshold: 0
-    window: 'PT15M'
+    window: 'PT30M'
   }
   {
     name: 'stream-lag'
@@ -55,7 +55,7 @@ var rules = [
     measure: 'min(Sum)'
     dimension: 'stream'
     threshold: streamLagEvents
-    window: 'PT10M'
+    window: 'PT15M'
   }
   {
     name: 'stuck-orchestrations'
@@ -65,7 +65,7 @@ var rules = [
     measure: 'max(Sum)'
     dimension: 'orchestrator'
     threshold: 0
-    window: 'PT15M'
+    window: 'PT30M'
   }
   {
     name: 'stream-alarms'
@@ -75,7 +75,7 @@ var rules = [
     measure: 'min(Sum)'
     dimension: 'stream'
     threshold: 0
-    window: 'PT10M'
+    window: 'PT15M'
   }
 ]
 
@@ -99,7 +99,7 @@ resource actions 'Microsoft.Insights/actionGroups@2023-01-01' = {
 }
 
 resource metricRules 'Microsoft.Insights/scheduledQueryRules@2023-12-01' = [
-  for rule in rules: {
+  for rule in filter(rules, rule => rule.dimension != 'stream' || streamLagEvents > 0): {
     name: rule.name
     location: location
     tags: tags
@@ -111,7 +111,8 @@ resource metricRules 'Microsoft.Insights/scheduledQueryRules@2023-12-01' = [
       enabled: true
       autoMitigate: true
       scopes: [workspaceId]
-      evaluationFrequency: 'PT5M'
+      // It costs a third of what five minutes do.
+      evaluationFrequency: 'PT15M'
       windowSize: rule.window
       // A new workspace has no such table yet.
       skipQueryValidation: true
@@ -213,7 +214,7 @@ resource undelivered 'Microsoft.Insights/metricAlerts@2018-03-01' = {
   }
 }
 
-resource throttled 'Microsoft.Insights/metricAlerts@2018-03-01' = {
+resource throttled 'Microsoft.Insights/metricAlerts@2018-03-01' = if (!empty(eventHubsHostName)) {
   name: 'throttled-hubs'
   location: 'global'
   tags: tags

@@ -45,6 +45,9 @@ param replayGroup string
 @description('Durable Functions backend.')
 param durableBackend 'azureStorage' | 'durableTaskScheduler'
 
+@description('Name of the task hub. Empty leaves it as it is.')
+param taskHub string
+
 @description('Endpoint of the Durable Task Scheduler, if it is the backend.')
 param durableTaskEndpoint string?
 
@@ -73,7 +76,11 @@ param dataRetentionDays int
 
 var blobTriggers = loadJsonContent('../blob-triggers.json')
 
+// The host resolves the settings of a disabled trigger too, and logs an error for one that is missing. The app ignores this name.
+var unusedHub = 'pipeline-unused'
+
 // A task of DuckDB is given 1 GB unless its job says otherwise; half a gigabyte stays for the host and .NET.
+// Azure's scaler reads no settings, so Publish.props writes the same limits into the package's host.json.
 var activitiesAtOnce = max(1, (instanceMemoryMB - 512) / 1024)
 
 // An instance has 0.8 GB of temporary disk (learn.microsoft.com/azure/azure-functions/functions-scale#service-limits). Half of it is for what
@@ -225,12 +232,10 @@ module settings 'app-settings.bicep' = {
     conditionalNames: concat(
       [
         'PipelineSignIn'
-        'PipelineUploadHub'
         'DURABLE_TASK_SCHEDULER_CONNECTION_STRING'
         'AzureFunctionsJobHost__extensions__durableTask__storageProvider__type'
         'AzureFunctionsJobHost__extensions__durableTask__storageProvider__connectionStringName'
       ],
-      map(range(1, 4), slot => 'PipelineHub${slot}'),
       map(
         concat(
           ['StreamShuffle', 'StreamTick', 'StreamWatch', 'BlobUploads'],
@@ -257,6 +262,7 @@ module settings 'app-settings.bicep' = {
         PipelineSpillLimit: '${spillLimitMB}MB'
         PipelineDataRetentionDays: string(dataRetentionDays)
         PipelineShuffleHub: shuffleHub
+        PipelineUploadHub: vnetEnabled ? uploadHub : unusedHub
         PipelineConsumerGroup: consumerGroup
         PipelineReplayGroup: replayGroup
         AZURE_CLIENT_ID: identityClientId
@@ -267,20 +273,20 @@ module settings 'app-settings.bicep' = {
         AzureFunctionsJobHost__extensions__durableTask__maxConcurrentOrchestratorFunctions: string(10 * activitiesAtOnce)
       },
       empty(defaultRole) ? {} : { PipelineDefaultRole: defaultRole },
+      empty(taskHub) ? {} : { AzureFunctionsJobHost__extensions__durableTask__hubName: taskHub },
       signIn == 'app' ? { PipelineSignIn: signIn } : {},
       empty(operatorKeys) ? {} : { PipelineRoleKeys__operator: operatorKeys },
       // Triggers are fixed when the app is built, so there are four places for hubs. A function without a hub is switched off.
       toObject(
-        range(1, length(inputHubs)),
+        range(1, 4),
         slot => 'PipelineHub${slot}',
-        slot => inputHubs[slot - 1]
+        slot => inputHubs[?(slot - 1)] ?? unusedHub
       ),
       toObject(
         range(length(inputHubs) + 1, 4 - length(inputHubs)),
         slot => 'AzureWebJobs.StreamHub${slot}.Disabled',
         slot => 'true'
       ),
-      // The timer of streams fires every second, and so keeps an instance active.
       streamsEnabled
         ? {}
         : {
@@ -289,13 +295,10 @@ module settings 'app-settings.bicep' = {
           },
       // In a private network uploads are told through a hub; else by a webhook for each of the blob triggers.
       vnetEnabled
-        ? union(
-            { PipelineUploadHub: uploadHub },
-            toObject(
-              blobTriggers,
-              trigger => 'AzureWebJobs.${trigger.function}.Disabled',
-              trigger => 'true'
-            )
+        ? toObject(
+            blobTriggers,
+            trigger => 'AzureWebJobs.${trigger.function}.Disabled',
+            trigger => 'true'
           )
         : { 'AzureWebJobs.BlobUploads.Disabled': 'true' },
       durableBackend == 'durableTaskScheduler'

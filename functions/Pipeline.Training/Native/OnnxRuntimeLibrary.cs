@@ -22,6 +22,7 @@ internal static class OnnxRuntimeLibrary
     /// <exception cref="TorchUnavailableException">It is missing, or cannot be loaded.</exception>
     public static void EnsureLoaded()
     {
+        TrainingSwitch.EnsureIsOn();
         lock (s_loading)
         {
             if (s_isLoaded)

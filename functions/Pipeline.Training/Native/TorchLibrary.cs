@@ -36,6 +36,7 @@ internal static class TorchLibrary
     /// <exception cref="TorchUnavailableException">It cannot be.</exception>
     public static void EnsureLoaded()
     {
+        TrainingSwitch.EnsureIsOn();
         // Not a part of the loading, which is tried once: a network may be back later.
         lock (Fetching)
         {

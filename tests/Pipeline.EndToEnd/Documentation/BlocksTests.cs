@@ -20,6 +20,7 @@ public sealed partial class BlocksTests(ITestOutputHelper output)
         ["json"] = "read; specs are planned by CommandsTests",
         ["csharp"] = "compiled with the tests",
         ["python"] = "not executed: how other programs use what Pipeline writes",
+        ["powershell"] = "not executed: the forms of commands for Windows",
         ["ini"] = "not executed: a systemd unit",
         ["nginx"] = "not executed: the configuration of a reverse proxy",
         ["yaml"] = "not executed: the configuration of Prometheus",

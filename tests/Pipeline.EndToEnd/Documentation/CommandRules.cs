@@ -60,6 +60,11 @@ internal static partial class CommandRules
                 said.Add("sets variables");
                 continue;
             }
+            if (part.Program is ["dotnet", "run", "--project", "functions/Pipeline.Azure"])
+            {
+                said.Add("needs Core Tools");
+                continue;
+            }
             if (part.Pipeline is not null || part.Program[0] == "dotnet")
             {
                 said.Add(Check(part));

@@ -21,6 +21,11 @@ public partial class AlertTests
     }
 
     [SkippableFact]
+    public void Rules_WithoutStreams_WatchOnlyJobsAndUploads() => Assert.Equal(
+        ["failed-jobs", "silent-app", "stuck-orchestrations", "undelivered-uploads"],
+        Rules(Deployment.OfScenario("no-streams").Alerts()).Select(rule => rule.Name).Order(StringComparer.Ordinal));
+
+    [SkippableFact]
     public void Rule_EveryOne_HasARunbook()
     {
         var runbooks = Repository.Read("infra/RUNBOOKS.md").ReplaceLineEndings("\n");

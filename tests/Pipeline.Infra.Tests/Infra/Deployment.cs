@@ -65,7 +65,7 @@ internal sealed partial class Deployment
     public Deployment Alerts() => OfModule(
         "alerts", ("environmentName", "test"), ("actionGroupName", Output("AZURE_ALERT_GROUP")), ("email", Output("AZURE_ALERT_EMAIL")),
         ("workspaceName", Output("AZURE_LOG_WORKSPACE")), ("systemTopicName", Output("AZURE_EVENT_GRID_TOPIC")),
-        ("eventHubsHostName", $"{One("Microsoft.EventHub/namespaces").Name}.servicebus.windows.net"),
+        ("eventHubsHostName", string.Concat(Of("Microsoft.EventHub/namespaces").Select(hubs => $"{hubs.Name}.servicebus.windows.net"))),
         ("streamLagEvents", int.Parse(Output("AZURE_ALERT_LAG_EVENTS"), CultureInfo.InvariantCulture)));
 
     /// <summary>The Event Grid subscriptions that the postdeploy hook would deploy after this deployment.</summary>

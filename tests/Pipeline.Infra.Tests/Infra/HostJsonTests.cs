@@ -118,7 +118,7 @@ public class HostJsonTests
         Assert.Equal(activities.ToString(CultureInfo.InvariantCulture), deployment.Settings["AzureFunctionsJobHost__extensions__durableTask__maxConcurrentActivityFunctions"]);
         // Together they leave half of the 0.8 GB that an instance has on disk.
         Assert.Equal(spill, deployment.Settings["PipelineSpillLimit"]);
-        // As much of a laptop's memory is free as there is: the number belongs to the plan and not into host.json.
+        // A laptop has other limits, so only the published host.json has these.
         Assert.False(Durable.TryGetProperty("maxConcurrentActivityFunctions", out _));
     }
 

@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.Azure.Functions.Worker;
+using Pipeline.Streams;
 using Pipeline.Tests.Architecture;
 using YamlDotNet.RepresentationModel;
 
@@ -20,10 +21,10 @@ public partial class LocalSettingsTests
     [Theory]
     [InlineData(AzuriteOnly)]
     [InlineData(WithHubs)]
-    public void Sample_EveryFunction_HasItsSettingsOrIsOff(string file)
+    public void Sample_EveryFunction_HasItsSettings(string file)
     {
         var values = Read(file);
-        foreach (var function in AppFunction.All.Where(function => !values.ContainsKey($"AzureWebJobs.{function.Name}.Disabled")))
+        foreach (var function in AppFunction.All)
         {
             string?[] texts = function.Trigger is EventHubTriggerAttribute trigger ? [trigger.EventHubName, trigger.ConsumerGroup] : [];
             foreach (var text in texts.OfType<string>().Concat(function.Method.GetCustomAttributes<EventHubOutputAttribute>().Select(output => output.EventHubName)))
@@ -83,7 +84,7 @@ public partial class LocalSettingsTests
         var hubs = s_emulator.GetProperty("Entities").EnumerateArray().ToDictionary(
             hub => hub.GetProperty("Name").GetString()!,
             hub => hub.GetProperty("ConsumerGroups").EnumerateArray().Select(group => group.GetProperty("Name").GetString()!).ToList());
-        var used = values.Where(value => HubSetting().IsMatch(value.Key)).Select(value => value.Value);
+        var used = values.Where(value => HubSetting().IsMatch(value.Key)).Select(value => value.Value).Where(HubSlots.IsHub);
 
         Assert.Equal(used.Order(StringComparer.Ordinal), hubs.Keys.Order(StringComparer.Ordinal));
         Assert.All(hubs.Values, groups =>

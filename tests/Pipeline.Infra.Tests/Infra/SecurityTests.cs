@@ -43,9 +43,8 @@ public partial class SecurityTests
             Assert.Equal("TLS1_2", account.Text("minimumTlsVersion"));
         });
         Assert.All(deployment.Of("Microsoft.Storage/storageAccounts/blobServices/containers"), container => Assert.Equal("None", container.Text("publicAccess")));
-        var hubs = deployment.One("Microsoft.EventHub/namespaces");
-        Assert.True(hubs.Flag("disableLocalAuth"));
-        Assert.Equal("1.2", hubs.Text("minimumTlsVersion"));
+        Assert.All(deployment.Of("Microsoft.EventHub/namespaces"), hubs =>
+            Assert.Equal((true, "1.2"), (hubs.Flag("disableLocalAuth"), hubs.Text("minimumTlsVersion"))));
         Assert.True(deployment.One("Microsoft.OperationalInsights/workspaces").Flag("features.disableLocalAuth"));
         Assert.True(deployment.One("Microsoft.Insights/components").Flag("DisableLocalAuth"));
         var app = deployment.One("Microsoft.Web/sites");
@@ -141,9 +140,9 @@ public partial class SecurityTests
         Assert.Equal(Set(BlobDataOwner, QueueDataContributor, TableDataContributor), deployment.RolesOn(deployment.HostStorage.Id));
         Assert.Equal(Set(BlobDataOwner, QueueDataContributor), deployment.RolesOn(deployment.DataStorage.Id));
         Assert.Equal(Set(MetricsPublisher), deployment.RolesOn(deployment.One("Microsoft.Insights/components").Id));
-        Assert.NotEmpty(deployment.Hubs);
+        Assert.Equal(scenario == "no-streams", deployment.Hubs.Count == 0);
         Assert.All(deployment.Of("Microsoft.EventHub/namespaces/eventhubs"), hub => Assert.Equal(Set(EventHubsDataReceiver, EventHubsDataSender), deployment.RolesOn(hub.Id)));
-        Assert.Empty(deployment.RolesOn(deployment.One("Microsoft.EventHub/namespaces").Id));
+        Assert.All(deployment.Of("Microsoft.EventHub/namespaces"), hubs => Assert.Empty(deployment.RolesOn(hubs.Id)));
         Assert.Equal(
             scenario.Contains("scheduler", StringComparison.Ordinal) ? [DurableTaskDataContributor] : [],
             deployment.Of("Microsoft.DurableTask/schedulers/taskHubs").SelectMany(hub => deployment.RolesOn(hub.Id)));
@@ -165,7 +164,7 @@ public partial class SecurityTests
         });
         // Event Grid's own: the account for dead letters, and, in a private network, one hub.
         var ofEventGrid = deployment.Of("Microsoft.Authorization/roleAssignments").Where(role => role.Text("principalId").Contains("systemTopics", StringComparison.Ordinal)).ToList();
-        Assert.Equal(deployment.Settings.ContainsKey("PipelineUploadHub") ? 2 : 1, ofEventGrid.Count);
+        Assert.Equal(deployment.Of("Microsoft.Network/virtualNetworks").Any() ? 2 : 1, ofEventGrid.Count);
     }
 
     // The role is named by learn.microsoft.com/azure/event-grid/add-identity-roles. On the container alone, a subscription fails with

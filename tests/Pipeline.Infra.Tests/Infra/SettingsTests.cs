@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Azure.Storage.Blobs;
 using Microsoft.Azure.Functions.Worker;
 using Pipeline.Storage;
+using Pipeline.Streams;
 using Pipeline.Tests.Architecture;
 using Pipeline.Uploads;
 
@@ -68,14 +69,15 @@ public partial class SettingsTests
 
     [SkippableTheory]
     [MemberData(nameof(Scenario.Names), MemberType = typeof(Scenario))]
-    public void Function_ThatIsOn_HasEverythingThatItsAttributesName(string scenario)
+    public void Function_OnOrOff_HasEverythingThatItsAttributesName(string scenario)
     {
+        // The host indexes disabled functions too (github.com/Azure/azure-functions-host/issues/10346).
         var deployment = Deployment.OfScenario(scenario);
-        foreach (var function in AppFunction.All.Where(function => !IsOff(deployment, function.Name)))
+        foreach (var function in AppFunction.All)
         {
             foreach (var setting in References(function))
             {
-                Assert.True(deployment.Settings.ContainsKey(setting), $"{function.Name} needs the setting {setting}, or to be switched off by AzureWebJobs.{function.Name}.Disabled.");
+                Assert.True(deployment.Settings.ContainsKey(setting), $"{function.Name} needs the setting {setting}.");
             }
 
             if (function.Connection is { } connection)
@@ -159,7 +161,8 @@ public partial class SettingsTests
 
         Assert.All(["StreamTick", "StreamShuffle"], function => Assert.Equal(runsStreams, !IsOff(deployment, function)));
         Assert.Equal(readsHubs, !IsOff(deployment, "StreamHub1"));
-        Assert.Equal(readsHubs, deployment.Settings.ContainsKey("PipelineHub1"));
+        Assert.Equal(readsHubs, HubSlots.IsHub(deployment.Settings["PipelineHub1"]));
+        Assert.Equal(runsStreams, deployment.Of("Microsoft.EventHub/namespaces").Any());
     }
 
     // For any type but a client, the worker downloads the blob before the function runs, and fails if it has been deleted

@@ -24,7 +24,7 @@ public class UpgradeTests
     public void Settings_ThatAnOperatorAdded_Survive()
     {
         var managed = Deployment.OfScenario("public").Settings.Keys.Except(s_defaults).ToList();
-        string[] ofOtherScenarios = ["PipelineHub4", "PipelineUploadHub", "PipelineSignIn"];
+        string[] ofOtherScenarios = ["PipelineSignIn"];
         var added = KnownSettings.Values.Except(managed).Except(ofOtherScenarios).Union(s_added)
             .ToDictionary(name => name, name => $"value of {name}");
         var existing = managed.ToDictionary(name => name, _ => "outdated").Concat(added).ToDictionary();
@@ -37,9 +37,9 @@ public class UpgradeTests
     }
 
     [SkippableTheory]
-    [InlineData("public")]
+    [LongData("public")]
     [InlineData("private-scheduler")]
-    [InlineData("scheduler")]
+    [LongData("scheduler")]
     public void Settings_OfOtherConfigurations_AreRemoved(string name)
     {
         var all = Scenario.All.SelectMany(other => Deployment.Of(other).Settings.Keys).Distinct().Except(s_defaults);

@@ -51,8 +51,9 @@ public class WorkflowTests
         var handedOn = Map(Map(Map(Read("azure-dev.yml"), "jobs"), "deploy"), "env").Children;
 
         Assert.Equal(
-            // azd itself provides the deployer's id (bicep_provider.go).
-            AzdParameters.Variables.Except(["AZURE_PRINCIPAL_ID"]).Concat(["AZURE_CLIENT_ID", "AZURE_TENANT_ID", "AZURE_SUBSCRIPTION_ID"])
+            // azd itself provides the deployer's id (bicep_provider.go). Only the build reads PIPELINE_TRAINING.
+            AzdParameters.Variables.Except(["AZURE_PRINCIPAL_ID"])
+                .Concat(["AZURE_CLIENT_ID", "AZURE_TENANT_ID", "AZURE_SUBSCRIPTION_ID", "PIPELINE_TRAINING"])
                 .Order(StringComparer.Ordinal),
             handedOn.Keys.Select(name => ((YamlScalarNode)name).Value!).Order(StringComparer.Ordinal));
         Assert.All(handedOn, variable => Assert.Equal($"${{{{ vars.{variable.Key} }}}}", ((YamlScalarNode)variable.Value).Value));

@@ -1,0 +1,49 @@
+using Pipeline.Tests.Architecture;
+
+namespace Pipeline.Tests.Infra;
+
+/// <summary>The guide's costs of an app at rest are those of its counted requests and its deployed resources.</summary>
+[Trait("Tier", "Full")]
+public sealed class IdleCostTests
+{
+    private const double HoursPerMonth = 730;
+
+    // The guide's prices, in dollars.
+    private const double Firing = (2 * 0.000026) + 0.0000004;
+    private const double Write = 0.05 / 10_000;
+    private const double Read = 0.004 / 10_000;
+    private const double ThroughputUnitHour = 0.03;
+    private const double LogAlert = 0.50;
+    private const double MetricAlert = 0.10;
+    private const double Logs = 2.30;
+
+    [SkippableTheory]
+    [InlineData("no-streams", 10)]
+    [InlineData("public", 35)]
+    public async Task App_AtRest_CostsWhatTheGuideSays(string scenario, int limit)
+    {
+        var deployment = Deployment.OfScenario(scenario);
+        var logAlerts = deployment.Alerts().Of("Microsoft.Insights/scheduledQueryRules").ToList();
+        var hubs = deployment.Of("Microsoft.EventHub/namespaces").Count();
+
+        var hour = await IdleHour.MeasureAsync(deployment.Settings);
+
+        Assert.All(logAlerts, rule => Assert.Equal("PT15M", rule.Text("evaluationFrequency")));
+        var perHour = (hour.Executions * Firing) + (hour.Writes * Write) + (hour.Reads * Read) + (hubs * ThroughputUnitHour);
+        var alerts = (logAlerts.Count * LogAlert) + (deployment.Alerts().Of("Microsoft.Insights/metricAlerts").Count() * MetricAlert);
+        var month = (HoursPerMonth * perHour) + alerts + Logs;
+        var row = FormattableString.Invariant($"| {hour.Executions} | {hour.Writes} | {hour.Reads} | {alerts:F2} | **{month:F2}** |");
+        Assert.True(month < limit, row);
+        Assert.True(Repository.Read("infra/README.md").Contains(row, StringComparison.Ordinal), $"The guide lacks the row {row}");
+    }
+
+    [Fact]
+    public async Task Functions_ThatTheMinuteTimerRuns_CanStillBeDisabled()
+    {
+        string[] disabled = ["StartScheduledJobs", "RefreshSubscribedViews", "SampleMetrics", "StreamTick", "CompactDatasets"];
+
+        var hour = await IdleHour.MeasureAsync(disabled.ToDictionary(name => $"AzureWebJobs.{name}.Disabled", _ => "true"));
+
+        Assert.Equal(new IdleHour(61, 0, 0), hour);
+    }
+}
