@@ -1,4 +1,6 @@
 using Pipeline.EndToEnd.Cluster;
+using Pipeline.EndToEnd.Cluster.Elastic;
+using Pipeline.EndToEnd.Commands;
 using Pipeline.EndToEnd.Dashboard;
 using Pipeline.EndToEnd.Documentation;
 using Pipeline.EndToEnd.Faults;
@@ -18,6 +20,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     private static readonly string[] s_long =
     [
         Packages.Collection, nameof(FaultScheduleTests), nameof(ClusterCrashTests), nameof(ClusterJobTests), nameof(RecoveryTests),
+        nameof(GangTests), nameof(ElasticTests), nameof(MembershipTests),
         nameof(BatchCrashTests), nameof(CommandsTests), nameof(GridCrashTests), DashboardTests.Name, nameof(StreamCrashTests), nameof(TrainingCrashTests), nameof(FlightsLiveTests), nameof(FullDiskTests),
     ];
 
