@@ -32,6 +32,7 @@ public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOu
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Batch_WorkerKilledInTheOrchestratorsFirstTurn_KeepsItsRun()
     {
         var cluster = await fixture.GetAsync();
@@ -61,6 +62,7 @@ public sealed class ClusterCrashTests(ClusterCrashTests.Fixture fixture, ITestOu
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Training_WorkerKilledInARound_NeedsFewMoreTasksForTheSameWeights()
     {
         var cluster = await fixture.GetAsync();

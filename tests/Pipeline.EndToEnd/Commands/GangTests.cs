@@ -39,22 +39,11 @@ public sealed class GangTests
     public async Task Gangs_OnTwoMembers_SurviveAKilledOne_AndLabelsChooseMembers()
     {
         using var programs = await NativePrograms.BuildAsync();
-        var expected = await programs.ExpectedRodAsync("12", "50");
         await using var cluster = await ThreeMembers.StartAsync(programs.Variables, labels: ["mpi", "mpi,gpu"]);
         string[] app = ["--url", cluster.Front.Http.BaseAddress!.ToString(), "--key",
             cluster.Front.Http.DefaultRequestHeaders.GetValues("x-functions-key").Single()];
 
-        await using (var exec = programs.Start(["exec", .. app, "--ranks", "3", "--mpi", "--hosts", "2", "--require", "mpi",
-            "--checkpoint", "state", "--artifact", "rod.csv", "--", "./heat", "12", "50", "602"]))
-        {
-            await exec.HearAsync(Saved, cluster.Token);
-            await cluster.Workers[1].Process.KillAsync();
-            await cluster.Workers[1].StartAsync(cluster.Token);
-            Assert.True(await exec.Ended.WaitAsync(cluster.Token) == 0, exec.Said);
-            Assert.Contains("rank 2 resumes at step 10", exec.Said, StringComparison.Ordinal);
-        }
-        Assert.Equal(expected, await File.ReadAllTextAsync(programs["rod.csv"], cluster.Token));
-        Assert.Equal(0, Sleeping("602"));
+        if (TestTier.IsLong) await AssertSurvivesAKilledMemberAsync(programs, cluster, app);
 
         var trained = await programs.PipelineAsync(["exec", .. app, "--ranks", "2", "--torch", "--hosts", "2", "--checkpoint", "state",
             "--onnx", "model.onnx", "--into", "line", "--features", "a,b", "--", "python", "train.py", "--epochs", "3"]);
@@ -67,6 +56,22 @@ public sealed class GangTests
             "model/model.onnx", await programs.PipelineAsync(["exec", .. app, "--model", "line", "--", "find"]), StringComparison.Ordinal);
 
         await AssertPlacedAsync(cluster);
+    }
+
+    private static async Task AssertSurvivesAKilledMemberAsync(NativePrograms programs, ThreeMembers cluster, string[] app)
+    {
+        var expected = await programs.ExpectedRodAsync("12", "50");
+        await using (var exec = programs.Start(["exec", .. app, "--ranks", "3", "--mpi", "--hosts", "2", "--require", "mpi",
+            "--checkpoint", "state", "--artifact", "rod.csv", "--", "./heat", "12", "50", "602"]))
+        {
+            await exec.HearAsync(Saved, cluster.Token);
+            await cluster.Workers[1].Process.KillAsync();
+            await cluster.Workers[1].StartAsync(cluster.Token);
+            Assert.True(await exec.Ended.WaitAsync(cluster.Token) == 0, exec.Said);
+            Assert.Contains("rank 2 resumes at step 10", exec.Said, StringComparison.Ordinal);
+        }
+        Assert.Equal(expected, await File.ReadAllTextAsync(programs["rod.csv"], cluster.Token));
+        Assert.Equal(0, Sleeping("602"));
     }
 
     private static async Task AssertPlacedAsync(ThreeMembers cluster)

@@ -28,6 +28,7 @@ public sealed class ApiDocsPageTests(DashboardSite site)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Docs_WhatASpecMayHave_OpensToItsDepths()
     {
         await using var tab = await site.OpenAsync("/jobs");

@@ -60,6 +60,7 @@ public sealed class NewcomerTests(DashboardSite site)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Models_TrainedAndUsedThroughForms_HaveChartsByLabel()
     {
         await using var app = await RunningApp.StartAsync();

@@ -45,7 +45,7 @@ public sealed class CommandsTests(ITestOutputHelper output)
     private static readonly string[] s_apart = ["samples/gene-search/", "samples/retail/", "samples/signal-search/", "samples/trading/", "functions/Pipeline.Grid/", "functions/Pipeline.Streams/"];
 
     // These need no sample.
-    private static readonly string[] s_onTables = ["functions/Pipeline.Uploads/", "functions/Pipeline.Batch/Statements/"];
+    private static readonly string[] s_onTables = ["functions/Pipeline.Uploads/README.md"];
 
     private readonly ConcurrentDictionary<string, bool> _done = new();
     private readonly ConcurrentQueue<string> _failures = new();

@@ -12,7 +12,7 @@ public sealed class CancelCrashTests : IDisposable
 
     [SkippableTheory]
     [InlineData(false)]
-    [InlineData(true)]
+    [LongData(true)]
     public async Task Cancel_HostKilledAtOnce_JobStaysCancelledAndItsFilesGo(bool overBlobs)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(3));

@@ -71,7 +71,7 @@ public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
 
     [SkippableTheory]
     [InlineData(false)]
-    [InlineData(true)]
+    [LongData(true)]
     public async Task BatchJob_DiskFullMidWay_EndsWithDuckDbsAnswerWhenThereIsRoomAgain(bool overBlobs)
     {
         SmallDisk.RequireSupport();

@@ -30,7 +30,7 @@ public sealed class ShuffleCrashTests(ITestOutputHelper output) : IDisposable
 
     [SkippableTheory]
     [InlineData(false)]
-    [InlineData(true)]
+    [LongData(true)]
     public async Task Jobs_HostKilledAgainAndAgain_GiveDuckDbsOwnAnswersAndLeaveNothingElse(bool overBlobs)
     {
         var random = new Random(Seeds.Next(output, overBlobs ? 1 : 0));

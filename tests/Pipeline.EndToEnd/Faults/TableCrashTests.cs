@@ -16,7 +16,7 @@ public sealed class TableCrashTests(ITestOutputHelper output) : IDisposable
 
     [SkippableTheory]
     [InlineData(false)]
-    [InlineData(true)]
+    [LongData(true)]
     public async Task Append_FromProcessesThatAreKilled_HasWhatWasAcknowledgedOnce(bool blobs)
     {
         var random = new Random(Seeds.Next(output));

@@ -13,14 +13,11 @@ public sealed class TrainingCrashTests(ITestOutputHelper output) : IDisposable
 
     // Where the hosts die, and where else in the long run. All phases but the preparation and the publication come again in every round or
     // epoch: one that was passed before it was heard comes again.
-    public static TheoryData<int, string, string[], string[]> Strategies => new()
-    {
-        { 0, """, "workers": 2, "optimizer": { "type": "adam", "learningRate": 0.02 } """, ["PrepareSamples", "TrainRound", "TestEpoch", "PublishModel"], ["TrainRound", "CloseEpoch", "TrainRound"] },
-        { 1, """, "workers": 2, "strategy": { "type": "local-sgd", "steps": 2 }, "exchange": { "encoding": "top-k", "share": 0.1 } """, ["TrainRound", "CloseRound", "TrainRound", "CloseEpoch"], ["CloseRound", "TestEpoch"] },
-    };
-
     [Theory]
-    [MemberData(nameof(Strategies))]
+    [InlineData(0, """, "workers": 2, "optimizer": { "type": "adam", "learningRate": 0.02 } """,
+        new[] { "PrepareSamples", "TrainRound", "TestEpoch", "PublishModel" }, new[] { "TrainRound", "CloseEpoch", "TrainRound" })]
+    [LongData(1, """, "workers": 2, "strategy": { "type": "local-sgd", "steps": 2 }, "exchange": { "encoding": "top-k", "share": 0.1 } """,
+        new[] { "TrainRound", "CloseRound", "TrainRound", "CloseEpoch" }, new[] { "CloseRound", "TestEpoch" })]
     public async Task Train_HostKilledInEveryPhase_EndsWithTheUndisturbedWeights(int place, string strategy, string[] usual, string[] more)
     {
         var random = new Random(Seeds.Next(output, place));

@@ -12,7 +12,8 @@ public sealed class WriterPairTests(ITestOutputHelper output)
     // The second writer may be waiting for a lock of the first.
     private static readonly TimeSpan s_maxPause = TimeSpan.FromSeconds(3);
 
-    public static TheoryData<string> Writers => [.. TableWriters.Names];
+    // Each of them meets every kind of writer.
+    public static TheoryData<string> Writers => TestTier.IsLong ? [.. TableWriters.Names] : ["statement"];
 
     [Theory]
     [MemberData(nameof(Writers))]

@@ -16,7 +16,8 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         await azure.EnsureStartedAsync();
 
         AzurePackage.AssertComplete(azure.Package.Path);
-        Assert.All(Directory.GetFiles(azure.Package.Path, "Pipeline.*.dll"), file => Assert.True(AzurePackage.IsReadyToRun(file), file));
+        var assemblies = Directory.GetFiles(azure.Package.Path, "Pipeline.*.dll");
+        if (TestTier.IsLong) Assert.All(assemblies, file => Assert.True(AzurePackage.IsReadyToRun(file), file));
     }
 
     [SkippableFact]

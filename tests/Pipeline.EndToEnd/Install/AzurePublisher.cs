@@ -12,7 +12,7 @@ internal sealed class AzurePublisher(string repository)
     /// <exception cref="InvalidOperationException">Publishing failed.</exception>
     public async Task PublishAsync(string project, string output, IEnumerable<string> options, CancellationToken cancellationToken)
     {
-        string[] command = ["publish", project, "-c", "Release", "--output", output, "-p:RunAnalyzers=false", .. options];
+        string[] command = ["publish", project, "-p:Configuration=Release", "--output", output, "-p:RunAnalyzers=false", .. options];
         if (_lacksEventHubsExtension)
         {
             var targets = Path.Combine(repository, "tests", "Pipeline.EndToEnd", "Install", "WithoutEventHubsHost.targets");

@@ -17,6 +17,13 @@ public sealed class Packages : IAsyncLifetime
     private readonly AzurePublisher _azure = new(Repository.Root);
     private Task? _packed;
 
+    /// <summary>The options that make a package of what these tests were built with: compiling it ahead of time takes minutes.</summary>
+    public static string[] AsBuilt =>
+    [
+        $"-p:Configuration={Path.GetFileName(Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory)))}",
+        "-p:BuildProjectReferences=false", "-p:PublishReadyToRun=false",
+    ];
+
     /// <summary>The folder of the packages.</summary>
     public string Source => Folder("packages");
 
@@ -47,14 +54,8 @@ public sealed class Packages : IAsyncLifetime
     /// <inheritdoc/>
     public Task InitializeAsync() => Task.CompletedTask;
 
-    private Task PackAsync()
-    {
-        // Packs what these tests were built with: compiling it ahead of time takes minutes.
-        var output = Path.GetRelativePath(Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", "bin"), AppContext.BaseDirectory);
-        return RunAsync(
-            "dotnet", Repository.Root, "pack", "Pipeline.sln", "--configuration", output.Split(Path.DirectorySeparatorChar)[0], "--output", Source,
-            "-p:BuildProjectReferences=false", "-p:PublishReadyToRun=false", "-p:RunAnalyzers=false");
-    }
+    private Task<PipelineCommand.Outcome> PackAsync() =>
+        RunAsync("dotnet", Repository.Root, ["pack", "Pipeline.sln", "--output", Source, "-p:RunAnalyzers=false", .. AsBuilt]);
 
     /// <inheritdoc/>
     public Task DisposeAsync()

@@ -61,7 +61,8 @@ public sealed class PublishedAzureApp(Packages packages) : IAsyncLifetime, IDisp
     {
         RequirePlatform();
         _storage = await Azurite.StartAsync();
-        _package = new ReadOnlyFolder(await packages.PublishForAzureAsync(Path.Combine(Repository.Root, "functions/Pipeline.Azure")));
+        var project = Path.Combine(Repository.Root, "functions/Pipeline.Azure");
+        _package = new ReadOnlyFolder(await packages.PublishForAzureAsync(project, TestTier.IsLong ? [] : Packages.AsBuilt));
         _kafka = await RunningEndpoint.StartAsync();
         _app = await RunningApp.StartAsync(_storage.ConnectionString, worker: _package.Path, settings: new Dictionary<string, string?>
         {

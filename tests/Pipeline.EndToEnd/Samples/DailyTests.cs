@@ -4,6 +4,7 @@ namespace Pipeline.EndToEnd.Samples;
 public sealed class DailyTests
 {
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Workflow_AfterAnotherFile_HasTheLatestRowOfEachDelivery()
     {
         using var sample = new SampleFolder();

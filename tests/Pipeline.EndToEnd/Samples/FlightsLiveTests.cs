@@ -18,6 +18,7 @@ public sealed class FlightsLiveTests : IDisposable
     public void Dispose() => _sample.Dispose();
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task FlightsLive_FromArrivalsToForecast_HoldsAlsoIfTheAppIsKilled()
     {
         var flights = Path.Combine(Repository.Root, "samples", "data", "flights", "month=2001-01");

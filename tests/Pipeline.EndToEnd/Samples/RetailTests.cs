@@ -8,6 +8,7 @@ public sealed class RetailTests : IDisposable
     public void Dispose() => _sample.Dispose();
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Retail_AMillionSales_AreReportedAsDuckDbWould()
     {
         var made = await _sample.RunAsync("generate", "retail", "--rows", "1000000", "--seed", "1", "-o", "csv");

@@ -8,6 +8,7 @@ namespace Pipeline.EndToEnd.Samples;
 public sealed class SampleJobTests(OneApp one) : IClassFixture<OneApp>
 {
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Digits_AsInTheSample_ReachTheDocumentedAccuracy()
     {
         await UploadAsync("digits", "train.parquet");

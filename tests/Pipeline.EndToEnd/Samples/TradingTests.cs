@@ -21,6 +21,7 @@ public sealed class TradingTests : IAsyncLifetime, IDisposable
     public void Dispose() => _sample.Dispose();
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task BarsAndAlerts_AreThoseOfTheTicks()
     {
         foreach (var stream in new[] { "vwap", "bars", "movers" })

@@ -45,10 +45,10 @@ public sealed class CompactionTests : IDisposable
 
     [SkippableTheory]
     [InlineData("BeginCompaction", false)]
-    [InlineData("WriteCompacted", false)]
-    [InlineData("SwitchCompaction", false)]
+    [LongData("WriteCompacted", false)]
+    [LongData("SwitchCompaction", false)]
     [InlineData("FinishCompaction", false)]
-    [InlineData("WriteCompacted", true)]
+    [LongData("WriteCompacted", true)]
     public async Task Compact_ItsHostIsKilledInAStep_TheNextHostEndsIt(string activity, bool overBlobs)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(4));

@@ -153,8 +153,7 @@ public class ScanPrunerTests(ITestOutputHelper output)
             {
                 Directory.Delete(folder, recursive: true);
             }
-        });
+        }, missing: () => pruned > 20 ? [] : [$"more than 20 pruned parts (only {pruned})"]);
         output.WriteLine($"pruned {pruned}");
-        Assert.True(pruned > 20, $"only {pruned} parts were pruned");
     }
 }

@@ -6,12 +6,12 @@ using Xunit.Abstractions;
 namespace Pipeline.Tests.Sql;
 
 /// <summary>
-/// Random cases from CsCheck's generators, drawn from one printed seed. The long run draws all of them, the gate the first fifth, and the
+/// Random cases from CsCheck's generators, drawn from one printed seed. The long run draws all of them, the gate the first tenth, and the
 /// quick tier the first few. Set PIPELINE_SEED and PIPELINE_ITERATIONS to draw others, and more.
 /// </summary>
 internal static class RandomRuns
 {
-    private const int GateShare = 5;
+    private const int GateShare = 10;
     private const int QuickTierShare = 40;
 
     // How many times its cases a test may draw until it has seen what it must.

@@ -13,6 +13,7 @@ public class EngineTests
     private const string Scenarios = @"^Pipeline\.(Batch|Streams|Training|Simulation|Grid|Governance)(\.|$)";
 
     [Fact]
+    [Trait("Tier", "Long")]
     public void Engines_Dependencies_ExcludeAzureFunctions()
     {
         var app = new ArchLoader()

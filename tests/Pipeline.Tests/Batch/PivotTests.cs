@@ -24,16 +24,16 @@ public sealed class PivotTests : IDisposable
 
     [Theory]
     [InlineData("pivot sales on year using sum(amount) group by shop")]
-    [InlineData("PIVOT (select shop, item from sales where item <> '') ON item -- the end")]
-    [InlineData("pivot sales on year, day using sum(amount) as total, max(amount) as top group by shop order by shop limit 2")]
+    [LongData("PIVOT (select shop, item from sales where item <> '') ON item -- the end")]
+    [LongData("pivot sales on year, day using sum(amount) as total, max(amount) as top group by shop order by shop limit 2")]
     [InlineData("pivot sales on year in (1, 2), day using count(*) group by shop")]
-    [InlineData("pivot sales on year || '-' || month(day) using min(amount) group by shop")]
-    [InlineData("pivot sales join (values (1, 'one'), (2, 'two')) s(id, name) on id = shop on name using sum(amount) group by year")]
+    [LongData("pivot sales on year || '-' || month(day) using min(amount) group by shop")]
+    [LongData("pivot sales join (values (1, 'one'), (2, 'two')) s(id, name) on id = shop on name using sum(amount) group by year")]
     [InlineData("with a as (from sales where shop > 0), b as (pivot a on year using sum(amount) group by shop) select \"10\" from b")]
-    [InlineData("pivot (pivot sales on year using sum(amount) group by shop, day) on day using sum(\"2\") group by shop")]
-    [InlineData("pivot sales on year using count(*) group by shop union all by name pivot sales on day using count(*) group by shop")]
+    [LongData("pivot (pivot sales on year using sum(amount) group by shop, day) on day using sum(\"2\") group by shop")]
+    [LongData("pivot sales on year using count(*) group by shop union all by name pivot sales on day using count(*) group by shop")]
     [InlineData("pivot (from sales pivot (sum(amount) for year in (1, 2) group by shop, day)) on day using sum(\"1\") group by shop")]
-    [InlineData("pivot (select shop, null::int as year from sales) on year")]
+    [LongData("pivot (select shop, null::int as year from sales) on year")]
     public async Task Pivot_WithoutValues_EqualsDuckDb(string query)
     {
         _bed.Duck.Run($"create table expected as {query}");

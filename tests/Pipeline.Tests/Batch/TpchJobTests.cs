@@ -22,6 +22,7 @@ public sealed class TpchJobTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Run_EveryQueryWithAForcedShuffle_FansOutTwiceAndGivesDuckDbsAnswer()
     {
         var tables = Write();

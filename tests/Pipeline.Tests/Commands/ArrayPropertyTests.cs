@@ -27,7 +27,7 @@ public sealed class ArrayPropertyTests : IDisposable
     private Random _random = null!;
     private ServiceProvider[] _instances = [];
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 6)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestTier.Count(gate: 2, inLongRun: 6))];
 
     public void Dispose() => _folder.Dispose();
 

@@ -23,7 +23,7 @@ public sealed class CheckpointTests : IDisposable
 
     [SkippableTheory]
     [InlineData(1)]
-    [InlineData(2)]
+    [LongData(2)]
     [Trait("Tier", "Full")]
     public async Task Restore_AfterAStopAtARandomTime_GivesEveryHostAStateThatAllHadAtOnce(int seed)
     {

@@ -44,9 +44,9 @@ public sealed class SimulationFaultTests
 
     [Theory]
     [InlineData(5)]
-    [InlineData(47)]
+    [LongData(47)]
     [InlineData(60)]
-    [InlineData(119)]
+    [LongData(119)]
     public async Task MessageLost_AllGoBackToTheCheckpoint_SameBits(int superstep)
     {
         Once(Message(superstep, "1-2"), _ => null);

@@ -23,7 +23,9 @@ public sealed class FaultScheduleTests(ITestOutputHelper output)
         await using var cluster = await EqualMembers.StartAsync();
         using var workload = new Workload(cluster);
         await workload.StartAsync();
-        Func<Task>[] faults = [FreezeAsync, CutOffAsync, LoseRepliesAsync, StopStorageAsync, RestartAsync];
+        // The gate has tests of their own for a member that is cut off, an outage and a restart.
+        Func<Task>[] faults = TestTier.IsLong ? [FreezeAsync, CutOffAsync, LoseRepliesAsync, StopStorageAsync, RestartAsync]
+            : [FreezeAsync, LoseRepliesAsync];
 
         for (var round = 0; round < (Kills.All ? 4 : 1); round++)
         {

@@ -74,7 +74,9 @@ public sealed class RoundTripTests(ITestOutputHelper output) : IAsyncLifetime, I
                 await writers.WriteAsync(table, writer, file);
                 _duck.Run($"CREATE OR REPLACE TABLE written AS {table.Select(column => column.Type)}");
                 // The command line takes a second to start, so each round gives it another file.
-                var ways = WaysIn(file).Where(way => way != WayIn.QueryOfFile || writer == s_writers[2 * round]);
+                var ways = WaysIn(file).Where(way => way != WayIn.QueryOfFile || writer == s_writers[2 * round]).ToList();
+                // The gate takes one of the ways for each file, and all of them for the first.
+                if (!TestTier.IsLong && writer != s_writers[0]) ways = [ways[Array.IndexOf(s_writers, writer) % ways.Count]];
                 foreach (var way in ways)
                 {
                     await CheckAsync(table, file, way, isDeclared: false);

@@ -32,9 +32,9 @@ public sealed class ShuffleFaultTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(Trouble.None)]
-    [InlineData(Trouble.LosesAnswers)]
-    [InlineData(Trouble.FailsReads)]
-    [InlineData(Trouble.IsSlow)]
+    [LongData(Trouble.LosesAnswers)]
+    [LongData(Trouble.FailsReads)]
+    [LongData(Trouble.IsSlow)]
     public Task Run_TasksDieAtRandomPoints_TheResultIsWholeAndNothingElseStays(Trouble trouble) =>
         Gen.Select(Gen.Int[1, 9].Array[30], Gen.Int).SampleAsync(1, output, c => CheckAsync(c.Item1, trouble, new Random(c.Item2)));
 

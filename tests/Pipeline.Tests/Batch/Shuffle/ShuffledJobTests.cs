@@ -23,25 +23,25 @@ public sealed class ShuffledJobTests : IDisposable
 
     [Theory]
     [InlineData("select s.k, count(*) as c, sum(price) as p from s join o on s.k = o.k group by s.k", "shuffle 1, shuffle 2, reduce 3, reduce 4")]
-    [InlineData("select s.id, o.id as other from s full join o on s.id = o.id and price > 100", "shuffle 1, shuffle 2, reduce 3")]
-    [InlineData("select a.id, b.id as other from s a join s b on a.id = b.id and a.k < 50", "shuffle 1, shuffle 2, reduce 3")]
+    [LongData("select s.id, o.id as other from s full join o on s.id = o.id and price > 100", "shuffle 1, shuffle 2, reduce 3")]
+    [LongData("select a.id, b.id as other from s a join s b on a.id = b.id and a.k < 50", "shuffle 1, shuffle 2, reduce 3")]
     [InlineData("select id, row_number() over (partition by k order by id) as place from s", "shuffle 1, reduce 2")]
-    [InlineData("select k, count(distinct id) as n, sum(distinct id) filter (id > 9) as t from s group by k", "scan 1, reduce 2, reduce 3")]
-    [InlineData("select id, k from s union all select id, k from o where id > 20", "scan 1, scan 2")]
+    [LongData("select k, count(distinct id) as n, sum(distinct id) filter (id > 9) as t from s group by k", "scan 1, reduce 2, reduce 3")]
+    [LongData("select id, k from s union all select id, k from o where id > 20", "scan 1, scan 2")]
     [InlineData("select id, text from s union all (select id, price from o union all select k, null from s)", "scan 1, scan 2, scan 3")]
-    [InlineData("select id from s where exists (select 1 from o where o.k = s.k and o.id > s.id)", "shuffle 1, shuffle 2, reduce 3")]
-    [InlineData("select count(*) as n from s where id > (select avg(id) from s b where b.k = s.k)", "shuffle 1, reduce 2")]
+    [LongData("select id from s where exists (select 1 from o where o.k = s.k and o.id > s.id)", "shuffle 1, shuffle 2, reduce 3")]
+    [LongData("select count(*) as n from s where id > (select avg(id) from s b where b.k = s.k)", "shuffle 1, reduce 2")]
     [InlineData("with x as (select id as n, text from s) select a.n, b.text from x a join x b on a.n = b.n and a.text <= b.text", "shuffle 1, reduce 2")]
-    [InlineData("with x(n) as (select id from s), y as (select id as m, price from o) select n, price from x join (select m as n, price from y) z using (n)", "shuffle 1, shuffle 2, reduce 3")]
-    [InlineData("select n, row_number() over (partition by p order by n) as place from (select id as n, k as p from s) x", "shuffle 1, reduce 2")]
+    [LongData("with x(n) as (select id from s), y as (select id as m, price from o) select n, price from x join (select m as n, price from y) z using (n)", "shuffle 1, shuffle 2, reduce 3")]
+    [LongData("select n, row_number() over (partition by p order by n) as place from (select id as n, k as p from s) x", "shuffle 1, reduce 2")]
     [InlineData("select id, k as p, row_number() over (partition by p order by id) as place from s", "shuffle 1, reduce 2")]
-    [InlineData("select s.k as p, count(*) as c from s join o on s.k = o.k group by p", "shuffle 1, shuffle 2, reduce 3, reduce 4")]
-    [InlineData("select s.id, p.price, t.text from s join o p on s.id = p.id join s t on p.k = t.k where t.id < 300", "shuffle 1, shuffle 2, reduce 3, shuffle 4, reduce 5")]
+    [LongData("select s.k as p, count(*) as c from s join o on s.k = o.k group by p", "shuffle 1, shuffle 2, reduce 3, reduce 4")]
+    [LongData("select s.id, p.price, t.text from s join o p on s.id = p.id join s t on p.k = t.k where t.id < 300", "shuffle 1, shuffle 2, reduce 3, shuffle 4, reduce 5")]
     [InlineData("select s.text, count(*) as c from s left join o on s.id = o.id join s t on t.k = o.k and t.id > s.id group by s.text", "shuffle 1, shuffle 2, reduce 3, shuffle 4, reduce 5, reduce 6")]
-    [InlineData("select id, count(*) as c, max(text) as t from s group by id having count(*) < 2", "scan 1, reduce 2")]
-    [InlineData("select text as u, count(*) as c, sum(k) as n from s group by all", "scan 1, reduce 2")]
+    [LongData("select id, count(*) as c, max(text) as t from s group by id having count(*) < 2", "scan 1, reduce 2")]
+    [LongData("select text as u, count(*) as c, sum(k) as n from s group by all", "scan 1, reduce 2")]
     [InlineData("select s.id, price, rank() over (partition by s.k order by price, s.id) as place from s join o on s.id = o.id", "shuffle 1, shuffle 2, reduce 3, reduce 4")]
-    [InlineData("select id, count(*) over (partition by 1) as c, count(*) over (partition by id) as d from s", "")]
+    [LongData("select id, count(*) over (partition by 1) as c, count(*) over (partition by id) as d from s", "")]
     public async Task Run_TablesTooLargeForATask_GivesDuckDbsAnswer(string query, string stages)
     {
         var (shape, outcome) = await _bed.RunAsync(Spec(query));
@@ -54,11 +54,11 @@ public sealed class ShuffledJobTests : IDisposable
 
     [Theory]
     [InlineData("select id, count(*) over (partition by l) as c from s")]
-    [InlineData("select id, count(*) over (partition by r) as c from s")]
-    [InlineData("select id, count(*) over (partition by v) as c from s")]
+    [LongData("select id, count(*) over (partition by r) as c from s")]
+    [LongData("select id, count(*) over (partition by v) as c from s")]
     [InlineData("select a.id, b.id as other from s a join s b on a.l = b.l")]
-    [InlineData("select a.id, b.id as other from s a join s b on a.r = b.r")]
-    [InlineData("select a.id, b.id as other from s a join s b on a.v = b.v")]
+    [LongData("select a.id, b.id as other from s a join s b on a.r = b.r")]
+    [LongData("select a.id, b.id as other from s a join s b on a.v = b.v")]
     public async Task Run_KeyIsNestedOrAnInterval_GivesDuckDbsAnswer(string query)
     {
         // 30 days are a month.
@@ -105,9 +105,9 @@ public sealed class ShuffledJobTests : IDisposable
 
     [Theory]
     [InlineData("select s.id, text, a.note, b.id as other from s join o a on s.id = a.id join o b on b.id = a.id where a.k + 0 = 7 and b.k % 500 = 7", true)]
-    [InlineData("select text, count(note) as c from s left join (select * from o where k + 0 = 7) o using (id) group by text", true)]
+    [LongData("select text, count(note) as c from s left join (select * from o where k + 0 = 7) o using (id) group by text", true)]
     [InlineData("select text, note from (select id, text from s where id % 1000 < 1) s right join o on s.id = o.id and text > '5'", true)]
-    [InlineData("select s.id, text, note from s join o on s.id = o.id where k + 0 < 700", false)]
+    [LongData("select s.id, text, note from s join o on s.id = o.id where k + 0 < 700", false)]
     public async Task Run_OneSideTurnsOutSmall_TheOtherStaysWhereItIs(string query, bool stays)
     {
         for (var i = 0; i < 16; i++)

@@ -44,23 +44,23 @@ public sealed class StageGraphTests : IDisposable
           m as (select buyer, sum(cents) as c from mail group by 1)
         select town, count(*) as n from s join w using (buyer) join m using (buyer) join buyers using (buyer) where a > b + c group by 1
         """)]
-    [InlineData("""
+    [LongData("""
         with sold as (select 's' as way, buyer, max(cents) as m from shop group by 2
           union all select 'w', buyer, max(cents) from web group by 2)
         select a.buyer from sold a, sold b where a.buyer = b.buyer and a.way = 's' and b.way = 'w' and a.m > 20 * b.m
         """)]
-    [InlineData("""
+    [LongData("""
         select town, count(*) as n from buyers b where exists (from shop s where s.buyer = b.buyer and cents % 2 = 0)
           and (exists (from web w where w.buyer = b.buyer and cents % 3 = 0)
             or exists (from mail m where m.buyer = b.buyer and cents % 5 = 0))
         group by 1
         """)]
     [InlineData("select buyer from buyers b where town < 50 and not exists (from web w where w.buyer = b.buyer and cents > buyer)")]
-    [InlineData(
+    [LongData(
         "select buyer, day, max(cents) as m, grouping(buyer) as g from (from shop union all from mail) group by rollup (buyer, day)")]
-    [InlineData("select count(distinct buyer) as a, count(distinct cents) as b, max(day) as c from web")]
+    [LongData("select count(distinct buyer) as a, count(distinct cents) as b, max(day) as c from web")]
     [InlineData("select s.cents, w.day from shop s asof join web w on s.buyer = w.buyer and s.cents >= w.cents")]
-    [InlineData("select cents from web where day < 50 union all select max(cents) from mail")]
+    [LongData("select cents from web where day < 50 union all select max(cents) from mail")]
     public async Task Run_SeveralLargeTables_NoTaskReadsMoreThanFourTimesTheTaskSize(string query)
     {
         await AssertSameAsync(query);

@@ -29,13 +29,13 @@ public sealed class AlterTableTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [InlineData("alter table t add column n decimal(8, 2)", "select id, n, typeof(n) from t", "1,-,DECIMAL(8,2) 2,-,DECIMAL(8,2)")]
-    [InlineData("alter table t add if not exists id text", "select id + 1 from t", "2 3")]
-    [InlineData("alter table t drop column EMAIL", "from t", "1 2")]
+    [LongData("alter table t add if not exists id text", "select id + 1 from t", "2 3")]
+    [LongData("alter table t drop column EMAIL", "from t", "1 2")]
     [InlineData("alter table t drop column if exists other", "select id from t", "1 2")]
-    [InlineData("alter table t rename id to \"Order Id\"", "select email from t where \"Order Id\" = 2", "bob@example.org")]
-    [InlineData("alter table t alter id set data type decimal(12, 2)", "select id from t", "1.00 2.00")]
+    [LongData("alter table t rename id to \"Order Id\"", "select email from t where \"Order Id\" = 2", "bob@example.org")]
+    [LongData("alter table t alter id set data type decimal(12, 2)", "select id from t", "1.00 2.00")]
     [InlineData("alter table t rename to u", "select id, input_file_name() from u", "1,a.parquet 2,b.parquet")]
-    [InlineData("truncate table t", "select count(*), count(email) from t", "0,0")]
+    [LongData("truncate table t", "select count(*), count(email) from t", "0,0")]
     public async Task Statement_CrashedAtAnyWriteAndRepeated_HasItsEffectOnce(string statement, string query, string expected)
     {
         for (var step = 1; step <= 4; step++)

@@ -14,8 +14,8 @@ public sealed class RandomStatementTests(ITestOutputHelper output)
     private const string Checksum = "select count(*), sum(hash(id, v, s, p) % 1000003)::BIGINT from t";
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
+    [LongData(false, false)]
+    [LongData(true, false)]
     [InlineData(true, true)]
     public async Task Statements_OneAfterAnother_EqualDuckDb(bool isSplit, bool isPartitioned)
     {
@@ -45,6 +45,7 @@ public sealed class RandomStatementTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Statements_WithAllClausesAndConditions_EqualDuckDb()
     {
         var histories = Gen.Select(Gen.Bool, Gen.Bool, StatementGen.Statement(1_000), StatementGen.Statement(2_000), StatementGen.Statement(3_000));

@@ -26,18 +26,18 @@ public sealed class MaterializedViewTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [InlineData("select id, v from t where v > 2", NewRow, "append,rows were only added to 't',1,1")]
-    [InlineData("select id, v from t where v > 2 and id > 80", Update, "partial,the changed files of 't' have only some values of 'id'")]
+    [LongData("select id, v from t where v > 2 and id > 80", Update, "partial,the changed files of 't' have only some values of 'id'")]
     [InlineData(Totals, Update, "partial,the changed files of 't' have only some values of 'p',10,1")]
-    [InlineData("select ts::date as day, count(*) from t group by all", NewRow,
+    [LongData("select ts::date as day, count(*) from t group by all", NewRow,
         "partial,the changed files of 't' have only some values of 'day'")]
     [InlineData("select date_trunc('day', ts) as d, max(v) from t group by 1", Update, "partial,")]
-    [InlineData("select v, count(*) from t group by v", Update, "full,the changed files of 't' span too much of every key")]
+    [LongData("select v, count(*) from t group by v", Update, "full,the changed files of 't' span too much of every key")]
     [InlineData("select sum(v) from t", NewRow, "full,a change of 't' may affect any row of the view")]
-    [InlineData("select id from t where ts < now()", "select 1", "full,it uses the current time")]
+    [LongData("select id from t where ts < now()", "select 1", "full,it uses the current time")]
     [InlineData("select id, input_file_name() is null from t", "select 1", "full,it uses AT or input_file_name()")]
-    [InlineData("pivot (select p, v from t) on v using count(*)", Update, "full,the columns of its PIVOT depend on all rows")]
+    [LongData("pivot (select p, v from t) on v using count(*)", Update, "full,the columns of its PIVOT depend on all rows")]
     [InlineData(Totals, "select 1", "none,no source has changed,0,0")]
-    [InlineData(Totals, "create or replace table t as select *, 1 as more from t", "full,the changes of 't' are not known, as its columns")]
+    [LongData(Totals, "create or replace table t as select *, 1 as more from t", "full,the changes of 't' are not known, as its columns")]
     public async Task Refresh_AfterAChange_SaysWhatItDidAndEqualsTheQuery(string query, string change, string expected)
     {
         Assert.StartsWith("full,the view is new", await Bed.SqlAsync($"create materialized view m as {query}"), StringComparison.Ordinal);

@@ -51,7 +51,7 @@ public sealed class ViewHistoryTests(ITestOutputHelper output)
     {
         var histories = Gen.Select(ViewGen.Over("t"), ViewGen.Over("t"), ViewGen.Over("a"), s_step.Array[5], Gen.Bool);
         // To recompute everything would pass, too.
-        var enough = TestTier.Count(gate: 2, inLongRun: 10);
+        var enough = TestTier.Count(gate: 1, inLongRun: 10);
         await histories.SampleAsync(14, output, async history =>
         {
             var (a, b, stacked, steps, isPartitioned) = history;

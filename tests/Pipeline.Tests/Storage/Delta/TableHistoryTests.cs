@@ -12,9 +12,10 @@ public sealed class TableHistoryTests
     {
         using var history = new TableHistory(seed);
 
-        for (var step = 0; step < 300; step++) await history.StepAsync();
+        var steps = TestTier.Count(gate: 100, inLongRun: 300);
+        for (var step = 0; step < steps; step++) await history.StepAsync();
 
         await history.ReadAsync();
-        Assert.True(history.Seen is { Commits: > 100, Deaths: > 10 }, $"{history.Seen}");
+        Assert.True(history.Seen.Commits > steps / 3 && history.Seen.Deaths > steps / 30, $"{history.Seen}");
     }
 }

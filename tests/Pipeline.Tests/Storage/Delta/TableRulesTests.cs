@@ -74,6 +74,7 @@ public sealed class TableRulesTests : IDisposable
     public async Task Upload_ToTheNullPartitionOfANotNullColumn_IsRejected()
     {
         await CreateAsync([DeltaColumn.Of("n", "INTEGER"), DeltaColumn.Of("p", "VARCHAR", nullable: false)], rows: null);
+        await CommitAsync(new DeltaAction { MetaData = (await _t.TableAsync()).Metadata with { PartitionColumns = ["p"] } });
         await _t.UploadAsync("p=a/1.parquet", "select 1 as n");
 
         await Assert.ThrowsAsync<IncompatibleColumnsException>(

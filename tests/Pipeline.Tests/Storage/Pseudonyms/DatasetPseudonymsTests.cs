@@ -62,11 +62,11 @@ public sealed class DatasetPseudonymsTests : IDisposable
 
     [Theory]
     [InlineData("42::bigint", "42.0::double", "42")]
-    [InlineData("42::smallint", "42.00::decimal(10,2)", "42")]
-    [InlineData("'42'", "42::hugeint", "42")]
+    [LongData("42::smallint", "42.00::decimal(10,2)", "42")]
+    [LongData("'42'", "42::hugeint", "42")]
     [InlineData("date '2026-01-31'", "timestamp '2026-01-31 00:00:00'", "2026-01-31")]
-    [InlineData("timestamp '2026-01-31 10:00:00'", "timestamptz '2026-01-31 10:00:00+00'", "2026-01-31 10:00:00")]
-    [InlineData("uuid 'A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11'", "'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'", "A0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11")]
+    [LongData("timestamp '2026-01-31 10:00:00'", "timestamptz '2026-01-31 10:00:00+00'", "2026-01-31 10:00:00")]
+    [LongData("uuid 'A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11'", "'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'", "A0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11")]
     public async Task Values_EqualInSeveralTypes_JoinAcrossDatasets(string one, string other, string text)
     {
         await _bed.SetAsync("a", "id");

@@ -9,7 +9,7 @@ public sealed class TableEraserTests
 {
     private const string Row = "coalesce(who::VARCHAR, '-') || '|' || n || '|' || coalesce(note, '-')";
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 12)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestTier.Count(gate: 3, inLongRun: 12))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -22,25 +22,25 @@ public sealed class PlainTextTests : IDisposable
     // Behind more rows than are looked at first, where DuckDB alone would read something else, or read on.
     [Theory]
     [InlineData("007,1.5,2026-01-02,2026-01-02 08:00:00,a")]
-    [InlineData("5.7,1.5,2026-01-02,2026-01-02 08:00:00,a")]
-    [InlineData("1_000,1.5,2026-01-02,2026-01-02 08:00:00,a")]
-    [InlineData("5,01.5,2026-01-02,2026-01-02 08:00:00,a")]
-    [InlineData("5,nan,2026-01-02,2026-01-02 08:00:00,a")]
+    [LongData("5.7,1.5,2026-01-02,2026-01-02 08:00:00,a")]
+    [LongData("1_000,1.5,2026-01-02,2026-01-02 08:00:00,a")]
+    [LongData("5,01.5,2026-01-02,2026-01-02 08:00:00,a")]
+    [LongData("5,nan,2026-01-02,2026-01-02 08:00:00,a")]
     [InlineData("5,\"1,234.5\",2026-01-02,2026-01-02 08:00:00,a")]
-    [InlineData("5,1.5,2026-1-2,2026-01-02 08:00:00,a")]
-    [InlineData("5,1.5,2026-01-02 10:00,2026-01-02 08:00:00,a")]
-    [InlineData("5,1.5,2026-01-02,2026-01-02T08:00:00+02:00,a")]
-    [InlineData("5,1.5,2026-01-02,2026-01-02 08:00:00, a ")]
+    [LongData("5,1.5,2026-1-2,2026-01-02 08:00:00,a")]
+    [LongData("5,1.5,2026-01-02 10:00,2026-01-02 08:00:00,a")]
+    [LongData("5,1.5,2026-01-02,2026-01-02T08:00:00+02:00,a")]
+    [LongData("5,1.5,2026-01-02,2026-01-02 08:00:00, a ")]
     [InlineData("5,1.5,2026-01-02,2026-01-02 08:00:00,'=1+1")]
-    [InlineData("5,1.5,2026-01-02,2026-01-02 08:00:00,\"a\n\"\"b\"\", c\"")]
-    [InlineData("5,1.5,2026-01-02,2026-01-02 08:00:00")]
-    [InlineData("5,1234567890123456.77,2026-01-02,2026-01-02 08:00:00,a")]
-    [InlineData("\"\",1.5,2026-01-02,2026-01-02 08:00:00,\"\"")]
+    [LongData("5,1.5,2026-01-02,2026-01-02 08:00:00,\"a\n\"\"b\"\", c\"")]
+    [LongData("5,1.5,2026-01-02,2026-01-02 08:00:00")]
+    [LongData("5,1234567890123456.77,2026-01-02,2026-01-02 08:00:00,a")]
+    [LongData("\"\",1.5,2026-01-02,2026-01-02 08:00:00,\"\"")]
     [InlineData("5,1.5,2026-01-02,2026-01-02 08:00:00,\"\"")]
-    [InlineData(",,,,")]
-    [InlineData("")]
-    [InlineData("NA,-,null,,NA")]
-    [InlineData("99999999999999999999,1.5,2026-01-02,2026-01-02 08:00:00,a")]
+    [LongData(",,,,")]
+    [LongData("")]
+    [LongData("NA,-,null,,NA")]
+    [LongData("99999999999999999999,1.5,2026-01-02,2026-01-02 08:00:00,a")]
     public async Task Convert_ARowUnlikeThoseBefore_IsReadLikeValueByValue(string row)
     {
         var text = new StringBuilder("n,x,day,time,text\n");
@@ -54,7 +54,7 @@ public sealed class PlainTextTests : IDisposable
     {
         string[] values = ["0", "7", "-12", "3.25", "1e3", "007", "2026-01-02", "2026-01-02 08:00:00", "2026-01-02T08:00:00Z", "true", "False", "", "\"\"", "NA", "x", "\"a, b\"", "\"a\"\"b\"", "é", " y", "Total", "'x", "+5", "1,5"];
         var random = new Random(17);
-        for (var round = 0; round < 120; round++)
+        for (var round = 0; round < TestTier.Count(gate: 30, inLongRun: 120); round++)
         {
             var (columns, alike) = (random.Next(1, 5), random.Next(3) > 0);
             var kinds = Enumerable.Range(0, columns).Select(_ => random.Next(values.Length)).ToArray();

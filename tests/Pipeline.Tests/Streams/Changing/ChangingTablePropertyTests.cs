@@ -14,17 +14,17 @@ public sealed class ChangingTablePropertyTests
 
     [Theory]
     [InlineData(TableBed.Debezium, Sums, null)]
-    [InlineData(TableBed.Debezium, Extremes, null)]
-    [InlineData(TableBed.Debezium, "select * from events where qty > 5", null)]
+    [LongData(TableBed.Debezium, Extremes, null)]
+    [LongData(TableBed.Debezium, "select * from events where qty > 5", null)]
     [InlineData(TableBed.Debezium, "select n, count(*) from (select shop, count(*) as n from events group by shop) group by n", null)]
-    [InlineData(WithTime, Windows, BatchWindows)]
-    [InlineData(WithTime, "select window_end, sum(qty) from events group by hop(t, '1 minute', '2 minutes')",
+    [LongData(WithTime, Windows, BatchWindows)]
+    [LongData(WithTime, "select window_end, sum(qty) from events group by hop(t, '1 minute', '2 minutes')",
         "select t + to_minutes(i), sum(qty) from events, range(1, 3) r(i) group by all")]
     [InlineData(WithKey, Top, null)]
-    [InlineData(WithKey, Windows, BatchWindows)]
-    [InlineData(TableBed.Keyed, "select id, shop, qty from events", null)]
+    [LongData(WithKey, Windows, BatchWindows)]
+    [LongData(TableBed.Keyed, "select id, shop, qty from events", null)]
     [InlineData(TableBed.Keyed, Sums, null)]
-    [InlineData(TableBed.Keyed, "select id from events where qty > (select avg(qty) from events)", null)]
+    [LongData(TableBed.Keyed, "select id from events where qty > (select avg(qty) from events)", null)]
     public async Task Result_OfARandomChangelog_IsThatOfTheFinalTable(string fields, string query, string? batch)
     {
         await using var table = new TableBed(2);
@@ -44,13 +44,13 @@ public sealed class ChangingTablePropertyTests
     [Theory]
     [InlineData("select price > 50 as high, count(*) "
         + "from (select symbol, arg_max(price, id) as price from trades group by symbol) group by 1")]
-    [InlineData("select * from (select symbol, d, n, row_number() over (partition by symbol order by n desc, d) as r "
+    [LongData("select * from (select symbol, d, n, row_number() over (partition by symbol order by n desc, d) as r "
         + "from (select symbol, id % 5 as d, count(*) as n from trades group by symbol, d)) where r <= 2")]
-    [InlineData("with t as (select symbol from trades), c as (select symbol as s, count(*) as n from t group by symbol) "
+    [LongData("with t as (select symbol from trades), c as (select symbol as s, count(*) as n from t group by symbol) "
         + "select s, n from c order by n desc, s limit 3")]
     [InlineData("select s, count(*) from (select left(symbol, 1) as s from (select symbol, count(*) from trades group by 1)) group by s")]
-    [InlineData("select id % 3 as d, symbol, count(*) from trades group by rollup (d, symbol)")]
-    [InlineData("select id % 3 as d, symbol, count(*) from trades group by rollup (d), symbol")]
+    [LongData("select id % 3 as d, symbol, count(*) from trades group by rollup (d, symbol)")]
+    [LongData("select id % 3 as d, symbol, count(*) from trades group by rollup (d), symbol")]
     public async Task Query_OverRunningTotals_IsThatOfTheBatch(string query)
     {
         await using var table = new TableBed(3);

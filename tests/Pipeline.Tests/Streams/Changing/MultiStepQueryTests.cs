@@ -39,35 +39,35 @@ public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("select m.town, l.id from lots l join members m on l.owner = m.id where l.kind = 1 and m.town in ('a', 'b')",
         "stores every")]
-    [InlineData("select l.*, m.town from lots l left join members m on l.owner = m.id and m.town <> 'a'", "stores every")]
-    [InlineData("select o.id, town, kind from offers o join members m on m.id = o.buyer join lots l on l.owner = o.buyer", "stores every")]
-    [InlineData("select a.id from offers a natural join offers b", "stores every")]
+    [LongData("select l.*, m.town from lots l left join members m on l.owner = m.id and m.town <> 'a'", "stores every")]
+    [LongData("select o.id, town, kind from offers o join members m on m.id = o.buyer join lots l on l.owner = o.buyer", "stores every")]
+    [LongData("select a.id from offers a natural join offers b", "stores every")]
     [InlineData($"select kind, avg(best) from (select max(o.amount) as best, l.kind {InTime} group by l.id, l.kind) group by kind",
         "stores")]
-    [InlineData("select owner, avg(amount) over (partition by owner order by t, id rows between 2 preceding and current row) from "
+    [LongData("select owner, avg(amount) over (partition by owner order by t, id rows between 2 preceding and current row) from "
         + $"(select l.id, owner, amount, o.t, row_number() over (partition by l.id order by amount desc, o.id) as r {InTime}) where r <= 1",
         "stores every")]
-    [InlineData("select * from (select *, row_number() over (partition by buyer, lot order by t desc) as r from offers) where r = 1",
+    [LongData("select * from (select *, row_number() over (partition by buyer, lot order by t desc) as r from offers) where r = 1",
         "stores the top events")]
-    [InlineData("select * from (select *, row_number() over (partition by lot order by amount desc, id) as r from offers) where r <= 3",
+    [LongData("select * from (select *, row_number() over (partition by lot order by amount desc, id) as r from offers) where r <= 3",
         "stores the top events")]
     [InlineData("select id, amount from offers order by amount desc, id limit 5", "stores the top events")]
-    [InlineData("select id, 'offer' from offers where amount > 50 union all select id, town from members", "each partition independently")]
-    [InlineData("select who, count(*) from (select buyer as who from offers union all select owner from lots) group by who", "stores")]
-    [InlineData($"select a.lot, a.n from ({Hops}) a join (select max(n) as most, s, e from ({Hops}) group by s, e) b "
+    [LongData("select id, 'offer' from offers where amount > 50 union all select id, town from members", "each partition independently")]
+    [LongData("select who, count(*) from (select buyer as who from offers union all select owner from lots) group by who", "stores")]
+    [LongData($"select a.lot, a.n from ({Hops}) a join (select max(n) as most, s, e from ({Hops}) group by s, e) b "
         + "on a.s = b.s and a.e = b.e and a.n >= b.most", "as each closes")]
     [InlineData("select m.id, m.s from (select id, window_start as s from members group by id, tumble(t, '30 seconds')) m join "
         + "(select owner, window_start as s from lots group by owner, tumble(t, '30 seconds')) l on m.id = l.owner and m.s = l.s",
         "as each closes")]
-    [InlineData("select window_end, count(*) from (select t from offers union all select t from lots) group by tumble(t, '20 seconds')",
+    [LongData("select window_end, count(*) from (select t from offers union all select t from lots) group by tumble(t, '20 seconds')",
         "as each closes")]
-    [InlineData("select o.id from offers o join (select max(amount) as most, window_end as e from offers group by tumble(t, '10 seconds')) "
+    [LongData("select o.id from offers o join (select max(amount) as most, window_end as e from offers group by tumble(t, '10 seconds')) "
         + "on amount = most where t between e - interval 10 seconds and e", "stores every")]
-    [InlineData($"select lot, max(n), count(*) from ({Tens}) group by lot", "")]
+    [LongData($"select lot, max(n), count(*) from ({Tens}) group by lot", "")]
     [InlineData($"select s, max(n) from ({Hops}) group by rollup (s)", "")]
-    [InlineData($"select lot, n - lag(n) over (partition by lot order by s) from ({Tens})", "")]
-    [InlineData($"select * from ({Tens}) order by n desc, s, lot limit 3", "")]
-    [InlineData("select a.lot, count(*), count(b.id) from offers a left join offers b on a.id = b.id + 1 and a.lot = b.lot "
+    [LongData($"select lot, n - lag(n) over (partition by lot order by s) from ({Tens})", "")]
+    [LongData($"select * from ({Tens}) order by n desc, s, lot limit 3", "")]
+    [LongData("select a.lot, count(*), count(b.id) from offers a left join offers b on a.id = b.id + 1 and a.lot = b.lot "
         + "group by a.lot, tumble(a.t, '1 minute')", "stores every")]
     public async Task Query_OverPlainEvents_IsThatOfDuckDb(string query, string plan)
     {

@@ -24,11 +24,11 @@ public sealed class StaleRowTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [InlineData("select id as k, price as n from trades", "select id as k, price * 1 + 1 - price as n from trades", true)]
-    [InlineData("select id as k, 1 as n from trades", "select id as k, 1 as n from trades where price > 1", false)]
+    [LongData("select id as k, 1 as n from trades", "select id as k, 1 as n from trades where price > 1", false)]
     [InlineData("select id as k, 1 as n from trades", "select id + 9 as k, 1 as n from trades", false)]
-    [InlineData("select id as k, id as n from trades where n > 0", "select id as k, id - 1 as n from trades where n > 0", false)]
+    [LongData("select id as k, id as n from trades where n > 0", "select id as k, id - 1 as n from trades where n > 0", false)]
     [InlineData("select id as k, 1 as n from trades", "select id as k, v as n from trades left join names using (symbol)", true)]
-    [InlineData("select id as k, 1 as n from trades", "select id as k, v as n from trades join names using (symbol)", false)]
+    [LongData("select id as k, 1 as n from trades", "select id as k, v as n from trades join names using (symbol)", false)]
     [InlineData("select id as k, 1 as n from trades left join names using (symbol) where v is null",
         "select id as k, 1 as n from trades left join names on false where v is null", false)]
     public async Task Rewind_AfterAnUpdate_IsAcceptedOnlyWithTheSameKeys(string before, string after, bool isAccepted)

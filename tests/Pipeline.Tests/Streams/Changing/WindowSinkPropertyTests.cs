@@ -30,11 +30,11 @@ public sealed class WindowSinkPropertyTests(TestDatabase database) : IClassFixtu
 
     [SkippableTheory]
     [InlineData(1, "symbol", "tumble(time, '20 seconds')", Top)]
-    [InlineData(2, "symbol", "hop(time, '10 seconds', '30 seconds')", Odd)]
-    [InlineData(3, "symbol", "cumulate(time, '10 seconds', '1 minute')", Top)]
-    [InlineData(4, "symbol", "sliding(time, '15 seconds')", Odd)]
+    [LongData(2, "symbol", "hop(time, '10 seconds', '30 seconds')", Odd)]
+    [LongData(3, "symbol", "cumulate(time, '10 seconds', '1 minute')", Top)]
+    [LongData(4, "symbol", "sliding(time, '15 seconds')", Odd)]
     [InlineData(5, "symbol", "session(time, '15 seconds')", "")]
-    [InlineData(6, "'all'", "tumble(time, '5 seconds')", "having count(*) = 0")]
+    [LongData(6, "'all'", "tumble(time, '5 seconds')", "having count(*) = 0")]
     public async Task Sinks_AfterRandomCorrections_EqualTheLastRevisions(int seed, string name, string window, string filter)
     {
         var (random, table, isKeyed) = (new Random(seed), $"windows{seed}", name == "symbol");

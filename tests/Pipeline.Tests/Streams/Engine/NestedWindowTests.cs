@@ -21,26 +21,26 @@ public sealed class NestedWindowTests : IDisposable
     [Theory]
     [InlineData($"select symbol, window_start, max(n) as most, median(total) from ({Bars}) group by symbol, tumble(window_start, '10 seconds')",
         $"select symbol, {Tens}, max(n), median(total) from ({PlainBars}) group by all")]
-    [InlineData($"with bars(s, t, n, total) as ({Bars} having n > 1) select window_end, count(distinct s), min(t) from bars where total > 5 group by tumble(bars.t, '10 seconds')",
+    [LongData($"with bars(s, t, n, total) as ({Bars} having n > 1) select window_end, count(distinct s), min(t) from bars where total > 5 group by tumble(bars.t, '10 seconds')",
         $"select {Tens} + interval 10 seconds, count(distinct symbol), min(t) from ({PlainBars}) where n > 1 and total > 5 group by all")]
-    [InlineData($"select window_end, max(n), count(*) from ({Bars}) group by hop(window_start, '2 seconds', '6 seconds')",
+    [LongData($"select window_end, max(n), count(*) from ({Bars}) group by hop(window_start, '2 seconds', '6 seconds')",
         $"select e, max(n), count(*) from ({PlainBars}), {Steps} where t < e and t >= e - interval 6 seconds group by all")]
     [InlineData($"select window_end, max(n) from ({Bars}) group by cumulate(window_start, '2 seconds', '10 seconds')",
         $"select e, max(n) from ({PlainBars}), {Steps} where t < e and e <= {Tens} + interval 10 seconds group by all")]
-    [InlineData($"select window_start, window_end, max(n) from ({Bars}) group by grouping sets (tumble(window_start, '4 seconds'), tumble(window_start, '10 seconds'))",
+    [LongData($"select window_start, window_end, max(n) from ({Bars}) group by grouping sets (tumble(window_start, '4 seconds'), tumble(window_start, '10 seconds'))",
         $"select time_bucket(i, t), time_bucket(i, t) + i, max(n) from ({PlainBars}), (values (interval 4 seconds), (interval 10 seconds)) v(i) group by all")]
-    [InlineData($"select window_start, min(most) from (select window_start, max(n) as most from ({Bars}) group by tumble(window_start, '10 seconds')) group by tumble(window_start, '30 seconds')",
+    [LongData($"select window_start, min(most) from (select window_start, max(n) as most from ({Bars}) group by tumble(window_start, '10 seconds')) group by tumble(window_start, '30 seconds')",
         $"select time_bucket(interval 30 seconds, t), min(most) from (select {Tens} as t, max(n) as most from ({PlainBars}) group by all) group by all")]
     [InlineData($"select symbol, window_start, count(*) as wins from ({Bars} order by total desc, symbol limit 1) group by symbol, tumble(window_start, '10 seconds') order by wins desc, symbol limit 2",
         $"select symbol, {Tens} as w, count(*) as wins from (from ({PlainBars}) qualify row_number() over (partition by t order by total desc, symbol) = 1) group by 1, 2 "
         + "qualify row_number() over (partition by w order by wins desc, symbol) <= 2")]
-    [InlineData($"select * from (select *, rank() over (partition by window_start order by total desc) as place from ({Bars})) where place <= 2",
+    [LongData($"select * from (select *, rank() over (partition by window_start order by total desc) as place from ({Bars})) where place <= 2",
         $"select *, rank() over (partition by t order by total desc) as place from ({PlainBars}) qualify place <= 2")]
-    [InlineData("select e, max(n) from (select symbol, window_end as e, count(*) as n from trades group by symbol, hop(time, '2 seconds', '6 seconds')) group by all",
+    [LongData("select e, max(n) from (select symbol, window_end as e, count(*) as n from trades group by symbol, hop(time, '2 seconds', '6 seconds')) group by all",
         $"select e, max(n) from (select symbol, e, count(*) as n from trades, {Steps} where time < e and time >= e - interval 6 seconds group by all) group by all")]
     [InlineData($"select sector, window_start, max(total * lot) from ({Bars}) b join symbols using (symbol) group by sector, tumble(window_start, '10 seconds')",
         $"select sector, {Tens}, max(total * lot) from ({PlainBars}) join symbols using (symbol) group by all")]
-    [InlineData($"select symbol, total / n as mean from ({Bars}) where n > 1", $"select symbol, total / n from ({PlainBars}) where n > 1")]
+    [LongData($"select symbol, total / n as mean from ({Bars}) where n > 1", $"select symbol, total / n from ({PlainBars}) where n > 1")]
     public async Task Query_OverWindows_IsThatOfDuckDb(string sql, string plain)
     {
         var random = new Random(3);

@@ -59,13 +59,13 @@ public sealed class WindowPropertyTests : IDisposable
 
     [Theory]
     [InlineData("tumble(time, '10 seconds')", 101)]
-    [InlineData("tumble(time, '7 seconds', '3 seconds')", 102)]
+    [LongData("tumble(time, '7 seconds', '3 seconds')", 102)]
     [InlineData("hop(time, '2 seconds', '10 seconds')", 103)]
-    [InlineData("hop(time, '4 seconds', '10 seconds', '1 second')", 104)]
+    [LongData("hop(time, '4 seconds', '10 seconds', '1 second')", 104)]
     [InlineData("cumulate(time, '2 seconds', '10 seconds')", 107)]
-    [InlineData("cumulate(time, '3 seconds', '10 seconds', '4 seconds')", 108)]
+    [LongData("cumulate(time, '3 seconds', '10 seconds', '4 seconds')", 108)]
     [InlineData("grouping sets (tumble(time, '4 seconds'), tumble(time, '10 seconds', '1 second'))", 109)]
-    [InlineData("grouping sets (tumble(time, '10 seconds'), hop(time, '2 seconds', '10 seconds'), cumulate(time, '2 seconds', '20 seconds'))", 110)]
+    [LongData("grouping sets (tumble(time, '10 seconds'), hop(time, '2 seconds', '10 seconds'), cumulate(time, '2 seconds', '20 seconds'))", 110)]
     [InlineData("sliding(time, '5 seconds')", 105)]
     [InlineData("session(time, '3 seconds')", 106)]
     public async Task Windows_HoweverCutCorrectedRestoredAndShuffled_AreThoseOfABatchQuery(string window, int seed)
@@ -75,7 +75,9 @@ public sealed class WindowPropertyTests : IDisposable
         _output.WriteLine($"PIPELINE_SEED={seed}, {iterations} cases");
         var (corrections, late, windows) = (0, 0, 0);
         using var rows = new TaskRows(_folder);
-        for (var i = 0; i < iterations; i++)
+        // In the gate, each window has every third case.
+        var stride = TestTier.Count(gate: 3, inLongRun: 1);
+        for (var i = seed % stride; i < iterations; i += stride)
         {
             var random = new Random((seed * 1000) + i);
             var test = Cases[i % Cases.Length];
@@ -109,7 +111,7 @@ public sealed class WindowPropertyTests : IDisposable
         }
 
         _output.WriteLine($"{windows} windows, {corrections} corrections, {late} late events");
-        Assert.True(windows > 50 && late > 0, "The cases are too tame.");
+        Assert.True(windows > 50 / stride && late > 0, "The cases are too tame.");
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

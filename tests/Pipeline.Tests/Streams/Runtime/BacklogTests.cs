@@ -20,9 +20,9 @@ public abstract class BacklogTests(bool hasLeases) : IDisposable
 
     [Theory]
     [InlineData(true, true)]
-    [InlineData(true, false)]
+    [LongData(true, false)]
     [InlineData(false, true)]
-    [InlineData(false, false)]
+    [LongData(false, false)]
     public async Task Windows_OfABacklog_NeedFewCommits(bool isDelivered, bool isShuffled)
     {
         _bed.Trades(new Random(1), 8_000);

@@ -22,17 +22,17 @@ public sealed class EventHistoryTests
 
     [Theory]
     [InlineData(Grouped, 1)]
-    [InlineData(Grouped, 3)]
-    [InlineData(Totals, 3)]
+    [LongData(Grouped, 3)]
+    [LongData(Totals, 3)]
     [InlineData(Last, 1)]
-    [InlineData(Last, 3)]
-    [InlineData(Next, 1)]
+    [LongData(Last, 3)]
+    [LongData(Next, 1)]
     [InlineData(Next, 3)]
-    [InlineData(Alone, 1)]
-    [InlineData(Alone, 3)]
+    [LongData(Alone, 1)]
+    [LongData(Alone, 3)]
     [InlineData(Before, 1)]
-    [InlineData(Before, 3)]
-    [InlineData(Rises, 3)]
+    [LongData(Before, 3)]
+    [LongData(Rises, 3)]
     public async Task Query_OverOtherEvents_IsThatOfTheBatch(string query, int partitions)
     {
         for (var seed = 1; seed <= 1; seed++)

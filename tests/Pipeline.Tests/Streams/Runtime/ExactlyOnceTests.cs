@@ -45,9 +45,9 @@ public abstract class ExactlyOnceTests(ITestOutputHelper output, bool hasLeases)
 
     [Theory]
     [InlineData(Query, BatchQuery)]
-    [InlineData(RowQuery, BatchRowQuery)]
-    [InlineData(ScoredQuery, BatchScoredQuery)]
-    [InlineData(ScoredWindowQuery, BatchScoredWindowQuery)]
+    [LongData(RowQuery, BatchRowQuery)]
+    [LongData(ScoredQuery, BatchScoredQuery)]
+    [LongData(ScoredWindowQuery, BatchScoredWindowQuery)]
     public async Task Output_EveryBatchTwiceAndCutAtRandom_IsThatOfTheBatchQuery(string query, string batch)
     {
         var random = Seeded();
@@ -62,11 +62,11 @@ public abstract class ExactlyOnceTests(ITestOutputHelper output, bool hasLeases)
 
     [Theory]
     [InlineData(Query, BatchQuery, false)]
-    [InlineData(Query, BatchQuery, true)]
-    [InlineData(RowQuery, BatchRowQuery, false)]
+    [LongData(Query, BatchQuery, true)]
+    [LongData(RowQuery, BatchRowQuery, false)]
     [InlineData(RowQuery, BatchRowQuery, true)]
-    [InlineData(ScoredQuery, BatchScoredQuery, false)]
-    [InlineData(ScoredQuery, BatchScoredQuery, true)]
+    [LongData(ScoredQuery, BatchScoredQuery, false)]
+    [LongData(ScoredQuery, BatchScoredQuery, true)]
     [InlineData(ScoredWindowQuery, BatchScoredWindowQuery, true)]
     public async Task Output_StoreFailingAtEachStepOfACommit_IsThatOfTheBatchQuery(string query, string batch, bool afterItIsDone)
     {
@@ -225,8 +225,8 @@ public abstract class ExactlyOnceTests(ITestOutputHelper output, bool hasLeases)
 
     [Theory]
     [InlineData("select id as k, qty as v from events", true, false)]
-    [InlineData("select shop as k, max(qty) as v from events group by shop", false, true)]
-    [InlineData("select n as k, count(*) as v from (select shop, count(*) as n from events group by shop) group by n", false, false)]
+    [LongData("select shop as k, max(qty) as v from events group by shop", false, true)]
+    [LongData("select n as k, count(*) as v from (select shop, count(*) as n from events group by shop) group by n", false, false)]
     public async Task ChangingTable_StoreFailingAndHostsDying_IsThatOfTheBatchQueryInAllSinks(string query, bool hasKey, bool afterItIsDone)
     {
         var random = Seeded();

@@ -70,13 +70,13 @@ public abstract class IdleTests(bool hasLeases) : IDisposable
 
     [Theory]
     [InlineData(Bars, 0)]
-    [InlineData(Bars, 90)]
-    [InlineData(Pairs, 0)]
-    [InlineData(Pairs, 90)]
+    [LongData(Bars, 90)]
+    [LongData(Pairs, 0)]
+    [LongData(Pairs, 90)]
     [InlineData(Alone, 0)]
-    [InlineData(Alone, 90)]
-    [InlineData(Before, 0)]
-    [InlineData(Before, 90)]
+    [LongData(Alone, 90)]
+    [LongData(Before, 0)]
+    [LongData(Before, 90)]
     public async Task Files_ThatReachOnePartitionAfterTheOtherAfterASilence_LoseNothing(string query, int silence)
     {
         await using (var first = _bed.Host())

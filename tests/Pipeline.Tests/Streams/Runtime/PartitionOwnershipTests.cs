@@ -23,8 +23,8 @@ public sealed class PartitionOwnershipTests
 
     [Theory]
     [InlineData(Windows, BatchWindows, Idle)]
-    [InlineData(Windows, BatchWindows, Local)]
-    [InlineData(Ids, Ids, Idle)]
+    [LongData(Windows, BatchWindows, Local)]
+    [LongData(Ids, Ids, Idle)]
     public async Task Output_TimerAndHubsOnDifferentInstances_IsSentOnce(string query, string batch, string options)
     {
         await using var receiver = await Receiver.StartAsync();

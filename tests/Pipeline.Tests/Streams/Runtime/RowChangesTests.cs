@@ -43,8 +43,8 @@ public sealed class RowChangesTests
 
     [Theory]
     [InlineData("select shop, count(*) as n, count(amount) as known, sum(amount) as total, round(avg(amount), 6) as mean from events group by shop", 1, false)]
-    [InlineData("select shop, count(*) as n, sum(amount) as total from events where amount > 30 group by shop having count(*) > 2", 3, true)]
-    [InlineData("select count(*) as n, sum(amount) filter (shop = 'x') as x, count_if(amount > 50) as many from events", 3, false)]
+    [LongData("select shop, count(*) as n, sum(amount) as total from events where amount > 30 group by shop having count(*) > 2", 3, true)]
+    [LongData("select count(*) as n, sum(amount) filter (shop = 'x') as x, count_if(amount > 50) as many from events", 3, false)]
     public async Task Totals_OfATableThatChanges_AreThoseOfTheTable(string query, int partitions, bool hasSchema)
     {
         using var bed = new StreamBed(partitions);

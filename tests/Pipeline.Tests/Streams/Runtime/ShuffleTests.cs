@@ -141,8 +141,8 @@ public abstract class ShuffleTests(bool hasLeases) : IDisposable
 
     [Theory]
     [InlineData(5)]
-    [InlineData(6)]
-    [InlineData(7)]
+    [LongData(6)]
+    [LongData(7)]
     public async Task Put_OtherQueryWhileRowsAreOnTheirWay_LosesNoneOfThem(int seed)
     {
         _bed.Trades(new Random(seed), 400);

@@ -9,8 +9,8 @@ public sealed class TotalsTests
 
     [Theory]
     [InlineData(BySymbol, 1)]
-    [InlineData(BySymbol, 3)]
-    [InlineData(All, 3)]
+    [LongData(BySymbol, 3)]
+    [LongData(All, 3)]
     public async Task Totals_WheneverTheyAreGiven_AreThoseOfTheBatchInTheEnd(string query, int partitions)
     {
         using var bed = new StreamBed(partitions);
