@@ -14,7 +14,9 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
     /// <summary>The environment variable with the tag.</summary>
     public const string Variable = "PIPELINE_TASK_TAG";
 
-    private const string SessionStarter = "setsid";
+    /// <summary>The program that starts all others.</summary>
+    public const string SessionStarter = "setsid";
+
     private const int MaxSweeps = 10;
 
     // It waits for the end of its input, which comes when this process ends, even by SIGKILL.

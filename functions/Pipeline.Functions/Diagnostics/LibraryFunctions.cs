@@ -1,19 +1,27 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Azure.Functions.Worker;
+using Pipeline.Commands;
 
 namespace Pipeline.Api;
 
 /// <summary>Checks the native libraries of a deployment.</summary>
 public static class LibraryFunctions
 {
+    // Nobody chooses the image of an instance on Azure.
+    private static readonly NativeLibraryCheck s_commands = new(ProcessScope.SessionStarter, () =>
+    {
+        using var scope = new ProcessScope(new Dictionary<string, string>());
+        return scope.Find(ProcessScope.SessionStarter);
+    }, "command jobs", IsOptional: true);
+
     /// <summary>Loads each native library on the instance that responds, and trains a tiny model. Stores nothing.</summary>
     [Function("GetLibraries")]
     [RequiresRole(Role.Operator)]
     [Answers(200, typeof(LibrariesView))]
     public static IActionResult Run(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/diagnostics/libraries")] HttpRequest request) =>
-        Responses.Ok(new LibrariesView([.. NativeLibraryCheck.OfApp.Select(library => library.Run())]));
+        Responses.Ok(new LibrariesView([.. NativeLibraryCheck.OfApp.Append(s_commands).Select(library => library.Run())]));
 }
 
 /// <summary>The native libraries of an app.</summary>

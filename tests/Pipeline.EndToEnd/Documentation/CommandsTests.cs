@@ -44,24 +44,10 @@ public sealed class CommandsTests(ITestOutputHelper output)
     // These need nothing of the other documents, and take as long as those: another newcomer reads them at the same time.
     private static readonly string[] s_apart = ["samples/gene-search/", "samples/retail/", "samples/signal-search/", "samples/trading/", "functions/Pipeline.Grid/", "functions/Pipeline.Streams/"];
 
-    // These need no sample.
-    private static readonly string[] s_onTables = ["functions/Pipeline.Uploads/README.md"];
-
     private readonly ConcurrentDictionary<string, bool> _done = new();
     private readonly ConcurrentQueue<string> _failures = new();
 
     [SkippableFact]
-    public async Task Commands_OfThePagesOnTables_Work()
-    {
-        Requires.That(!OperatingSystem.IsWindows(), "The commands are for a Unix shell.");
-        await using var newcomer = new Newcomer();
-        await ExecuteAsync(newcomer, Documents.Blocks.Where(block => block.Language is "sh" or "bash"
-            && s_onTables.Any(folder => block.File.StartsWith(folder, StringComparison.Ordinal))));
-        Assert.True(_failures.IsEmpty, string.Join("\n\n", _failures));
-    }
-
-    [SkippableFact]
-    [Trait("Tier", "Long")]
     public async Task Commands_OfEveryDocument_Work()
     {
         Requires.That(!OperatingSystem.IsWindows(), "The commands are for a Unix shell.");

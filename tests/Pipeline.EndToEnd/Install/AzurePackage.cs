@@ -13,7 +13,8 @@ internal static class AzurePackage
             "libduckdb.so", "libtorch_cpu.so", "libonnxruntime.so", "librdkafka.so", "libSkiaSharp.so",
         ];
         Assert.All(needed, file => Assert.True(File.Exists(Path.Combine(folder, file)), $"The package lacks {file}."));
-        Assert.Contains("\"maxConcurrentActivityFunctions\": 1,", File.ReadAllText(Path.Combine(folder, "host.json")), StringComparison.Ordinal);
+        var hostJson = File.ReadAllText(Path.Combine(folder, "host.json"));
+        Assert.Contains("\"maxConcurrentActivityFunctions\": 1,", hostJson, StringComparison.Ordinal);
         var files = Directory.GetFiles(folder, "*", SearchOption.AllDirectories);
         Assert.Empty(files.Select(Path.GetFileName).Intersect(["libtorch_python.so", "alpine-librdkafka.so", "local.settings.json"]));
         Assert.DoesNotContain(files, file => file.Contains("AzureManaged", StringComparison.Ordinal));

@@ -23,9 +23,7 @@ public sealed class FaultScheduleTests(ITestOutputHelper output)
         await using var cluster = await EqualMembers.StartAsync();
         using var workload = new Workload(cluster);
         await workload.StartAsync();
-        // The gate has tests of their own for a member that is cut off, an outage and a restart.
-        Func<Task>[] faults = TestTier.IsLong ? [FreezeAsync, CutOffAsync, LoseRepliesAsync, StopStorageAsync, RestartAsync]
-            : [FreezeAsync, LoseRepliesAsync];
+        Func<Task>[] faults = [FreezeAsync, CutOffAsync, LoseRepliesAsync, StopStorageAsync, RestartAsync];
 
         for (var round = 0; round < (Kills.All ? 4 : 1); round++)
         {
