@@ -1,26 +1,14 @@
+using Pipeline.Storage;
+
 namespace Pipeline.Jobs;
 
 /// <summary>Reads chunks of bytes, which are made only as they are needed, as one stream.</summary>
 /// <param name="chunks">The chunks.</param>
 /// <param name="owned">What is disposed of with the stream, also if nothing was read.</param>
-internal sealed class JoinedStream(IAsyncEnumerable<ReadOnlyMemory<byte>> chunks, IDisposable owned) : Stream
+internal sealed class JoinedStream(IAsyncEnumerable<ReadOnlyMemory<byte>> chunks, IDisposable owned) : ForwardStream
 {
     private readonly IAsyncEnumerator<ReadOnlyMemory<byte>> _chunks = chunks.GetAsyncEnumerator();
     private ReadOnlyMemory<byte> _unread;
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -37,21 +25,8 @@ internal sealed class JoinedStream(IAsyncEnumerable<ReadOnlyMemory<byte>> chunks
         return count;
     }
 
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
     public override int Read(byte[] buffer, int offset, int count) =>
         ReadAsync(buffer, offset, count, CancellationToken.None).GetAwaiter().GetResult();
-
-    public override void Flush()
-    {
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -78,7 +78,7 @@ internal static class PartJoiner
         }
     }
 
-    /// <summary>A buffer whose position counts what was taken from it too: an Arrow file's footer has the positions of its batches.</summary>
+    /// <summary>A buffer whose position counts the drained bytes too, as an Arrow file's footer needs.</summary>
     private sealed class DrainedBuffer : MemoryStream
     {
         private long _drained;

@@ -44,7 +44,7 @@ internal static class LosslessCast
         return $"({isRejected.Replace(Value, value, StringComparison.Ordinal)})";
     }
 
-    /// <summary>What is cast in place of a value: DuckDB may miss the floating-point number nearest to a DECIMAL, but not to its text.</summary>
+    /// <summary>What is cast in place of a value: DuckDB may miss the float nearest to a DECIMAL, but not to its text.</summary>
     public static string Operand(string value, DuckDbType from, DuckDbType to) =>
         IsDecimal(from) && to.Name is "FLOAT" or "DOUBLE" ? $"CAST({value} AS VARCHAR)" : value;
 

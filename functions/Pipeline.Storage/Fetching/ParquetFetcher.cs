@@ -87,7 +87,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
             && slice.Columns.Contains(column.Name, StringComparer.OrdinalIgnoreCase));
         if (!readsZonedTimes || ParquetAnnotations.WithLocalNanoseconds(footer) is null) return;
         ReadWarnings.Add(ReadWarnings.ForFile(Path.GetFileName(slice.Path),
-            ["Timestamps with a time zone are read as microseconds, but the file has them in nanoseconds. Any further digits are dropped."]));
+            ["Timestamps with a time zone are read as microseconds, but the file has nanoseconds. Further digits are dropped."]));
     }
 
     // A file that was named for its table's log is never written again, so it takes no request to know its version.
