@@ -29,6 +29,7 @@ public sealed class GeneratedClientTests(ApiSite site)
         """;
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task NSwag_MakesAClient_ThatCompilesAndRunsAJob()
     {
         var document = await NSwag.OpenApiDocument.FromJsonAsync(await DocumentAsync());

@@ -76,6 +76,7 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Stop_WhileATaskRuns_DrainsItAndLeaves()
     {
         var switchboard = new DurableSamples.Switchboard();

@@ -31,6 +31,7 @@ public sealed class NewcomerTests(DashboardSite site)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Query_SavedAsAScheduledView_IsInTheLineage()
     {
         await using var app = await RunningApp.StartAsync();

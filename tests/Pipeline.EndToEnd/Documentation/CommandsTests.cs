@@ -48,6 +48,7 @@ public sealed class CommandsTests(ITestOutputHelper output)
     private readonly ConcurrentQueue<string> _failures = new();
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Commands_OfEveryDocument_Work()
     {
         Requires.That(!OperatingSystem.IsWindows(), "The commands are for a Unix shell.");

@@ -26,6 +26,7 @@ public sealed class PopulationTests(ITestOutputHelper output)
     private const string Fields = "read,reference,strand,score,reference_start,reference_end,read_start,read_end,matches,cigar";
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Population_OfWhomManyVanishLieOrBoast_GivesTheRightResults()
     {
         var seed = Seeds.Next(output);

@@ -68,7 +68,7 @@ public sealed class DeltaInteropTests(ITestOutputHelper output) : IAsyncLifetime
             TradeStream.Spec("select id, symbol as who, time as streamed from trades", """ "sinks": [{ "dataset": "t" }] """));
         string[] steps = ["parquet", "parquet", "pyarrow", "csv", "append", "replace", "stream", "compact", "erase"];
         await ChangeAsync("parquet", engines, random, width: 0);
-        for (var width = 0; width < TestTier.Count(gate: 2, inLongRun: 3); width++)
+        for (var width = 0; width < TestTier.Count(gate: 1, inLongRun: 3); width++)
         {
             random.Shuffle(steps);
             foreach (var step in steps)

@@ -192,8 +192,8 @@ public class HostileQueryTests
 
     [Theory]
     [InlineData("with c0 as (from flights)", ", c# as (select delay + # as delay from c@)", " from c150")]
-    [InlineData("select delay", ", (select max(delay) + # from flights)", " from flights")]
-    [InlineData("select max(delay) from flights", " union all select max(delay + #) from flights", "")]
+    [LongData("select delay", ", (select max(delay) + # from flights)", " from flights")]
+    [LongData("select max(delay) from flights", " union all select max(delay + #) from flights", "")]
     public async Task Plan_OfMorePartsThanThePlannerTakes_IsOneTask(string start, string part, string end)
     {
         var parts = Enumerable.Range(1, end.Contains("150", StringComparison.Ordinal) ? 150 : 260)

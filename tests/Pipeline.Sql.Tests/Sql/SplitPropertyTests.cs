@@ -17,7 +17,7 @@ public sealed class SplitPropertyTests(ITestOutputHelper output)
     public async Task Split_RandomQueriesOverRandomParts_GiveDuckDbsAnswer()
     {
         await Gen.Select(TableGen.Parts, QueryGen.Query.Array[20], Gen.Int[2, 4])
-            .SampleAsync(80, output, c => CheckAsync(c.Item1, c.Item2, c.Item3), _coverage.Missing);
+            .SampleAsync(80, output, c => CheckAsync(c.Item1, c.Item2, c.Item3), TestTier.IsLong ? _coverage.Missing : null);
 
         output.WriteLine($"{_queries} queries, of which DuckDB itself refused {_failedAlone}");
         output.WriteLine($"{_coverage}");

@@ -26,6 +26,7 @@ public sealed partial class InputBoundsTests(WholeApp app) : IClassFixture<Whole
     ];
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task EveryRouteThatTakesABody_BodiesWithoutMeasure_AreRefusedSoonAndInWords()
     {
         using var client = app.Client(app.Host.FunctionKey);

@@ -67,6 +67,7 @@ public sealed class DividedTaskTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Long")]
     [LongData("select k, length(string_agg(t, '')) as n from s group by k having count(*) > 1 order by n desc, k limit 7", "0 12800, 1 12800, 2 12800")]
     [InlineData("select count(*) as k, max(n) as n from (select k, length(string_agg(t, '')) as n from s group by k)", "2000 12800")]
     public async Task Run_GroupsNeedMoreMemoryThanATaskHas_TheyAreDoneInParts(string query, string expected)

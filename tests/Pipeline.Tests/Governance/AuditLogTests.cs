@@ -87,9 +87,9 @@ public sealed class AuditLogTests : IDisposable
 
     [Theory]
     [InlineData(new[] { 3 }, 3)]
-    [InlineData(new[] { 1, 2, 4, 8 }, 8)]
+    [LongData(new[] { 1, 2, 4, 8 }, 8)]
     [InlineData(new[] { 12 }, 12)]
-    [InlineData(new[] { 11, 12 }, 12)]
+    [LongData(new[] { 11, 12 }, 12)]
     public async Task Read_RecordsThatWereDeleted_AreMissedAndHideNoOthers(int[] deleted, int newest)
     {
         await AppendAsync(_app.Audit, 12);

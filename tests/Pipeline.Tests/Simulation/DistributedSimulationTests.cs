@@ -23,10 +23,10 @@ public sealed class DistributedSimulationTests(ITestOutputHelper log)
 
     [Theory]
     [InlineData(1, true, "")]
-    [InlineData(2, false, "")]
-    [InlineData(3, true, "")]
+    [LongData(2, false, "")]
+    [LongData(3, true, "")]
     [InlineData(3, false, """, "checkpoints": { "steps": 30 }""")]
-    [InlineData(2, false, """, "checkpoints": { "steps": 2 }""")]
+    [LongData(2, false, """, "checkpoints": { "steps": 2 }""")]
     public async Task Run_AsManySlotsAsHosts_ComputesEachSuperstepOnce(int hosts, bool isAlwaysCold, string more)
     {
         using var instances = Instances(hosts);

@@ -59,8 +59,8 @@ public sealed class SimulationFaultTests
 
     [Theory]
     [InlineData(0)]
-    [InlineData(33)]
-    [InlineData(90)]
+    [LongData(33)]
+    [LongData(90)]
     public async Task MessageDamaged_IsNoticed_SameBits(int superstep)
     {
         Once(Message(superstep, "0-1"), bytes =>

@@ -38,7 +38,7 @@ public sealed class DistributedTrainingTests : IDisposable
 
     [Theory]
     [InlineData(2, false)]
-    [InlineData(9, true)]
+    [LongData(9, true)]
     public async Task Run_AsManySlotsAsWorkers_TakesOneTaskPerWorkerAndEpoch(int workers, bool isAlwaysCold)
     {
         using var instances = Instances(workers);
@@ -67,9 +67,9 @@ public sealed class DistributedTrainingTests : IDisposable
 
     [Theory]
     [InlineData(1, 0, 1, "\"fp32\"")]
-    [InlineData(1, 24, 0, "\"fp32\"")]
-    [InlineData(2, 47, 0, "\"fp32\"")]
-    [InlineData(2, 47, 1, TopK)]
+    [LongData(1, 24, 0, "\"fp32\"")]
+    [LongData(2, 47, 0, "\"fp32\"")]
+    [LongData(2, 47, 1, TopK)]
     public async Task Run_WorkerKilled_NeedsNoFurtherTask(int epochs, int round, int worker, string exchange)
     {
         using var instances = Instances(2);

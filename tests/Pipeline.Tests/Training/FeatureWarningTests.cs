@@ -49,14 +49,14 @@ public sealed class FeatureWarningTests : IDisposable
 
     [Theory]
     [InlineData("hash(i) % 3 = 0", "if(y, 'yes', 'no') as alive", "single feature: 'alive'")]
-    [InlineData("hash(i) % 3 = 0", "y::integer * 50 + sin(i) as refund", "single feature: 'refund'")]
-    [InlineData("hash(i) % 40 < 15", "'code' || hash(i) % 40 as code", "single feature: 'code'")]
+    [LongData("hash(i) % 3 = 0", "y::integer * 50 + sin(i) as refund", "single feature: 'refund'")]
+    [LongData("hash(i) % 40 < 15", "'code' || hash(i) % 40 as code", "single feature: 'code'")]
     [InlineData("10 + sin(i)", "y * 1.19 as gross", "single feature: 'gross'")]
-    [InlineData("hash(i) % 3 = 0", "i + 1000 as passenger", "like ids, which say nothing about new rows: 'passenger'")]
-    [InlineData("hash(i) % 3 = 0", "md5(i::varchar) as ticket, (i * 7919 % 90) * 1000 as CustomerID", "'ticket', 'CustomerID'")]
+    [LongData("hash(i) % 3 = 0", "i + 1000 as passenger", "like ids, which say nothing about new rows: 'passenger'")]
+    [LongData("hash(i) % 3 = 0", "md5(i::varchar) as ticket, (i * 7919 % 90) * 1000 as CustomerID", "'ticket', 'CustomerID'")]
     [InlineData("hash(i) % 3 = 0", "(y and hash(i + 7) % 5 > 0)::integer as hint, (hash(i, 1) % 900000)::integer as price, 1 as one", null)]
-    [InlineData("i < 150", "1 as one, date '2026-01-01' + (i * 97 % 300)::integer as day", null)]
-    [InlineData("i in (3, 200)", "i % 40 as grid", null)]
+    [LongData("i < 150", "1 as one, date '2026-01-01' + (i * 97 % 300)::integer as day", null)]
+    [LongData("i in (3, 200)", "i % 40 as grid", null)]
     public async Task Train_AFeatureThatLeaksTheLabelOrIsAnId_IsNamed(string label, string columns, string? says)
     {
         _training.Write("d", $"select {label} as y, cos(i * 1.7) as x, {columns} from range(300) r(i)");

@@ -28,11 +28,11 @@ public sealed class LegTests : IClassFixture<UndisturbedRuns>, IDisposable
 
     [Theory]
     [InlineData(1, "\"fp32\"")]
-    [InlineData(2, "\"fp32\"")]
-    [InlineData(8, "\"fp32\"")]
+    [LongData(2, "\"fp32\"")]
+    [LongData(8, "\"fp32\"")]
     [InlineData(20, "\"fp32\"")]
-    [InlineData(3, "\"fp16\"")]
-    [InlineData(3, """{ "encoding": "top-k", "share": 0.2 }""")]
+    [LongData(3, "\"fp16\"")]
+    [LongData(3, """{ "encoding": "top-k", "share": 0.2 }""")]
     public async Task Train_SeveralRoundsAtATime_EndsTheSame(int workers, string exchange)
     {
         var spec = MoonSpec.Of($$""", "workers": {{workers}}, "exchange": {{exchange}}, "options": { "slices": 20, "checkpointEvery": 4 } """, Layers);

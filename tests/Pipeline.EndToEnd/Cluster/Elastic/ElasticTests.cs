@@ -95,7 +95,8 @@ public sealed class ElasticTests(ITestOutputHelper output)
 
         using var duckDb = new TestData();
         duckDb.Execute($"create view flights as from read_parquet('{Repository.Root}/samples/data/flights/*/*', hive_partitioning = true)");
-        var expected = duckDb.Ask(query).Select(row => string.Join(", ", JsonNode.Parse(row)!.AsObject().Select(c => c.Value!.ToJsonString())));
+        var expected = duckDb.Ask(query)
+            .Select(row => string.Join(", ", JsonNode.Parse(row)!.AsObject().Select(c => c.Value!.ToJsonString())));
         Assert.Equal(expected, await app.Http.RowsAsync("flights", app.Token));
         Assert.Equal(FlightsTasks + 1, job.Progress!.TasksDone);
     }

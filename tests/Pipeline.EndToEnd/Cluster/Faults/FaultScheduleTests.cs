@@ -16,6 +16,7 @@ public sealed class FaultScheduleTests(ITestOutputHelper output)
     private const string MemberUp = "pipeline_cluster_member_up";
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Cluster_UnderFaults_KeepsEveryAcknowledgedWriteOnce()
     {
         Requires.That(OperatingSystem.IsLinux(), "Signals and command jobs need Linux.");

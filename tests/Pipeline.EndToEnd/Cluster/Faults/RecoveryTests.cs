@@ -15,6 +15,7 @@ public sealed class RecoveryTests(ITestOutputHelper output)
         """;
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Hubs_WhoseFolderIsLost_AreMovedAndStreamsKeepTheirState()
     {
         await using var cluster = await EqualMembers.StartAsync();
@@ -58,6 +59,7 @@ public sealed class RecoveryTests(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Task_ThatKillsItsProcess_FailsItsJobBeforeTheLastMemberDies()
     {
         Requires.That(OperatingSystem.IsLinux(), "Command jobs need Linux.");

@@ -17,7 +17,7 @@ public sealed class ShufflePropertyTests(ITestOutputHelper output)
     public async Task Shuffle_RandomQueriesOverRandomTables_GiveDuckDbsAnswer()
     {
         await Gen.Select(ShuffleTables.Any, ShuffleQueryGen.Query.Array[20], Gen.Int[1, 4])
-            .SampleAsync(80, output, c => CheckAsync(c.Item1, c.Item2, c.Item3), _coverage.Missing);
+            .SampleAsync(80, output, c => CheckAsync(c.Item1, c.Item2, c.Item3), TestTier.IsLong ? _coverage.Missing : null);
 
         output.WriteLine($"{_shuffled} of {_queries} queries were shuffled:\n{_coverage}");
         // A planner that never shuffles would give the right answers, too.

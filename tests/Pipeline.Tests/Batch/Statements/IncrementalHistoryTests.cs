@@ -45,9 +45,9 @@ public sealed class IncrementalHistoryTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(Job.Append, 16)]
-    [InlineData(Job.Upsert, 6)]
+    [LongData(Job.Upsert, 6)]
     [InlineData(Job.Mirror, 6)]
-    [InlineData(Job.DailyTotals, 8)]
+    [LongData(Job.DailyTotals, 8)]
     public async Task Run_InARandomHistory_EqualsTheModelOrIsRejected(Job job, int histories)
     {
         await s_step.Array[6, 10].SampleAsync(histories, output, async steps =>

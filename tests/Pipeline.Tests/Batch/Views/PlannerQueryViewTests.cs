@@ -40,6 +40,7 @@ public sealed class PlannerQueryViewTests(ITestOutputHelper output)
     private int _incremental;
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Refresh_AfterAnAppendAnUpdateAndARandomChange_EqualsTheQuery()
     {
         var parts = TableGen.Parts.Array[4].Select(all => all.SelectMany(some => some).Where(rows => rows.Length > 0).ToArray());

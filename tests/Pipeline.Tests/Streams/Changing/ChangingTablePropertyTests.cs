@@ -16,14 +16,14 @@ public sealed class ChangingTablePropertyTests
     [InlineData(TableBed.Debezium, Sums, null)]
     [LongData(TableBed.Debezium, Extremes, null)]
     [LongData(TableBed.Debezium, "select * from events where qty > 5", null)]
-    [InlineData(TableBed.Debezium, "select n, count(*) from (select shop, count(*) as n from events group by shop) group by n", null)]
+    [LongData(TableBed.Debezium, "select n, count(*) from (select shop, count(*) as n from events group by shop) group by n", null)]
     [LongData(WithTime, Windows, BatchWindows)]
     [LongData(WithTime, "select window_end, sum(qty) from events group by hop(t, '1 minute', '2 minutes')",
         "select t + to_minutes(i), sum(qty) from events, range(1, 3) r(i) group by all")]
     [InlineData(WithKey, Top, null)]
     [LongData(WithKey, Windows, BatchWindows)]
     [LongData(TableBed.Keyed, "select id, shop, qty from events", null)]
-    [InlineData(TableBed.Keyed, Sums, null)]
+    [LongData(TableBed.Keyed, Sums, null)]
     [LongData(TableBed.Keyed, "select id from events where qty > (select avg(qty) from events)", null)]
     public async Task Result_OfARandomChangelog_IsThatOfTheFinalTable(string fields, string query, string? batch)
     {

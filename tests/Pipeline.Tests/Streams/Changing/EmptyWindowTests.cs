@@ -7,8 +7,8 @@ public sealed class EmptyWindowTests
 
     [Theory]
     [InlineData("count(*), sum(qty)", "tumble(t, '1 minute')", "[1,1,5] [2,0,null] [3,1,7] [4,0,null] [5,1,6]")]
-    [InlineData("count(distinct qty), median(qty)", "tumble(t, '1 minute')", "[1,1,5.0] [2,0,null] [3,1,7.0] [4,0,null] [5,1,6.0]")]
-    [InlineData("count(*)", "hop(t, '30 seconds', '1 minute') having count(*) = 0", "[1,0] [2,0] [2,0] [4,0]")]
+    [LongData("count(distinct qty), median(qty)", "tumble(t, '1 minute')", "[1,1,5.0] [2,0,null] [3,1,7.0] [4,0,null] [5,1,6.0]")]
+    [LongData("count(*)", "hop(t, '30 seconds', '1 minute') having count(*) = 0", "[1,0] [2,0] [2,0] [4,0]")]
     public async Task Windows_BetweenEvents_AreEmittedAndCorrected(string items, string window, string expected)
     {
         await using var table = new TableBed(2);

@@ -42,7 +42,7 @@ public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
     [LongData("select l.*, m.town from lots l left join members m on l.owner = m.id and m.town <> 'a'", "stores every")]
     [LongData("select o.id, town, kind from offers o join members m on m.id = o.buyer join lots l on l.owner = o.buyer", "stores every")]
     [LongData("select a.id from offers a natural join offers b", "stores every")]
-    [InlineData($"select kind, avg(best) from (select max(o.amount) as best, l.kind {InTime} group by l.id, l.kind) group by kind",
+    [LongData($"select kind, avg(best) from (select max(o.amount) as best, l.kind {InTime} group by l.id, l.kind) group by kind",
         "stores")]
     [LongData("select owner, avg(amount) over (partition by owner order by t, id rows between 2 preceding and current row) from "
         + $"(select l.id, owner, amount, o.t, row_number() over (partition by l.id order by amount desc, o.id) as r {InTime}) where r <= 1",
@@ -56,7 +56,7 @@ public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
     [LongData("select who, count(*) from (select buyer as who from offers union all select owner from lots) group by who", "stores")]
     [LongData($"select a.lot, a.n from ({Hops}) a join (select max(n) as most, s, e from ({Hops}) group by s, e) b "
         + "on a.s = b.s and a.e = b.e and a.n >= b.most", "as each closes")]
-    [InlineData("select m.id, m.s from (select id, window_start as s from members group by id, tumble(t, '30 seconds')) m join "
+    [LongData("select m.id, m.s from (select id, window_start as s from members group by id, tumble(t, '30 seconds')) m join "
         + "(select owner, window_start as s from lots group by owner, tumble(t, '30 seconds')) l on m.id = l.owner and m.s = l.s",
         "as each closes")]
     [LongData("select window_end, count(*) from (select t from offers union all select t from lots) group by tumble(t, '20 seconds')",

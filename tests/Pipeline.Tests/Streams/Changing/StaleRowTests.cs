@@ -96,6 +96,7 @@ public sealed class StaleRowTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Long")]
     [Trait("Tier", "Full")]
     [MemberData(nameof(Seeds))]
     public async Task KeyedSink_AfterRandomUpdatesAndRewinds_EqualsTheSinkThatIsReplaced(int seed)

@@ -71,8 +71,8 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
 
     [Theory]
     [InlineData("", "1e20")]
-    [InlineData("", "\"Infinity\"")]
-    [InlineData(""", "primaryKey": ["id"] """, "1e300")]
+    [LongData("", "\"Infinity\"")]
+    [LongData(""", "primaryKey": ["id"] """, "1e300")]
     public async Task Sum_AfterALargeValueIsRetracted_IsThatOfTheOthers(string more, string large)
     {
         await _table.PutAsync(

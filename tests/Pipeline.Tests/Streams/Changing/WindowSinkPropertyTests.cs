@@ -33,7 +33,7 @@ public sealed class WindowSinkPropertyTests(TestDatabase database) : IClassFixtu
     [LongData(2, "symbol", "hop(time, '10 seconds', '30 seconds')", Odd)]
     [LongData(3, "symbol", "cumulate(time, '10 seconds', '1 minute')", Top)]
     [LongData(4, "symbol", "sliding(time, '15 seconds')", Odd)]
-    [InlineData(5, "symbol", "session(time, '15 seconds')", "")]
+    [LongData(5, "symbol", "session(time, '15 seconds')", "")]
     [LongData(6, "'all'", "tumble(time, '5 seconds')", "having count(*) = 0")]
     public async Task Sinks_AfterRandomCorrections_EqualTheLastRevisions(int seed, string name, string window, string filter)
     {

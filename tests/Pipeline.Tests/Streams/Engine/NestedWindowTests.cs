@@ -25,7 +25,7 @@ public sealed class NestedWindowTests : IDisposable
         $"select {Tens} + interval 10 seconds, count(distinct symbol), min(t) from ({PlainBars}) where n > 1 and total > 5 group by all")]
     [LongData($"select window_end, max(n), count(*) from ({Bars}) group by hop(window_start, '2 seconds', '6 seconds')",
         $"select e, max(n), count(*) from ({PlainBars}), {Steps} where t < e and t >= e - interval 6 seconds group by all")]
-    [InlineData($"select window_end, max(n) from ({Bars}) group by cumulate(window_start, '2 seconds', '10 seconds')",
+    [LongData($"select window_end, max(n) from ({Bars}) group by cumulate(window_start, '2 seconds', '10 seconds')",
         $"select e, max(n) from ({PlainBars}), {Steps} where t < e and e <= {Tens} + interval 10 seconds group by all")]
     [LongData($"select window_start, window_end, max(n) from ({Bars}) group by grouping sets (tumble(window_start, '4 seconds'), tumble(window_start, '10 seconds'))",
         $"select time_bucket(i, t), time_bucket(i, t) + i, max(n) from ({PlainBars}), (values (interval 4 seconds), (interval 10 seconds)) v(i) group by all")]
@@ -38,7 +38,7 @@ public sealed class NestedWindowTests : IDisposable
         $"select *, rank() over (partition by t order by total desc) as place from ({PlainBars}) qualify place <= 2")]
     [LongData("select e, max(n) from (select symbol, window_end as e, count(*) as n from trades group by symbol, hop(time, '2 seconds', '6 seconds')) group by all",
         $"select e, max(n) from (select symbol, e, count(*) as n from trades, {Steps} where time < e and time >= e - interval 6 seconds group by all) group by all")]
-    [InlineData($"select sector, window_start, max(total * lot) from ({Bars}) b join symbols using (symbol) group by sector, tumble(window_start, '10 seconds')",
+    [LongData($"select sector, window_start, max(total * lot) from ({Bars}) b join symbols using (symbol) group by sector, tumble(window_start, '10 seconds')",
         $"select sector, {Tens}, max(total * lot) from ({PlainBars}) join symbols using (symbol) group by all")]
     [LongData($"select symbol, total / n as mean from ({Bars}) where n > 1", $"select symbol, total / n from ({PlainBars}) where n > 1")]
     public async Task Query_OverWindows_IsThatOfDuckDb(string sql, string plain)

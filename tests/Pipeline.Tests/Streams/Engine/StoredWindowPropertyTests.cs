@@ -25,7 +25,7 @@ public sealed class StoredWindowPropertyTests : IDisposable
     [LongData("tumble(time, '1 day', 'Europe/Berlin')", 50_000, 2)]
     [LongData("tumble(time, '7 days')", 200_000, 3)]
     [LongData("tumble(time, '1 month', 'America/New_York')", 1_000_000, 0)]
-    [InlineData("hop(time, '2 seconds', '10 seconds')", 1, 2)]
+    [LongData("hop(time, '2 seconds', '10 seconds')", 1, 2)]
     [LongData("hop(time, '4 seconds', '10 seconds', '1 second')", 1, 1)]
     [LongData("cumulate(time, '2 seconds', '10 seconds')", 1, 3)]
     [LongData("cumulate(time, '3 seconds', '10 seconds', '4 seconds')", 1, 0)]
@@ -35,7 +35,7 @@ public sealed class StoredWindowPropertyTests : IDisposable
     [LongData("grouping sets (tumble(time, '6 hours'), tumble(time, '1 day', 'Europe/Berlin'), cumulate(time, '6 hours', '1 day'))", 50_000, 1)]
     [LongData("grouping sets (tumble(time, '10 seconds'), hop(time, '2 seconds', '10 seconds'), cumulate(time, '2 seconds', '20 seconds'))", 1, 2)]
     [LongData("sliding(time, '5 seconds')", 1, 0)]
-    [InlineData("session(time, '3 seconds')", 1, 2)]
+    [LongData("session(time, '3 seconds')", 1, 2)]
     public async Task Windows_OverStoredEvents_AreThoseOfTheStream(string window, int scale, int turn)
     {
         var symbols = Path.Combine(_folder, "symbols.parquet");

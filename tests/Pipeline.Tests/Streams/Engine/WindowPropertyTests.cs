@@ -75,8 +75,8 @@ public sealed class WindowPropertyTests : IDisposable
         _output.WriteLine($"PIPELINE_SEED={seed}, {iterations} cases");
         var (corrections, late, windows) = (0, 0, 0);
         using var rows = new TaskRows(_folder);
-        // In the gate, each window has every third case.
-        var stride = TestTier.Count(gate: 3, inLongRun: 1);
+        // In the gate, each window has every fourth case.
+        var stride = TestTier.Count(gate: 4, inLongRun: 1);
         for (var i = seed % stride; i < iterations; i += stride)
         {
             var random = new Random((seed * 1000) + i);

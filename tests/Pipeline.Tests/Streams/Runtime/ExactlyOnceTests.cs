@@ -29,9 +29,9 @@ public abstract class ExactlyOnceTests(ITestOutputHelper output, bool hasLeases)
 
     [Theory]
     [InlineData(Query, BatchQuery)]
-    [InlineData(RowQuery, BatchRowQuery)]
+    [LongData(RowQuery, BatchRowQuery)]
     [InlineData(ScoredQuery, BatchScoredQuery)]
-    [InlineData(ScoredWindowQuery, BatchScoredWindowQuery)]
+    [LongData(ScoredWindowQuery, BatchScoredWindowQuery)]
     public async Task Output_DeliveredWhole_IsThatOfTheBatchQuery(string query, string batch)
     {
         Fill();
@@ -300,8 +300,8 @@ public abstract class ExactlyOnceTests(ITestOutputHelper output, bool hasLeases)
         }
     }
 
+    [Trait("Tier", "Long")]
     public sealed class InOneProcess(ITestOutputHelper output) : ExactlyOnceTests(output, hasLeases: false);
 
-    [Trait("Tier", "Full")]
     public sealed class WithLeases(ITestOutputHelper output) : ExactlyOnceTests(output, hasLeases: true);
 }

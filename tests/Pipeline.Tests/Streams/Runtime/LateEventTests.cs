@@ -12,11 +12,11 @@ public sealed class LateEventTests : IDisposable
 
     [Theory]
     [InlineData("hop(time, '10 seconds', '1 minute')", "5 21 6", "10=1 20=1 30=3 40=3 50=3 60=3 70=1 80=1", 0)]
-    [InlineData("hop(time, '10 seconds', '1 minute')", "5 71 6", "10=1 20=1 30=1 40=1 50=1 60=1 80=1 90=1 100=1 110=1 120=1 130=1", 1)]
-    [InlineData("sliding(time, '10 seconds')", "5 12 6", "5=1 12=3 15=2 16=1", 0)]
+    [LongData("hop(time, '10 seconds', '1 minute')", "5 71 6", "10=1 20=1 30=1 40=1 50=1 60=1 80=1 90=1 100=1 110=1 120=1 130=1", 1)]
+    [LongData("sliding(time, '10 seconds')", "5 12 6", "5=1 12=3 15=2 16=1", 0)]
     [InlineData("session(time, '30 seconds')", "0 5 3 10", "40=4", 0)]
-    [InlineData("session(time, '30 seconds')", "0 20 40 5", "70=4", 0)] // older than the gap, and its session is open
-    [InlineData("session(time, '30 seconds')", "0 100 10", "30=1 130=1", 1)]
+    [LongData("session(time, '30 seconds')", "0 20 40 5", "70=4", 0)] // older than the gap, and its session is open
+    [LongData("session(time, '30 seconds')", "0 100 10", "30=1 130=1", 1)]
     [InlineData("session(time, '30 seconds')", "0 40 15", "30=1 70=2", 0)] // the session before it is closed, the one behind it is not
     public async Task Window_EventsOutOfOrder_HoldsThoseThatCameWhileItWasOpen(string window, string seconds, string expected, int late)
     {

@@ -114,8 +114,8 @@ public abstract class ShuffleTests(bool hasLeases) : IDisposable
 
     [Theory]
     [InlineData("select symbol, count(*) as n, sum(id) as ids from trades where symbol <> 'flush' group by symbol, tumble(time, interval '1 minute')", """["S",4,34]""")]
-    [InlineData("select count(*) as n, sum(id) as ids from trades where symbol <> 'flush' group by tumble(time, interval '1 minute')", "[4,34]")]
-    [InlineData("select id from trades where symbol <> 'flush'", "[10] [11] [12] [1]")]
+    [LongData("select count(*) as n, sum(id) as ids from trades where symbol <> 'flush' group by tumble(time, interval '1 minute')", "[4,34]")]
+    [LongData("select id from trades where symbol <> 'flush'", "[10] [11] [12] [1]")]
     public async Task Deduplicate_RepeatsThroughOtherPartitions_CountOnceAndEventsWithoutAnIdAlways(string query, string expected)
     {
         const string Columns = """ "columns": { "event": "VARCHAR", "id": "BIGINT", "symbol": "VARCHAR", "time": "TIMESTAMP" } """;
@@ -171,7 +171,7 @@ public abstract class ShuffleTests(bool hasLeases) : IDisposable
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [LongData(true)]
     public async Task SinkDown_OfOneStream_HoldsUpNoOtherAndLosesNothing(bool dies)
     {
         Fill();
@@ -226,6 +226,6 @@ public abstract class ShuffleTests(bool hasLeases) : IDisposable
 
     public sealed class InOneProcess() : ShuffleTests(hasLeases: false);
 
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Long")]
     public sealed class WithLeases() : ShuffleTests(hasLeases: true);
 }

@@ -21,8 +21,8 @@ public abstract class StreamSubjectsTests(bool hasLeases) : IDisposable
 
     [Theory]
     [InlineData(null)]
-    [InlineData(0)]
-    [InlineData(1_000)]
+    [LongData(0)]
+    [LongData(1_000)]
     public async Task Erase_KeyOfOpenWindows_GivesTheResultsOfTheOthersAlone(int? heldResults)
     {
         await using var host = _bed.Host(heldResults: heldResults);
