@@ -72,17 +72,16 @@ public static class Responses
         SpecException e => ProblemOf(e),
         ConflictException e => Problem(ProblemTypes.Conflict, StatusCodes.Status409Conflict, e.Message),
         IConflict e => Problem(ProblemTypes.Conflict, StatusCodes.Status409Conflict, $"{exception.Message} {e.Advice}".TrimEnd()),
-        NotFoundException or DatasetNotFoundException => NotFound(exception.Message),
-        DataPolicyException e => Problem(ProblemTypes.Policy, StatusCodes.Status403Forbidden, e.Message),
-        StorageFullException e => Problem(ProblemTypes.StorageFull, StatusCodes.Status507InsufficientStorage, e.Message),
-        StorageException e when e.MayHeal || e.IsUnavailable =>
-            new Later(Text(ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable, e.Message, null)),
-        Sql.SqlBusyException or Sql.SqlMemoryException { MayHeal: true } =>
-            new Later(Text(ProblemTypes.TooManyRequests, StatusCodes.Status503ServiceUnavailable, exception.Message, null)),
+        NotFoundException or DatasetNotFoundException => ProblemOf(exception, ProblemTypes.NotFound, StatusCodes.Status404NotFound),
+        DataPolicyException e => ProblemOf(e, ProblemTypes.Policy, StatusCodes.Status403Forbidden),
+        StorageFullException e => ProblemOf(e, ProblemTypes.StorageFull, StatusCodes.Status507InsufficientStorage),
+        StorageException e when e.MayHeal || e.IsUnavailable => new Later(
+            Text(ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable, e.Message, null, ErrorCodes.Unavailable)),
+        ICodedError { Code: ErrorCodes.Busy } => new Later(
+            Text(ProblemTypes.TooManyRequests, StatusCodes.Status503ServiceUnavailable, exception.Message, null, ErrorCodes.Busy)),
         // What is stored cannot be read, or does not match what was sent: the message says what to do.
-        StorageException e => Problem(ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest, e.Message),
-        InsufficientExecutionStackException or Sql.SqlException { Kind: Sql.SqlErrorKind.TooLarge } =>
-            Problem(ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest, exception.Message),
+        StorageException or InsufficientExecutionStackException or Sql.SqlException { Kind: Sql.SqlErrorKind.TooLarge } =>
+            ProblemOf(exception, ProblemTypes.InvalidRequest, StatusCodes.Status400BadRequest),
         _ => null,
     };
 
@@ -133,7 +132,7 @@ public static class Responses
             : throw new SpecException("", $"'{name}' must be one of {string.Join(", ", Enum.GetNames<T>().Select(w => w.ToLowerInvariant()))}; got '{text}'.", ProblemTypes.InvalidRequest);
     }
 
-    private static IActionResult ProblemOf(SpecException e)
+    private static ContentResult ProblemOf(SpecException e)
     {
         var status = e.Type switch
         {
@@ -142,11 +141,18 @@ public static class Responses
             _ => StatusCodes.Status400BadRequest,
         };
         var detail = e.Faults.Count == 1 ? e.Faults[0].Detail : $"The document has {e.Faults.Count} errors.";
-        return Problem(e.Type, status, detail, [.. e.Faults.Take(MostFaults)]);
+        return ProblemOf(e, e.Type, status, detail, [.. e.Faults.Take(MostFaults)]);
     }
 
-    private static string Text(string type, int status, string detail, IReadOnlyList<SpecFault>? errors) =>
-        JsonSerializer.Serialize(new Problem(type, ProblemTypes.Find(type).Title, status, detail, errors), Json);
+    private static ContentResult ProblemOf(Exception e, string type, int status, string? detail = null, SpecFault[]? errors = null) => new()
+    {
+        StatusCode = status,
+        ContentType = ProblemContentType,
+        Content = Text(type, status, detail ?? e.Message, errors, ErrorCodes.Of(e)),
+    };
+
+    private static string Text(string type, int status, string detail, IReadOnlyList<SpecFault>? errors, string? code = null) =>
+        JsonSerializer.Serialize(new Problem(type, ProblemTypes.Find(type).Title, status, detail, errors) { Code = code }, Json);
 
     private static SpecException TooLarge(int limit) =>
         new("", $"The document exceeds the limit of {ByteSize.Format(limit)}. Put the data in a dataset and reference it.",

@@ -195,7 +195,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             }
             catch (StorageException e) when (forJob ? !e.MayHeal : !e.IsOutage)
             {
-                faults.Add(new SpecFault(BatchSpec.TablePointer(name), e.Message));
+                faults.Add(SpecFault.From(BatchSpec.TablePointer(name), e));
             }
         }
         return tables;
@@ -217,7 +217,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         }
         catch (SqlException e)
         {
-            faults.Add(new SpecFault("/query", spec.Statement is null ? e.Message : QueryLowering.Explain(e, spec.Query, sql)));
+            faults.Add(SpecFault.From("/query", e, spec.Statement is null ? e.Message : QueryLowering.Explain(e, spec.Query, sql)));
         }
     }
 
@@ -232,7 +232,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         }
         catch (SqlException e)
         {
-            faults.Add(new SpecFault("/query", lowered.Explain(e)));
+            faults.Add(SpecFault.From("/query", e, lowered.Explain(e)));
             return null;
         }
     }

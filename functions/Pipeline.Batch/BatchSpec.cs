@@ -124,7 +124,7 @@ public sealed record BatchSpec(
         }
         catch (SqlException e)
         {
-            faults.Add(new SpecFault("/query", e.Message));
+            faults.Add(SpecFault.From("/query", e));
             return spec with { Query = "" };
         }
 

@@ -74,4 +74,7 @@ internal sealed record OutputRead(long? Version, string? TableId, string? Folder
 /// <summary>Another writer changed a dataset between a job's read and its commit.</summary>
 internal sealed class WriteConflictException(string dataset) : StorageException(
     $"Write conflict: dataset '{dataset}' changed after this job read it, so the job's result is stale and was not written. "
-    + "Restart the job to read the latest version.");
+    + "Restart the job to read the latest version."), ICodedError
+{
+    string ICodedError.Code => ErrorCodes.WriteConflict;
+}

@@ -66,6 +66,6 @@ public sealed class GridActivities(GridEngine engine, IObjectStore store, TimePr
             if (!await JobCancellation.IsMarkedAsync(store, run.JobId, token))
                 throw;
         }
-        return failed(new JobError(JobError.Cancelled, name));
+        return failed(JobError.Cancellation(name));
     }
 }

@@ -1,5 +1,4 @@
 using Pipeline.Sql;
-using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
 
@@ -9,16 +8,20 @@ public static class JobFaults
     /// <summary>The error to show, or null where the failure may pass and the task should be tried again.</summary>
     /// <param name="exception">The failure.</param>
     /// <param name="task">The task that failed.</param>
-    public static JobError? Describe(Exception exception, string task) => exception switch
+    public static JobError? Describe(Exception exception, string task)
     {
-        SpecException e => new JobError(e.Message, task, Advice: "Correct the spec and submit it again."),
-        SqlException e => new JobError(e.Message, task, Advice: "Correct the query and submit it again."),
-        SqlMemoryException { MayHeal: false } e => new JobError(e.Message, task, Advice: "Raise options.memoryPerTask, lower options.taskSize, or filter earlier."),
-        SqlTimeoutException e => new JobError(e.Message, task, Advice: "Raise options.taskTimeoutSeconds, or lower options.taskSize."),
-        SqlExecutionException { MayHeal: false } e => new JobError(e.Message, task, Advice: "Correct the query or the data it reads, and submit it again."),
-        StorageException { MayHeal: true } => null,
-        StorageException e => new JobError(e.Message, task),
-        InsufficientExecutionStackException e => new JobError(e.Message, task),
+        if (exception is not (ICodedError or InsufficientExecutionStackException)) return null;
+        var code = ErrorCodes.Of(exception) ?? ErrorCodes.InvalidQuery;
+        return ErrorCodes.IsTransient(code) ? null : new JobError(exception.Message, task, Advice: AdviceFor(exception)) { Code = code };
+    }
+
+    private static string? AdviceFor(Exception exception) => exception switch
+    {
+        SpecException => "Correct the spec and submit it again.",
+        SqlException => "Correct the query and submit it again.",
+        SqlMemoryException => "Raise options.memoryPerTask, lower options.taskSize, or filter earlier.",
+        SqlTimeoutException => "Raise options.taskTimeoutSeconds, or lower options.taskSize.",
+        SqlExecutionException => "Correct the query or the data it reads, and submit it again.",
         _ => null,
     };
 }

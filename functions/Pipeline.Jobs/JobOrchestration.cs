@@ -59,5 +59,9 @@ internal static class JobOrchestration
     /// <param name="advice">What to do.</param>
     public static JobError ErrorOf(TaskFailedException failure, string task, string advice = "Failed after five attempts. Fix the cause, then submit the job again.") =>
         new(failure.FailureDetails?.ErrorMessage is { Length: > 0 } message ? message : failure.Message, task,
-            Advice: failure.FailureDetails?.ErrorType == CrashError ? CrashAdvice : advice);
+            Advice: failure.FailureDetails?.ErrorType == CrashError ? CrashAdvice : advice)
+        {
+            Code = failure.FailureDetails?.ErrorType == typeof(Storage.StorageFullException).FullName
+                ? ErrorCodes.StorageFull : ErrorCodes.TaskFailed,
+        };
 }

@@ -59,6 +59,6 @@ internal static class JobTask
             throw;
         }
 
-        T Cancelled() => failed(new JobError(JobError.Cancelled, name));
+        T Cancelled() => failed(JobError.Cancellation(name));
     }
 }

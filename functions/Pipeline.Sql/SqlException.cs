@@ -1,7 +1,9 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Pipeline.Sql;
 
 /// <summary>The query is wrong: running it again cannot help. The message says what is wrong, where, and what to do.</summary>
-public sealed class SqlException : Exception
+public sealed class SqlException : Exception, ICodedError
 {
     /// <summary>A fault at a place in the query.</summary>
     /// <param name="kind">Why the query was refused.</param>
@@ -22,4 +24,20 @@ public sealed class SqlException : Exception
 
     /// <summary>Where in the query, if known.</summary>
     public SqlPosition? Position { get; }
+
+    /// <summary>One of <see cref="ErrorCodes"/>. By default, it is that of the wrapped query error, or follows from the kind.</summary>
+    [AllowNull]
+    internal string Code
+    {
+        get => field ?? Kind switch
+        {
+            SqlErrorKind.TooLarge => ErrorCodes.LimitExceeded,
+            _ when ErrorCodes.Of(InnerException) is { } wrapped && !ErrorCodes.IsTransient(wrapped) => wrapped,
+            SqlErrorKind.Syntax => ErrorCodes.Syntax,
+            _ => ErrorCodes.InvalidQuery,
+        };
+        init;
+    }
+
+    string ICodedError.Code => Code;
 }

@@ -1,7 +1,7 @@
 namespace Pipeline.Storage;
 
 /// <summary>Something about stored data stands in the way. The message says what, where, and what to do.</summary>
-public class StorageException : Exception
+public class StorageException : Exception, ICodedError
 {
     /// <summary>Creates the exception.</summary>
     public StorageException(string message, Exception? innerException = null) : base(message, innerException)
@@ -16,4 +16,17 @@ public class StorageException : Exception
 
     /// <summary>True for a transient failure of the store. It says nothing about a request, so validation must not catch it.</summary>
     internal bool IsOutage => IsUnavailable && MayHeal;
+
+    /// <summary>One of <see cref="ErrorCodes"/>, if the cause has one of its own.</summary>
+    internal string? Code { get; init; }
+
+    string ICodedError.Code => this switch
+    {
+        StorageFullException => ErrorCodes.StorageFull,
+        { MayHeal: true } => ErrorCodes.Unavailable,
+        { Code: { } own } => own,
+        DatasetNotFoundException => ErrorCodes.UnknownTable,
+        DataPolicyException => ErrorCodes.Forbidden,
+        _ => ErrorCodes.Of(InnerException) is { } wrapped && !ErrorCodes.IsTransient(wrapped) ? wrapped : ErrorCodes.InvalidData,
+    };
 }

@@ -75,7 +75,8 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         {
             folder.Dispose();
             if (e is SqlTimeoutException or SqlMemoryException) return null;
-            if (!cancellationToken.IsCancellationRequested && JobFaults.Describe(e, "query") is { } error) throw new SpecException("/query", error.Message, ProblemTypes.InvalidSpec);
+            if (!cancellationToken.IsCancellationRequested && JobFaults.Describe(e, "query") is not null)
+                throw new SpecException("/query", e);
             throw;
         }
     }

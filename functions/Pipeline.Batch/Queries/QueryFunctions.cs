@@ -94,7 +94,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         }
         catch (SqlException e)
         {
-            throw new SpecException("/query", e.Message);
+            throw new SpecException("/query", e);
         }
     }
 

@@ -120,5 +120,6 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
             : new TableChange(operation) { Columns = [], ClusterBy = names, KeepsAutoCommit = true };
     }
 
-    private static StorageException ViewExists(string name) => new($"The view '{name}' already exists. Write CREATE OR REPLACE VIEW.");
+    private static StorageException ViewExists(string name) =>
+        new($"The view '{name}' already exists. Write CREATE OR REPLACE VIEW.") { Code = ErrorCodes.DuplicateTable };
 }

@@ -35,11 +35,11 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
         }
         catch (SqlException e)
         {
-            faults.Add(new SpecFault("/query", query.Explain(e)));
+            faults.Add(SpecFault.From("/query", e, query.Explain(e)));
         }
         catch (StorageException e) when (forJob ? !e.MayHeal : !e.IsOutage)
         {
-            faults.Add(new SpecFault("/query", e.Message));
+            faults.Add(SpecFault.From("/query", e));
         }
 
         return query with { Spec = spec with { Query = "", Output = spec.Statement is null ? spec.Output : null } };
@@ -83,7 +83,10 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
         if (create.OrReplace || !await datasets.ExistsAsync(query.Spec.Output!.Dataset, ct)) return query;
         return create.IfNotExists ? query.WithoutWork()
             : throw new StorageException($"The dataset '{query.Spec.Output.Dataset}' already exists. "
-                + "Write CREATE OR REPLACE TABLE, CREATE TABLE IF NOT EXISTS or INSERT INTO.");
+                + "Write CREATE OR REPLACE TABLE, CREATE TABLE IF NOT EXISTS or INSERT INTO.")
+            {
+                Code = ErrorCodes.DuplicateTable,
+            };
     }
 
     private async Task<LoweredQuery> CatalogAsync(LoweredQuery query, CatalogStatement statement, CancellationToken ct)

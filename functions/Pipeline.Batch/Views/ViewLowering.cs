@@ -19,7 +19,10 @@ internal sealed class ViewLowering(DatasetCatalog datasets, DatasetPseudonyms ps
         if (stored is not null && statement.Action == ViewAction.Create)
         {
             throw new StorageException($"The materialized view '{name}' already exists. "
-                + "Write REFRESH, CREATE OR REFRESH or CREATE OR REPLACE MATERIALIZED VIEW.");
+                + "Write REFRESH, CREATE OR REFRESH or CREATE OR REPLACE MATERIALIZED VIEW.")
+            {
+                Code = ErrorCodes.DuplicateTable,
+            };
         }
 
         var query = statement.Query is null ? Stored(job, view, stored) : job with

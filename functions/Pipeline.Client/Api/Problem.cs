@@ -11,4 +11,8 @@ public sealed record Problem(
     string Title,
     int Status,
     string Detail,
-    IReadOnlyList<SpecFault>? Errors = null);
+    IReadOnlyList<SpecFault>? Errors = null)
+{
+    /// <summary>The cause as a stable code, such as <c>unknown-table</c>; null if the type says all that is known.</summary>
+    public string? Code { get; init; }
+}

@@ -25,8 +25,9 @@ internal static class AppFaults
         }
         if (problem is null)
             return NotPipeline(app, response, null);
-        return new CliFault(problem.Type, problem.Title, problem.Detail, ExitCodeOf((int)response.StatusCode))
+        return new CliFault(problem.Type, problem.Title, problem.Detail, ExitCodeOf(problem.Code) ?? ExitCodeOf((int)response.StatusCode))
         {
+            Code = problem.Code,
             Status = (int)response.StatusCode,
             Errors = problem.Errors,
         };
@@ -56,6 +57,13 @@ internal static class AppFaults
         response.Headers.Location is not { } target ? "nowhere"
         : target.IsAbsoluteUri ? target.GetLeftPart(UriPartial.Authority)
         : target.OriginalString;
+
+    private static int? ExitCodeOf(string? code) => code switch
+    {
+        ErrorCodes.Forbidden => ExitCode.Unauthorized,
+        ErrorCodes.WriteConflict or ErrorCodes.DependentObjects => ExitCode.Conflict,
+        _ => ErrorCodes.IsTransient(code) ? ExitCode.Unreachable : null,
+    };
 
     private static int ExitCodeOf(int status) => status switch
     {

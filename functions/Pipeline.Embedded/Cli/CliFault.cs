@@ -13,6 +13,9 @@ internal sealed record CliFault(string Type, string Title, string Detail, int Ex
     /// <summary>The status of the app's answer; null if the app was not asked.</summary>
     public int? Status { get; init; }
 
+    /// <summary>The cause, as one of <see cref="ErrorCodes"/>; null if the app named none.</summary>
+    public string? Code { get; init; }
+
     /// <summary>Every fault of the input; null where the input is not what is wrong.</summary>
     public IReadOnlyList<SpecFault>? Errors { get; init; }
 
@@ -63,6 +66,7 @@ internal sealed record CliFault(string Type, string Title, string Detail, int Ex
         new("urn:pipeline:problem:job-failed", "The job did not complete.",
             job.Error?.Message ?? $"Job '{job.Id}' is {job.Status}.", Cli.ExitCode.JobFailed)
         {
+            Code = job.Status == JobStatus.Canceled ? ErrorCodes.Cancelled : job.Error?.Code,
             Job = job.Id,
             Task = job.Error?.Task,
             Blob = job.Error?.Blob,

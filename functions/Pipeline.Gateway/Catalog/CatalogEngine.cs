@@ -46,7 +46,7 @@ internal sealed partial class CatalogEngine(QueryApi api, SessionSettings settin
         }
         catch (Exception e) when (e is SqlException or SqlExecutionException or SqlMemoryException)
         {
-            throw new PgException(SqlState.Of(e.Message, SqlState.Invalid), $"The catalog query failed: {e.Message}");
+            throw new PgException(SqlState.OfCode(ErrorCodes.Of(e)), $"The catalog query failed: {e.Message}");
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {

@@ -100,7 +100,7 @@ internal sealed class QueryApi : IDisposable
         }
 
         if (job.Error is { IsCancellation: false } error)
-            throw new PgException(SqlState.Of(error.Message, SqlState.DataException), $"{error.Message} {error.Advice}".TrimEnd());
+            throw new PgException(SqlState.Of(error), $"{error.Message} {error.Advice}".TrimEnd());
         if (job.Status != JobStatus.Completed) throw new PgException(SqlState.Canceled, $"Job {id} was cancelled.");
         foreach (var warning in job.Output?.Warnings ?? []) Warnings.Enqueue(warning);
     }
@@ -137,6 +137,6 @@ internal sealed class QueryApi : IDisposable
     private static PgException Translate(PipelineException error)
     {
         var message = error.Problem?.Errors is { Count: > 1 } all ? string.Join(' ', all.Select(fault => fault.Detail)) : error.Message;
-        return new PgException(SqlState.Of(error, message), message);
+        return new PgException(SqlState.Of(error), message);
     }
 }

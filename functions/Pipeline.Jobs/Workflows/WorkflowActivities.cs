@@ -60,7 +60,7 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
             }
             catch (Exception e) when (e is SpecException or DataPolicyException or ConflictException)
             {
-                var error = JobOrchestration.Truncate(new JobError(e.Message));
+                var error = JobOrchestration.Truncate(new JobError(e.Message) { Code = ErrorCodes.Of(e) });
                 await WorkflowFiles.WriteAsync(
                     store, WorkflowFiles.Rejection(attempt.Run.JobId, attempt.Step, attempt.Attempt), error, token);
                 return new StepAdmission("", "", "", error);

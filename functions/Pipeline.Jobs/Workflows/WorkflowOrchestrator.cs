@@ -145,19 +145,22 @@ public sealed class WorkflowOrchestrator
                 admitted.Orchestrator, input, new SubOrchestrationOptions(instanceId: id));
             (_rows[index], _milliseconds[index]) = (output.Rows, (long)(_context.CurrentUtcDateTime - started).TotalMilliseconds);
             return step.Kind == WorkflowSpec.Check && output.Rows > 0
-                ? new JobError(CheckFailure(output.Rows), Advice: $"See the result of job {id}. ") : null;
+                ? new JobError(CheckFailure(output.Rows), Advice: $"See the result of job {id}. ") { Code = ErrorCodes.CheckViolation }
+                : null;
         }
         catch (TaskFailedException e)
         {
-            return new JobError(
-                IsCancellation(e.FailureDetails) ? JobError.Cancelled : e.FailureDetails.ErrorMessage, Advice: $"See job {id}. ");
+            var code = JobFailedException.CodeOf(e.FailureDetails);
+            var isCancelled = code is null ? IsCancellation(e.FailureDetails) : code == ErrorCodes.Cancelled;
+            var error = isCancelled ? JobError.Cancellation() : new JobError(e.FailureDetails.ErrorMessage) { Code = code };
+            return error with { Advice = $"See job {id}. " };
         }
     }
 
     internal static string CheckFailure(long rows) =>
         FormattableString.Invariant($"The check returned {rows:N0} {(rows == 1 ? "row" : "rows")}.");
 
-    // Task hubs report a terminated sub-orchestration without details, or with the reason that was given.
+    // Task hubs report a terminated sub-orchestration without details, or with the reason that was given. Older jobs have no code.
     private static bool IsCancellation(TaskFailureDetails? failure) => failure?.ErrorMessage is not { Length: > 0 } message
         || message.EndsWith(JobError.Cancelled, StringComparison.Ordinal)
         || (failure.ErrorType != typeof(JobFailedException).FullName && (message.Contains("cancelled", StringComparison.Ordinal)
@@ -166,7 +169,11 @@ public sealed class WorkflowOrchestrator
     private JobError ErrorOf(StepShape step, JobError error) => new(
         error.IsCancellation ? $"Step '{step.Name}' was cancelled."
         : $"Step '{step.Name}' failed: {Shorten(error.Message, MaxMessageLength)}",
-        step.Name, Advice: $"{error.Advice}Restart job {_job.Id} to continue at this step.");
+        step.Name, Advice: $"{error.Advice}Restart job {_job.Id} to continue at this step.")
+    {
+        // The workflow itself has failed if only its step was cancelled.
+        Code = error.IsCancellation ? ErrorCodes.TaskFailed : error.Code,
+    };
 
     private async Task<JobOutput> FinishAsync()
     {

@@ -269,7 +269,10 @@ internal sealed class SqlChecker(string sql, IReadOnlyList<TableSchema> tables)
         throw new SqlException(
             looksLikeFile ? SqlErrorKind.Forbidden : SqlErrorKind.Binding,
             looksLikeFile ? $"'{name}' is not a table, and a job can read only its own tables, not files. Declare it under \"tables\"." : $"There is no table {name}.{advice}",
-            Position(item));
+            Position(item))
+        {
+            Code = ErrorCodes.UnknownTable,
+        };
     }
 
     private void CheckSchema(JsonObject item, string schema, string catalog, string name)

@@ -358,10 +358,11 @@ public sealed partial class DuckDbSession : IDisposable
                 + (_options.TempDirectory is null ? "" : " and could not spill enough to disk")
                 + $". Raise the limit, make tasks smaller, or filter earlier. DuckDB error: {FirstLine(error.Message)}",
                 exception),
-            "Parser" or "Binder" or "Catalog" => new SqlException(SqlErrorKind.Binding, error.UserMessage, inner: exception),
+            "Parser" or "Binder" or "Catalog" =>
+                new SqlException(SqlErrorKind.Binding, error.UserMessage, inner: exception) { Code = error.Code },
             // A file that is allowed, but gone, is taken for a pattern, which is not.
             "Permission" when _readable.Find(p => error.Message.Contains(p, StringComparison.Ordinal)) is { } gone => new SqlExecutionException($"The file {gone} can no longer be read.", "IO", exception),
-            _ => new SqlExecutionException(error.UserMessage + WhileReading(error), error.Type, exception),
+            _ => new SqlExecutionException(error.UserMessage + WhileReading(error), error.Type, exception) { Code = error.Code },
         };
     }
 

@@ -5,7 +5,8 @@ namespace Pipeline.Sql;
 /// <param name="mayHeal">Whether the system refused the memory, and not the session's limit.</param>
 /// <param name="message">What was needed, and what to do.</param>
 /// <param name="inner">What DuckDB threw.</param>
-public sealed class SqlMemoryException(long limitBytes, bool mayHeal, string message, Exception inner) : Exception(message, inner)
+public sealed class SqlMemoryException(long limitBytes, bool mayHeal, string message, Exception inner)
+    : Exception(message, inner), ICodedError
 {
     /// <summary>The session's limit, in bytes.</summary>
     public long LimitBytes { get; } = limitBytes;
@@ -13,4 +14,6 @@ public sealed class SqlMemoryException(long limitBytes, bool mayHeal, string mes
     /// <summary>True when the system refused the memory: others may have taken it, so that another try may succeed. Under the session's own
     /// limit the same statement fails again.</summary>
     public bool MayHeal { get; } = mayHeal;
+
+    string ICodedError.Code => MayHeal ? ErrorCodes.Busy : ErrorCodes.OutOfMemory;
 }

@@ -10,7 +10,10 @@ internal sealed record StatementTarget(TableSchema Schema, IReadOnlyCollection<s
     /// <exception cref="SqlException">There is none.</exception>
     public ColumnSchema Column(string name) => Schema.Columns.FirstOrDefault(column => NameScope.Same(column.Name, name))
         ?? throw new SqlException(SqlErrorKind.Binding,
-            $"The target table has no column '{name}'.{NearestName.Hint(name, Schema.Columns.Select(column => column.Name))}");
+            $"The target table has no column '{name}'.{NearestName.Hint(name, Schema.Columns.Select(column => column.Name))}")
+        {
+            Code = ErrorCodes.UnknownColumn,
+        };
 
     /// <summary>Pairs values with their columns: the named ones, or else all of the table's in order.</summary>
     /// <exception cref="SqlException">A column is unknown or named twice, or the numbers differ.</exception>

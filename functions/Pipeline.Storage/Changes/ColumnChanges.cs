@@ -25,7 +25,10 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
         if (column is null)
         {
             return statement.IsConditional ? null : throw new StorageException(
-                $"Dataset '{table.Dataset}' has no column '{name}'.{NearestName.Hint(name, table.Columns.Select(own => own.Name))}");
+                $"Dataset '{table.Dataset}' has no column '{name}'.{NearestName.Hint(name, table.Columns.Select(own => own.Name))}")
+            {
+                Code = ErrorCodes.UnknownColumn,
+            };
         }
 
         if (await ObstacleAsync(table, column, statement, type, ct) is { } obstacle)

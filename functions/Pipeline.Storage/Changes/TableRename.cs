@@ -105,8 +105,11 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
     }
 
     private static StorageException Taken(string name) =>
-        new($"The dataset '{name}' already exists. Choose another name, or drop it first.");
+        new($"The dataset '{name}' already exists. Choose another name, or drop it first.") { Code = ErrorCodes.DuplicateTable };
 
     private static StorageException Changed(string dataset) =>
-        new($"Write conflict: dataset '{dataset}' changed during the rename, so it keeps its name. Stop its writers, and try again.");
+        new($"Write conflict: dataset '{dataset}' changed during the rename, so it keeps its name. Stop its writers, and try again.")
+        {
+            Code = ErrorCodes.WriteConflict,
+        };
 }
