@@ -8,6 +8,9 @@ namespace Pipeline.Gateway;
 /// <param name="App">The app's URL.</param>
 internal sealed record GatewayOptions(IPEndPoint Address, Uri App)
 {
+    /// <summary>Whether SQL means what it does in PostgreSQL, and not what it does in DuckDB.</summary>
+    public bool IsPostgres { get; init; }
+
     /// <summary>Gives the certificate for a new connection; null for no TLS.</summary>
     public Func<SslStreamCertificateContext>? Certificate { get; init; }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -15,7 +14,7 @@ internal sealed class GatewayServer : IAsyncDisposable
     private readonly GatewayOptions _options;
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _stop = new();
-    private readonly ConcurrentDictionary<long, Connection> _connections = new();
+    private readonly ConnectionSlots _slots;
     private readonly Task _accepting;
 
     /// <summary>Starts to listen.</summary>
@@ -23,6 +22,7 @@ internal sealed class GatewayServer : IAsyncDisposable
     public GatewayServer(GatewayOptions options)
     {
         _options = options;
+        _slots = new ConnectionSlots(options.MaxConnections);
         _listener = new TcpListener(options.Address);
         _listener.Start();
         Address = (IPEndPoint)_listener.LocalEndpoint;
@@ -48,9 +48,7 @@ internal sealed class GatewayServer : IAsyncDisposable
             {
                 var socket = await _listener.AcceptSocketAsync(_stop.Token);
                 serving.RemoveAll(task => task.IsCompleted);
-                // Beyond the max, a client is still told why, or may cancel a query.
-                if (serving.Count < 2 * _options.MaxConnections) serving.Add(Task.Run(() => ServeAsync(socket)));
-                else socket.Dispose();
+                serving.Add(Task.Run(() => ServeAsync(socket)));
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
@@ -65,23 +63,25 @@ internal sealed class GatewayServer : IAsyncDisposable
     private async Task ServeAsync(Socket socket)
     {
         await using var handshake = new Handshake(socket, _options);
+        _slots.Accept(socket);
         var cancelKey = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) & long.MaxValue;
         try
         {
-            if (await handshake.ReadStartupAsync(key => _connections.GetValueOrDefault(key)?.Cancel(), _stop.Token) is not { } parameters)
-                return;
-            if (_connections.Count >= _options.MaxConnections)
-                throw new PgException(SqlState.TooManyConnections, $"The endpoint has {_options.MaxConnections} connections already.");
-            var settings = new SessionSettings(parameters);
-            using var api = await handshake.SignInAsync(_stop.Token);
-            using var connection = _connections[cancelKey] = new Connection(handshake.Stream, new Session(api, settings), _options.Log);
+            if (await handshake.ReadStartupAsync(_slots.Cancel, _stop.Token) is not { } parameters) return;
+            _slots.EnsureRoom();
+            var settings = new SessionSettings(parameters, _options.IsPostgres);
+            using var api = await handshake.SignInAsync(settings, _stop.Token);
+            await using var session = new Session(api, settings);
+            var connection = new Connection(handshake.Stream, session, _options.Log);
+            _slots.Admit(socket, cancelKey, connection, api.Key);
             await connection.RunAsync(cancelKey, _stop.Token);
         }
         catch (PgException e)
         {
             await handshake.RejectAsync(e);
         }
-        catch (Exception e) when (e is IOException or SocketException or OperationCanceledException or AuthenticationException)
+        catch (Exception e)
+            when (e is IOException or SocketException or OperationCanceledException or AuthenticationException or ObjectDisposedException)
         {
             // The client has gone, was too slow, or does not speak TLS.
         }
@@ -91,7 +91,7 @@ internal sealed class GatewayServer : IAsyncDisposable
         }
         finally
         {
-            _connections.TryRemove(cancelKey, out _);
+            _slots.Release(socket, cancelKey);
         }
     }
 }

@@ -25,8 +25,18 @@ internal sealed partial class CatalogEngine(QueryApi api, SessionSettings settin
 
     public void Invalidate() => _tables = null;
 
-    /// <summary>Runs a query, and returns its rows as an Arrow file.</summary>
-    public async Task<Stream> RunAsync(SqlTokenList query, CancellationToken ct)
+    public Task<string?> CurrentSchemaAsync(CancellationToken ct) => Task.FromResult(settings.SearchPath.FirstOrDefault());
+
+    public async Task<ResultRows> RunAsync(SqlTokenList query, CancellationToken ct) =>
+        await ResultRows.OpenAsync(await WriteArrowAsync(Dialect.WithPostgresLiterals(query.Compact()), ct), ct);
+
+    public async Task<IReadOnlyList<PgColumn>> DescribeAsync(SqlTokenList query, CancellationToken ct)
+    {
+        using var rows = await RunAsync(query, ct);
+        return rows.Columns;
+    }
+
+    private async Task<Stream> WriteArrowAsync(SqlTokenList query, CancellationToken ct)
     {
         var sql = CatalogRewriter.Rewrite(query, settings);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);

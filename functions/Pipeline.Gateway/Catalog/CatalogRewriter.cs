@@ -10,7 +10,7 @@ internal static class CatalogRewriter
     /// <summary>Whether a query reads a catalog or a setting, or only calls functions that describe the server.</summary>
     public static bool Concerns(SqlTokenList sql)
     {
-        if (sql.Word(0) == "SHOW") return sql.Word(sql.Count - 1) is not ("TABLES" or "DATASETS");
+        if (sql.Word(0) == "SHOW") return sql.Word(1) != "CREATE" && sql.Word(sql.Count - 1) is not ("TABLES" or "DATASETS");
         var all = Enumerable.Range(0, sql.Count);
         return all.Any(i => IsSchema(sql, i) ? sql.Word(i - 1) is "FROM" or "JOIN" || CatalogDefinitions.HasTable(sql.Name(i + 2))
                 : sql.Word(i - 1) is "FROM" or "JOIN" && sql.Name(i) is ['p', 'g', '_', ..] name && CatalogDefinitions.HasTable(name))

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Threading.Channels;
 
 namespace Pipeline.Gateway;
@@ -7,15 +8,44 @@ namespace Pipeline.Gateway;
 /// <see cref="Portal"/> of it, and Execute sends that one's rows; after an error, messages are skipped up to the next Sync. A simple query
 /// takes the same steps for each of its statements.
 /// </summary>
-internal sealed class Connection(Stream stream, Session session, Action<string> log) : IDisposable
+internal sealed class Connection(Stream stream, Session session, Action<string> log)
 {
-    private const int MaxMessageBytes = 1 << 20;
-    private const int FlushBytes = 64 << 10;
+    public const int MaxMessageBytes = 16 << 20;
 
+    // Each of these is sent once.
+    private const string DialectWarning = "PostgreSQL may answer otherwise";
+
+    private readonly HashSet<string> _dialectWarnings = [];
     private readonly MessageWriter _out = new();
+    private readonly Channel<Message> _messages = Channel.CreateBounded<Message>(8);
     private readonly Lock _gate = new();
     private CancellationTokenSource? _running;
+    private long? _idleSince;
+    private bool _isEvicted;
     private bool _isSkipping;
+
+    public bool IsInTransaction => session.Transaction.Status != 'I';
+
+    /// <summary>How long it has been waiting for a message; null while it handles one.</summary>
+    public TimeSpan? IdleTime
+    {
+        get
+        {
+            lock (_gate) return _idleSince is { } since ? Stopwatch.GetElapsedTime(since) : null;
+        }
+    }
+
+    /// <summary>Closes the connection if it is idle.</summary>
+    public bool TryEvict()
+    {
+        lock (_gate)
+        {
+            if (_idleSince is null) return false;
+            _isEvicted = true;
+            _messages.Writer.TryComplete(Evicted());
+            return true;
+        }
+    }
 
     /// <summary>Cancels the message that is being handled, if there is one.</summary>
     public void Cancel()
@@ -24,18 +54,17 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
     }
 
     /// <summary>Serves the client until it leaves.</summary>
-    /// <exception cref="PgException">It has broken the protocol.</exception>
+    /// <exception cref="PgException">It has broken the protocol, or was evicted.</exception>
     public async Task RunAsync(long cancelKey, CancellationToken stop)
     {
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var messages = Channel.CreateBounded<Message>(8);
-        var reading = ReadAsync(messages.Writer, closed);
+        var client = new ClientChannel(stream, _out, _messages.Reader, closed.Token);
+        var reading = ReadAsync(_messages.Writer, closed);
         try
         {
             _out.Begin('R').Int32(0).End().Begin('K').Int64(cancelKey).End();
             await ReadyAsync(closed.Token);
-            await foreach (var message in messages.Reader.ReadAllAsync(closed.Token))
-                await HandleAsync(message, closed.Token);
+            while (await WaitAsync(client, closed.Token) is { } message) await HandleAsync(message, client, closed.Token);
         }
         finally
         {
@@ -44,20 +73,32 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
         }
     }
 
-    public void Dispose() => session.Dispose();
+    private static PgException Evicted() =>
+        new(SqlState.IdleSessionClosed, "The endpoint is full, and has closed this idle connection for a new one. Connect again.");
+
+    private async Task<Message?> WaitAsync(ClientChannel client, CancellationToken closed)
+    {
+        lock (_gate) _idleSince = Stopwatch.GetTimestamp();
+        var message = await client.ReadAsync(closed);
+        lock (_gate)
+        {
+            _idleSince = null;
+            return _isEvicted ? throw Evicted() : message;
+        }
+    }
 
     // It reads ahead, so that a query ends when its client goes away.
     private async Task ReadAsync(ChannelWriter<Message> messages, CancellationTokenSource closed)
     {
         try
         {
-            while (await Message.ReadAsync(stream, MaxMessageBytes, closed.Token) is { Type: not 'X' } message)
+            await foreach (var message in Message.ReadAllAsync(stream, MaxMessageBytes, closed.Token))
                 await messages.WriteAsync(message, closed.Token);
-            messages.Complete();
+            messages.TryComplete();
         }
         catch (PgException e)
         {
-            messages.Complete(e);
+            messages.TryComplete(e);
         }
         catch (Exception)
         {
@@ -65,8 +106,11 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
         }
     }
 
-    private async Task HandleAsync(Message message, CancellationToken closed)
+    private async Task HandleAsync(Message message, ClientChannel client, CancellationToken closed)
     {
+        // The rest of a COPY that has failed.
+        if (message.Type is 'd' or 'c' or 'f') return;
+        message.Encoding = _out.ClientEncoding = session.Settings.Style.Encoding;
         if (!"QPBDECHS".Contains(message.Type, StringComparison.Ordinal))
             throw PgException.Protocol($"Messages of type {(int)message.Type} are not supported.");
         if (message.Type == 'S') await ReadyAsync(closed);
@@ -75,8 +119,8 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
         lock (_gate) _running = running;
         try
         {
-            await DispatchAsync(message, running, closed);
-            while (session.Warnings.TryDequeue(out var warning)) _out.Warning(warning);
+            await DispatchAsync(message, client, running);
+            SendWarnings();
         }
         catch (Exception e) when (!closed.IsCancellationRequested)
         {
@@ -84,7 +128,7 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
                 ? new PgException(SqlState.Canceled, "The statement was cancelled, by a request or by statement_timeout.")
                 : new PgException(SqlState.Internal, $"The endpoint failed: {e.Message}"));
             if (error.State == SqlState.Internal && e is not PgException) log($"A SQL statement failed: {e}");
-            _out.Error(error, detail: session.Fail(error));
+            _out.Error(error, detail: session.Transaction.Fail(error));
             _isSkipping = true;
         }
         finally
@@ -93,22 +137,22 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
         }
 
         if (message.Type == 'Q') await ReadyAsync(closed);
-        else if (message.Type == 'H' || _isSkipping || _out.Length >= FlushBytes) await _out.FlushAsync(stream, closed);
+        else if (message.Type == 'H' || _isSkipping || client.IsFull) await client.FlushAsync();
     }
 
-    private async Task DispatchAsync(Message message, CancellationTokenSource running, CancellationToken closed)
+    private async Task DispatchAsync(Message message, ClientChannel client, CancellationTokenSource running)
     {
         running.CancelAfter(session.Settings.StatementTimeout);
         switch (message.Type)
         {
             case 'Q':
-                await QueryAsync(message, running, closed);
+                await QueryAsync(message, client, running);
                 break;
             case 'P':
                 Parse(message);
                 break;
             case 'B':
-                Bind(message);
+                await BindAsync(message, running.Token);
                 break;
             case 'D':
                 await DescribeAsync(message, running.Token);
@@ -116,7 +160,7 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
             case 'E':
                 var (portal, maxRows) = (session.Portals.Get(message.String()), message.Int32());
                 message.End();
-                await ExecuteAsync(portal, maxRows, running.Token, closed);
+                await ExecuteAsync(portal, client, maxRows, running.Token);
                 break;
             case 'C':
                 if (IsOfStatement(message, out var name)) session.Statements.Remove(name);
@@ -126,7 +170,7 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
         }
     }
 
-    private async Task QueryAsync(Message message, CancellationTokenSource running, CancellationToken closed)
+    private async Task QueryAsync(Message message, ClientChannel client, CancellationTokenSource running)
     {
         var statements = SqlTokenList.Split(message.String());
         message.End();
@@ -134,10 +178,12 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
         foreach (var sql in statements)
         {
             running.CancelAfter(session.Settings.StatementTimeout);
-            using var portal = new Statement(sql, []).Bind([], [], []);
+            var statement = new Statement(sql, []);
+            var portal = statement.CreatePortal(await statement.BindAsync([], [], session, running.Token), []);
+            using var rows = portal as IDisposable;
             await portal.OpenAsync(session, running.Token);
             if (portal.Columns is { } columns) Describe(columns, portal.IsBinary);
-            await ExecuteAsync(portal, maxRows: 0, running.Token, closed);
+            await ExecuteAsync(portal, client, maxRows: 0, running.Token);
         }
     }
 
@@ -151,12 +197,17 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
         _out.Begin('1').End();
     }
 
-    private void Bind(Message message)
+    private async Task BindAsync(Message message, CancellationToken ct)
     {
-        var (name, statement) = (message.String(), session.Statements.Get(message.String()));
-        var portal = statement.Bind(message.List(message.Int16), message.List(message.Value), message.List(message.Int16));
+        var name = message.String();
+        var statement = session.Statements.Get(message.String());
+        var formats = message.List(message.Int16);
+        var values = message.List(message.Value);
+        var resultFormats = message.List(message.Int16);
         message.End();
-        session.Portals.Add(name, portal, portal.Size);
+        if (formats.Concat(resultFormats).Any(format => format is not (0 or 1))) throw PgException.Protocol("A format must be 0 or 1.");
+        var bound = await statement.BindAsync(formats, values, session, ct);
+        session.Portals.Add(name, statement.CreatePortal(bound, resultFormats), bound.Size);
         _out.Begin('2').End();
     }
 
@@ -187,26 +238,23 @@ internal sealed class Connection(Stream stream, Session session, Action<string> 
         _out.End();
     }
 
-    // A cancellation must not interrupt a write to the client, which would get half a message.
-    private async Task ExecuteAsync(Portal portal, int maxRows, CancellationToken ct, CancellationToken closed)
+    private async Task ExecuteAsync(Portal portal, ClientChannel client, int maxRows, CancellationToken ct)
     {
         await portal.OpenAsync(session, ct);
-        if (portal.Rows is not { } rows)
-        {
-            if (await portal.RunAsync(session, ct) is { } tag) _out.Begin('C').String(tag).End();
-            else _out.Begin('I').End();
-            return;
-        }
+        var tag = await portal.ExecuteAsync(session, client, maxRows > 0 ? maxRows : long.MaxValue, ct);
+        SendWarnings();
+        if (tag is null) _out.Begin('s').End();
+        else if (tag.Length == 0) _out.Begin('I').End();
+        else _out.Begin('C').String(tag).End();
+    }
 
-        var (sent, max) = (0L, maxRows > 0 ? maxRows : long.MaxValue);
-        while (sent < max && await rows.HasMoreAsync(ct))
+    private void SendWarnings()
+    {
+        while (session.Api.Warnings.TryDequeue(out var warning))
         {
-            sent += rows.Write(_out, portal.IsBinary, max - sent, FlushBytes);
-            if (_out.Length >= FlushBytes) await _out.FlushAsync(stream, closed);
+            var isRepeated = warning.StartsWith(DialectWarning, StringComparison.Ordinal) && !_dialectWarnings.Add(warning);
+            if (session.Settings.WantsWarnings && !isRepeated) _out.Warning(warning);
         }
-
-        if (sent == max) _out.Begin('s').End();
-        else _out.Begin('C').String($"SELECT {sent}").End();
     }
 
     private Task ReadyAsync(CancellationToken closed)

@@ -53,12 +53,12 @@ internal sealed class Handshake(Socket socket, GatewayOptions options) : IAsyncD
     }
 
     /// <summary>Asks for the password, and has the app check it.</summary>
-    public async Task<QueryApi> SignInAsync(CancellationToken stop)
+    public async Task<QueryApi> SignInAsync(SessionSettings settings, CancellationToken stop)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(stop, _timeout.Token);
         await _out.Begin('R').Int32(CleartextPassword).End().FlushAsync(Stream, linked.Token);
         var message = await Message.ReadAsync(Stream, MaxBytes, linked.Token);
-        return message.Type == 'p' ? await QueryApi.SignInAsync(options.App, message.String(), linked.Token)
+        return message.Type == 'p' ? await QueryApi.SignInAsync(options.App, message.String(), settings, linked.Token)
             : throw PgException.Protocol("Expected a password.");
     }
 

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
-using System.Text;
-using System.Text.Unicode;
+using System.Runtime.CompilerServices;
 
 namespace Pipeline.Gateway;
 
@@ -10,6 +9,11 @@ internal sealed class Message(char type, byte[] body)
     private int _at;
 
     public char Type => type;
+
+    /// <summary>The encoding of its strings.</summary>
+    public ClientEncoding Encoding { get; set; } = ClientEncoding.Utf8;
+
+    public ReadOnlySpan<byte> Body => body;
 
     public bool AtEnd => _at == body.Length;
 
@@ -29,9 +33,22 @@ internal sealed class Message(char type, byte[] body)
         return await ReadBodyAsync(stream, '\0', BinaryPrimitives.ReadInt32BigEndian(head), maxBytes, ct);
     }
 
-    /// <summary>Decodes text, which must be UTF-8 without NUL.</summary>
-    public static string Decode(ReadOnlySpan<byte> text) => Utf8.IsValid(text) && !text.Contains((byte)0) ? Encoding.UTF8.GetString(text)
-        : throw new PgException(SqlState.InvalidEncoding, "Text must be UTF-8 without NUL characters. Send binary data as bytea.");
+    /// <summary>Reads messages until the client leaves. The data of a COPY may have any length, and comes in pieces.</summary>
+    public static async IAsyncEnumerable<Message> ReadAllAsync(Stream stream, int maxBytes, [EnumeratorCancellation] CancellationToken ct)
+    {
+        const int PieceBytes = 64 << 10;
+        var head = new byte[5];
+        while (true)
+        {
+            await stream.ReadExactlyAsync(head, ct);
+            var type = (char)head[0];
+            if (type == 'X') yield break;
+            var length = BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(1));
+            for (; type == 'd' && length - 4L > PieceBytes; length -= PieceBytes)
+                yield return await ReadBodyAsync(stream, type, PieceBytes + 4, maxBytes, ct);
+            yield return await ReadBodyAsync(stream, type, length, maxBytes, ct);
+        }
+    }
 
     public byte Byte() => Bytes(1)[0];
 
@@ -41,7 +58,7 @@ internal sealed class Message(char type, byte[] body)
 
     public long Int64() => BinaryPrimitives.ReadInt64BigEndian(Bytes(8));
 
-    public string String() => Decode(Bytes(body.AsSpan(_at).IndexOf((byte)0) is >= 0 and var end ? end + 1 : -1)[..^1]);
+    public string String() => Encoding.Decode(Bytes(body.AsSpan(_at).IndexOf((byte)0) is >= 0 and var end ? end + 1 : -1)[..^1]);
 
     /// <summary>A value with its length; null for NULL.</summary>
     public byte[]? Value() => Int32() is var length && length == -1 ? null : Bytes(length).ToArray();

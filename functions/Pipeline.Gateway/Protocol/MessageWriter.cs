@@ -16,6 +16,9 @@ internal sealed class MessageWriter
     /// <summary>The number of buffered bytes.</summary>
     public int Length { get; private set; }
 
+    /// <summary>The encoding of names and messages.</summary>
+    public ClientEncoding ClientEncoding { get; set; } = ClientEncoding.Utf8;
+
     public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, Length);
 
     public MessageWriter Begin(char type)
@@ -75,7 +78,16 @@ internal sealed class MessageWriter
     }
 
     /// <summary>A string that ends with NUL.</summary>
-    public MessageWriter String(string value) => Text(value.Replace('\0', ' ')).Byte('\0');
+    public MessageWriter String(string value) => Bytes(ClientEncoding.EncodeLossy(value.Replace('\0', ' '))).Byte('\0');
+
+    /// <summary>Converts the UTF-8 that was written from a position on.</summary>
+    public void Transcode(int start, ClientEncoding encoding)
+    {
+        if (encoding == ClientEncoding.Utf8 || Ascii.IsValid(Written[start..])) return;
+        var converted = encoding.Encode(Encoding.UTF8.GetString(Written[start..]));
+        Length = start;
+        Bytes(converted);
+    }
 
     /// <summary>A number as text.</summary>
     public MessageWriter Format<T>(T value, string? format = null)

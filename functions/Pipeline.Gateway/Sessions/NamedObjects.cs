@@ -7,7 +7,7 @@ namespace Pipeline.Gateway;
 /// <param name="duplicate">The code for a name that is taken.</param>
 internal sealed class NamedObjects<T>(string kind, int maxCount, string unknown, string duplicate)
 {
-    private const long MaxSize = 32 << 20;
+    private const long MaxSize = 128 << 20;
 
     private readonly Dictionary<string, (T Value, long Size)> _all = new(StringComparer.Ordinal);
     private long _size;
@@ -20,6 +20,8 @@ internal sealed class NamedObjects<T>(string kind, int maxCount, string unknown,
     {
         if (name.Length == 0) Remove(name);
         size += name.Length;
+        // The length of the one without a name is limited by that of a message.
+        if (name.Length == 0) size = 0;
         if (_all.Count >= maxCount || _size + size > MaxSize)
             throw new PgException(SqlState.LimitExceeded, $"The session has too many {kind}s. Close some.");
         if (!_all.TryAdd(name, (value, size))) throw new PgException(duplicate, $"The {kind} \"{name}\" already exists.");
@@ -33,5 +35,7 @@ internal sealed class NamedObjects<T>(string kind, int maxCount, string unknown,
         (found.Value as IDisposable)?.Dispose();
     }
 
-    public void Clear() => _all.Keys.ToList().ForEach(Remove);
+    public void RemoveAll(Func<T, bool> matches) => _all.Keys.Where(name => matches(_all[name].Value)).ToList().ForEach(Remove);
+
+    public void Clear() => RemoveAll(_ => true);
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Security.Cryptography;
 using System.Text.Json;
 using Pipeline.Client;
 using Pipeline.Jobs;
@@ -7,28 +8,53 @@ using Pipeline.Storage;
 
 namespace Pipeline.Gateway;
 
+/// <summary>A statement for the app, and the dialect that it is in.</summary>
+internal sealed record AppSql(string Text, string Dialect)
+{
+    /// <summary>A statement that the endpoint has written itself.</summary>
+    public static AppSql Generated(string text) => new(text, "duckdb");
+}
+
 /// <summary>The app's query API, called with one client's key. Its errors become <see cref="PgException"/>.</summary>
 internal sealed class QueryApi : IDisposable
 {
+    private const int MaxAttempts = 5;
+
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(5);
 
     private readonly HttpClient _http;
     private readonly PipelineClient _client;
+    private readonly SessionSettings _settings;
+    private readonly string _sessionId = RandomNumberGenerator.GetHexString(32, lowercase: true);
 
-    private QueryApi(HttpClient http) => (_http, _client) = (http, new PipelineClient(http));
+    private QueryApi(Uri app, string key, SessionSettings settings)
+    {
+        _http = PipelineClient.CreateHttp(app, key);
+        _client = new PipelineClient(_http);
+        _settings = settings;
+        Key = key;
+    }
+
+    public string Key { get; }
+
+    /// <summary>False for an app of an earlier version, which takes only the text of a query.</summary>
+    public bool KnowsSessions { get; private set; } = true;
+
+    /// <summary>Whether the session may own temporary tables. Until then, the app need not look for any.</summary>
+    public bool HasTemporaryTables { get; set; }
 
     /// <summary>The warnings of queries and jobs that the client has not been sent yet.</summary>
     public Queue<string> Warnings { get; } = [];
 
     /// <summary>Checks that a key may run queries.</summary>
-    public static async Task<QueryApi> SignInAsync(Uri app, string key, CancellationToken ct)
+    public static async Task<QueryApi> SignInAsync(Uri app, string key, SessionSettings settings, CancellationToken ct)
     {
         if (key.Length == 0 || key.AsSpan().ContainsAnyExceptInRange('!', '~'))
             throw new PgException(SqlState.InvalidPassword, "The password must be a key of the app: see 'pipeline users add'.");
-        var api = new QueryApi(PipelineClient.CreateHttp(app, key));
+        var api = new QueryApi(app, key, settings);
         try
         {
-            await api.DescribeAsync("SELECT 1", ct);
+            await api.ProbeAsync(ct);
             return api;
         }
         catch
@@ -39,15 +65,24 @@ internal sealed class QueryApi : IDisposable
     }
 
     public async Task<IReadOnlyList<CatalogTable>> ListTablesAsync(CancellationToken ct) =>
-        await ReadAsync<List<CatalogTable>>(SendAsync("api/catalog", null, ct), ct);
+        await ReadAsync<List<CatalogTable>>(
+            SendAsync(HasTemporaryTables ? $"api/catalog?session={_sessionId}" : "api/catalog", null, ct), ct);
 
-    public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(string sql, CancellationToken ct) =>
-        (await ReadAsync<JobResult>(SendAsync("api/query?describe=1", sql, ct), ct)).Columns;
+    public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(AppSql sql, CancellationToken ct) =>
+        (await ReadAsync<JobResult>(SendAsync("api/query?describe=1", BodyOf(sql), ct), ct)).Columns;
+
+    /// <summary>Completes the types of a statement's parameters.</summary>
+    public async Task<IReadOnlyList<string>> InferAsync(AppSql sql, IReadOnlyList<string> known, CancellationToken ct)
+    {
+        if (!KnowsSessions) return known;
+        var body = BodyOf(sql) with { ParameterTypes = known };
+        return (await ReadAsync<JobResult>(SendAsync("api/query?describe=1", body, ct), ct)).ParameterTypes ?? known;
+    }
 
     /// <summary>Runs a query, as a job if the app decides so, and returns its rows as an Arrow file.</summary>
-    public async Task<Stream> QueryAsync(string sql, CancellationToken ct)
+    public async Task<Stream> QueryAsync(AppSql sql, CancellationToken ct)
     {
-        var response = await SendAsync("api/query?format=arrow", sql, ct);
+        var response = await SendAsync("api/query?format=arrow", BodyOf(sql), ct);
         if (response.StatusCode == HttpStatusCode.Accepted)
         {
             var id = (await ReadAsync<JobAccepted>(Task.FromResult(response), ct)).Id;
@@ -60,7 +95,54 @@ internal sealed class QueryApi : IDisposable
     }
 
     /// <summary>Runs a statement that changes data, and returns the numbers of its result by column.</summary>
-    public async Task<IReadOnlyDictionary<string, long>> WriteAsync(string sql, CancellationToken ct)
+    public async Task<IReadOnlyDictionary<string, long>> WriteAsync(AppSql sql, CancellationToken ct)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await WriteOnceAsync(sql, ct);
+            }
+            catch (PgException e) when (e.State == SqlState.WriteConflict && attempt < MaxAttempts)
+            {
+                // It has changed nothing. PostgreSQL would have waited for the other writer, and then read its rows.
+            }
+        }
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    private async Task ProbeAsync(CancellationToken ct)
+    {
+        var probe = new Body("SELECT 1");
+        try
+        {
+            await ReadAsync<JobResult>(SendAsync("api/query?describe=1", probe with { Dialect = "duckdb" }, ct), ct);
+        }
+        catch (PgException e) when (e.State == SqlState.Invalid)
+        {
+            await ReadAsync<JobResult>(SendAsync("api/query?describe=1", probe, ct), ct);
+            KnowsSessions = false;
+            if (_settings.IsPostgres) throw TooOld("--postgres-port");
+        }
+    }
+
+    private Body BodyOf(AppSql sql)
+    {
+        if (!KnowsSessions) return _settings.SearchPath.Contains("public") ? new Body(sql.Text) : throw TooOld("this search_path");
+        return new Body(sql.Text)
+        {
+            Dialect = sql.Dialect,
+            TimeZone = sql.Dialect == "postgres" ? _settings.Style.Zone.Name : null,
+            SearchPath = _settings.SearchPath,
+            Database = _settings.Database,
+            Session = HasTemporaryTables ? _sessionId : null,
+        };
+    }
+
+    private static PgException TooOld(string feature) => PgException.Unsupported($"The app is too old for {feature}. Upgrade it.");
+
+    private async Task<IReadOnlyDictionary<string, long>> WriteOnceAsync(AppSql sql, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
         // Without the answer, the job could not be cancelled.
@@ -68,11 +150,12 @@ internal sealed class QueryApi : IDisposable
         string? id = null;
         try
         {
-            id = (await ReadAsync<JobAccepted>(SendAsync("api/query", sql, timeout.Token), timeout.Token)).Id;
+            id = (await ReadAsync<JobAccepted>(SendAsync("api/query", BodyOf(sql), timeout.Token), timeout.Token)).Id;
             await CompleteAsync(id, ct);
             using var resultTimeout = new CancellationTokenSource(s_timeout);
             var result = await GuardAsync(_client.GetResultAsync(id, cancellationToken: resultTimeout.Token));
-            return result.Columns.Zip(result.Rows[0].EnumerateArray()).Where(cell => cell.Second.ValueKind == JsonValueKind.Number)
+            return result.Columns.Zip(result.Rows.Take(1).SelectMany(row => row.EnumerateArray()))
+                .Where(cell => cell.Second.ValueKind == JsonValueKind.Number && cell.Second.TryGetInt64(out _))
                 .ToDictionary(cell => cell.First.Name, cell => cell.Second.GetInt64());
         }
         catch (Exception e) when (e is OperationCanceledException or PgException { State: SqlState.Unavailable or SqlState.Canceled })
@@ -81,8 +164,6 @@ internal sealed class QueryApi : IDisposable
                 + $"It may have committed: check {(id is null ? "" : $"job {id} and ")}the table's history.");
         }
     }
-
-    public void Dispose() => _client.Dispose();
 
     // A job that completes in spite of a cancellation counts as completed.
     private async Task CompleteAsync(string id, CancellationToken ct)
@@ -105,11 +186,11 @@ internal sealed class QueryApi : IDisposable
         foreach (var warning in job.Output?.Warnings ?? []) Warnings.Enqueue(warning);
     }
 
-    private async Task<HttpResponseMessage> SendAsync(string path, string? sql, CancellationToken ct)
+    private async Task<HttpResponseMessage> SendAsync(string path, Body? body, CancellationToken ct)
     {
-        using var request = new HttpRequestMessage(sql is null ? HttpMethod.Get : HttpMethod.Post, path)
+        using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, path)
         {
-            Content = sql is null ? null : JsonContent.Create(new { query = sql }),
+            Content = body is null ? null : JsonContent.Create(body, options: StoredJson.Options),
         };
         var response = await GuardAsync(_http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct));
         if (response.IsSuccessStatusCode) return response;
@@ -138,5 +219,20 @@ internal sealed class QueryApi : IDisposable
     {
         var message = error.Problem?.Errors is { Count: > 1 } all ? string.Join(' ', all.Select(fault => fault.Detail)) : error.Message;
         return new PgException(SqlState.Of(error), message);
+    }
+
+    private sealed record Body(string Query)
+    {
+        public string? Dialect { get; init; }
+
+        public string? TimeZone { get; init; }
+
+        public IReadOnlyList<string>? ParameterTypes { get; init; }
+
+        public IReadOnlyList<string>? SearchPath { get; init; }
+
+        public string? Database { get; init; }
+
+        public string? Session { get; init; }
     }
 }

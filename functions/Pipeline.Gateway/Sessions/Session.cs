@@ -3,15 +3,17 @@ using Pipeline.Sql;
 namespace Pipeline.Gateway;
 
 /// <summary>The state of a client, and where each of its statements goes.</summary>
-internal sealed class Session(QueryApi api, SessionSettings settings) : IDisposable
+internal sealed class Session(QueryApi api, SessionSettings settings) : IAsyncDisposable
 {
-    private readonly CatalogEngine _catalog = new(api, settings);
+    private static readonly TimeSpan s_cleanupTimeout = TimeSpan.FromSeconds(30);
+
+    public QueryApi Api => api;
 
     public SessionSettings Settings => settings;
 
-    public Queue<string> Warnings => api.Warnings;
+    public CatalogEngine Catalog { get; } = new(api, settings);
 
-    public Transaction Transaction { get; } = new();
+    public Transaction Transaction { get; } = new(settings);
 
     public NamedObjects<Statement> Statements { get; } =
         new("prepared statement", 10_000, SqlState.UnknownStatement, SqlState.DuplicateStatement);
@@ -22,43 +24,97 @@ internal sealed class Session(QueryApi api, SessionSettings settings) : IDisposa
     public async Task<ResultRows> QueryAsync(SqlTokenList sql, CancellationToken ct)
     {
         Transaction.EnsureUsable();
-        return await ResultRows.OpenAsync(
-            CatalogRewriter.Concerns(sql) ? await _catalog.RunAsync(sql, ct) : await api.QueryAsync(Dialect.ForApp(sql), ct), ct);
+        if (!CatalogRewriter.Concerns(sql))
+            return await ResultRows.OpenAsync(await api.QueryAsync(await ForAppAsync(sql, ct), ct), ct);
+        var changes = SessionFunctions.SettingsChangedBy(sql);
+        var rows = await Catalog.RunAsync(sql, ct);
+        try
+        {
+            foreach (var (name, value, isLocal) in changes) settings.Set(name, value, isLocal);
+            return rows;
+        }
+        catch
+        {
+            rows.Dispose();
+            throw;
+        }
     }
 
-    /// <summary>The columns of such a statement. The app does not run it for that.</summary>
+    /// <summary>The columns of such a statement, without running it.</summary>
     public async Task<IReadOnlyList<PgColumn>> DescribeAsync(SqlTokenList sql, CancellationToken ct)
     {
         Transaction.EnsureUsable();
-        if (!CatalogRewriter.Concerns(sql))
-            return [.. (await api.DescribeAsync(Dialect.ForApp(sql), ct)).Select(c => PgColumn.Of(c.Name, ArrowColumns.TypeOf(c.Type)))];
-        using var rows = await QueryAsync(sql, ct);
-        return rows.Columns;
+        if (CatalogRewriter.Concerns(sql)) return await Catalog.DescribeAsync(sql, ct);
+        var columns = await api.DescribeAsync(await ForAppAsync(sql, ct), ct);
+        return [.. columns.Select(column => PgColumn.Of(column.Name, ArrowColumns.TypeOf(column.Type)))];
+    }
+
+    /// <summary>The types of all parameters, by DuckDB's names. Among the known ones, an empty name stands for an unknown type.</summary>
+    public async Task<IReadOnlyList<string>> InferAsync(SqlTokenList sql, IReadOnlyList<string> known, CancellationToken ct)
+    {
+        Transaction.EnsureUsable();
+        return StatementKinds.IsQuery(sql) && CatalogRewriter.Concerns(sql) ? known
+            : await api.InferAsync(await ForAppAsync(sql, ct), known, ct);
     }
 
     /// <summary>Runs a statement that changes data, and returns its command tag.</summary>
     public async Task<string> WriteAsync(SqlTokenList sql, CancellationToken ct)
     {
-        Transaction.EnsureUsable();
-        if (Transaction.IsReadOnly ?? settings.IsReadOnly)
-            throw new PgException(SqlState.ReadOnly, $"Cannot run {sql.Word(0)} in a read-only transaction.");
-        _catalog.Invalidate();
-        var counts = await api.WriteAsync(Dialect.ForApp(sql), ct);
-        Transaction.CountWrite();
-        return Dialect.TagOf(sql, counts);
+        EnsureWritable(sql.Word(0));
+        var text = await ForAppAsync(sql, ct);
+        Catalog.Invalidate();
+        api.HasTemporaryTables |= StatementKinds.CreatesTemporary(sql) || settings.SearchPath.Contains("pg_temp");
+        var counts = await api.WriteAsync(text, ct);
+        if (sql.Word(0) is not ("ANALYZE" or "ANALYSE")) Transaction.CountWrite();
+        return StatementKinds.TagOf(sql, counts, settings.IsPostgres);
     }
 
-    /// <summary>Notes an error, and returns what the client should know beside it.</summary>
-    public string? Fail(PgException error) => Transaction.Fail(mayHaveCommitted: error.State == SqlState.CompletionUnknown);
+    public void EnsureWritable(string verb)
+    {
+        Transaction.EnsureUsable();
+        if (Transaction.IsReadOnly ?? settings.IsReadOnly)
+            throw new PgException(SqlState.ReadOnly, $"Cannot run {verb} in a read-only transaction.");
+    }
+
+    public async Task DropTemporaryTablesAsync(CancellationToken ct)
+    {
+        if (!api.HasTemporaryTables) return;
+        Catalog.Invalidate();
+        try
+        {
+            await api.WriteAsync(AppSql.Generated("DISCARD TEMP"), ct);
+        }
+        catch (PgException e) when (e.State == SqlState.OfCode(ErrorCodes.Forbidden))
+        {
+            // Then the key could not create any either.
+        }
+
+        api.HasTemporaryTables = false;
+    }
+
+    public void ClosePortals(bool keepsHeld) => Portals.RemoveAll(portal => !keepsHeld || portal is not QueryPortal { IsHeld: true });
 
     /// <summary>Ends a round of messages, and returns the transaction status.</summary>
     public char Sync()
     {
         if (Transaction.Status != 'I') return Transaction.Status;
         Transaction.Commit();
-        Portals.Clear();
+        ClosePortals(keepsHeld: true);
         return 'I';
     }
 
-    public void Dispose() => Portals.Clear();
+    public async ValueTask DisposeAsync()
+    {
+        Portals.Clear();
+        // If this fails, the tables expire in the app.
+        using var timeout = new CancellationTokenSource(s_cleanupTimeout);
+        await DropTemporaryTablesAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task<AppSql> ForAppAsync(SqlTokenList sql, CancellationToken ct)
+    {
+        sql = await SessionFunctions.InlineAsync(sql, this, ct);
+        return settings.IsPostgres ? new AppSql(sql.ToString().TrimStart(), "postgres")
+            : new AppSql(Dialect.ForApp(sql, api.KnowsSessions), "duckdb-warn");
+    }
 }

@@ -3,15 +3,13 @@ namespace Pipeline.Gateway;
 /// <summary>The statements that concern only the session: transactions, settings, and what connection pools send to reset it.</summary>
 internal static class SessionCommands
 {
-    private const string NoCursors = "Use the driver's prepared statements and fetch size instead.";
-
     /// <summary>Whether a statement is one of them.</summary>
     public static bool Concerns(SqlTokenList sql) => sql.Word(0) is "BEGIN" or "START" or "COMMIT" or "END" or "ROLLBACK" or "ABORT"
         or "SAVEPOINT" or "RELEASE" or "SET" or "RESET" or "DISCARD" or "DEALLOCATE" or "CLOSE" or "UNLISTEN"
-        or "DECLARE" or "FETCH" or "MOVE" or "PREPARE" or "EXECUTE" or "LISTEN" or "NOTIFY";
+        or "DECLARE" or "MOVE" or "PREPARE" or "EXECUTE" or "LISTEN" or "NOTIFY";
 
     /// <summary>Runs it, and returns its command tag.</summary>
-    public static string Run(SqlTokenList sql, Session session)
+    public static async Task<string> RunAsync(SqlTokenList sql, Session session, CancellationToken ct)
     {
         var (verb, transaction) = (sql.Word(0), session.Transaction);
         if (verb is "COMMIT" or "END" or "ROLLBACK" or "ABORT") return End(sql, session);
@@ -22,7 +20,7 @@ internal static class SessionCommands
             case "BEGIN" or "START":
                 transaction.IsReadOnly = ReadModes(sql) ?? transaction.IsReadOnly;
                 transaction.Begin();
-                return "BEGIN";
+                return verb == "START" ? "START TRANSACTION" : verb;
             case "SAVEPOINT":
                 transaction.Save(name);
                 break;
@@ -36,19 +34,39 @@ internal static class SessionCommands
                 session.Settings.ResetAll();
                 break;
             case "RESET":
-                session.Settings.Set(name, null);
+                session.Settings.Set(sql.Has("TIME", "ZONE") ? "TimeZone" : name, null);
                 break;
-            case "DISCARD" or "DEALLOCATE" when name == "all":
+            case "DISCARD" when name == "all":
                 session.Statements.Clear();
-                if (verb == "DISCARD") session.Settings.ResetAll();
-                return $"{verb} ALL";
+                session.ClosePortals(keepsHeld: false);
+                session.Settings.ResetAll();
+                await session.DropTemporaryTablesAsync(ct);
+                return "DISCARD ALL";
+            case "DISCARD" when name is "temp" or "temporary":
+                await session.DropTemporaryTablesAsync(ct);
+                return "DISCARD TEMP";
+            case "DECLARE":
+                await Cursors.DeclareAsync(sql, session, ct);
+                return "DECLARE CURSOR";
+            case "MOVE":
+                return $"MOVE {await Cursors.MoveAsync(sql, session, ct)}";
+            case "CLOSE" when sql.Word(1) == "ALL":
+                session.ClosePortals(keepsHeld: false);
+                return "CLOSE CURSOR ALL";
+            case "CLOSE":
+                session.Portals.Get(name);
+                session.Portals.Remove(name);
+                return "CLOSE CURSOR";
+            case "DEALLOCATE" when name == "all":
+                session.Statements.Clear();
+                return "DEALLOCATE ALL";
             case "DEALLOCATE":
                 session.Statements.Remove(name);
                 break;
             case "LISTEN" or "NOTIFY":
                 throw PgException.Unsupported($"{verb} is not supported.");
-            case not ("DISCARD" or "CLOSE" or "UNLISTEN"):
-                throw PgException.Unsupported($"{verb} is not supported. {NoCursors}");
+            case "PREPARE" or "EXECUTE":
+                throw PgException.Unsupported($"{verb} is not supported. Use the driver's prepared statements instead.");
         }
 
         return verb;
@@ -61,11 +79,18 @@ internal static class SessionCommands
         if (sql.Word(0) is "COMMIT" or "END" && transaction.Status != 'E')
         {
             transaction.Commit();
+            session.ClosePortals(keepsHeld: true);
             return "COMMIT";
         }
 
-        if (sql.Has("TO")) transaction.RollbackTo(sql.Name(sql.Count - 1));
-        else transaction.Rollback();
+        if (sql.Has("TO"))
+        {
+            transaction.RollbackTo(sql.Name(sql.Count - 1));
+            return "ROLLBACK";
+        }
+
+        session.ClosePortals(keepsHeld: true);
+        transaction.Rollback();
         return "ROLLBACK";
     }
 
@@ -94,10 +119,15 @@ internal static class SessionCommands
             _ => (sql.Name(at), at + 2),
         };
         if (first >= sql.Count) throw new PgException(SqlState.Syntax, "Write SET name = value.");
-        if (sql.Word(1) == "LOCAL" && name is "statement_timeout" or "transaction_read_only" or "default_transaction_read_only")
-            throw PgException.Unsupported($"SET LOCAL {name} is not supported. Use SET.");
-        var value = string.Concat(Enumerable.Range(first, sql.Count - first).Select(i => sql.Word(i) == "," ? ", " : sql.Name(i)));
-        session.Settings.Set(name, sql.Word(first) == "DEFAULT" ? null : value);
+        var isDefault = sql.Word(first) == "DEFAULT" || (name == "TimeZone" && sql.Word(first) == "LOCAL");
+        var value = string.Concat(Enumerable.Range(first, sql.Count - first).Select(Part));
+        session.Settings.Set(name, isDefault ? null : value, isLocal: sql.Word(1) == "LOCAL");
+
+        string Part(int i)
+        {
+            if (sql[i] == ",") return ", ";
+            return name == "search_path" ? SqlTokenList.QuoteIfNeeded(sql.Name(i)) : sql.Name(i);
+        }
     }
 
     // Returns whether it is read-only; null if that is not said.

@@ -1,9 +1,10 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace Pipeline.Gateway;
 
-/// <summary>What SET and SHOW work on. A value that would change results is rejected; the others are only remembered.</summary>
+/// <summary>What SET and SHOW work on. A value that would change results takes effect or is rejected.</summary>
 internal sealed partial class SessionSettings
 {
     private const int MaxCount = 200;
@@ -14,81 +15,135 @@ internal sealed partial class SessionSettings
     [
         ("application_name", "", true, null),
         ("bytea_output", "hex", false, "hex"),
-        ("client_encoding", "UTF8", true, "utf-?8|unicode|sql_ascii"),
+        ("client_encoding", "UTF8", true, null),
+        ("client_min_messages", "notice", false, null),
         ("DateStyle", "ISO, MDY", true, "iso.*"),
         ("default_transaction_isolation", "read committed", false, "read (un)?committed"),
         ("default_transaction_read_only", "off", true, null),
         ("extra_float_digits", "1", false, null),
         ("integer_datetimes", "on", true, "on"),
         ("IntervalStyle", "postgres", true, "postgres"),
+        ("is_superuser", "off", true, "off"),
+        ("jit", "off", false, null),
+        ("lc_collate", "C", false, "c"),
+        ("lc_ctype", "C.UTF-8", false, @"c\.utf-8"),
         ("max_identifier_length", "255", false, "255"),
         ("max_index_keys", "32", false, "32"),
         ("role", "none", false, "none"),
-        ("search_path", "public", false, @".*\bpublic\b.*"),
+        ("search_path", "public", false, null),
         ("server_encoding", "UTF8", true, "utf8"),
         ("server_version", "15.0", true, @"15\.0"),
         ("server_version_num", "150000", false, "150000"),
         ("standard_conforming_strings", "on", true, "on|true"),
         ("statement_timeout", "0", false, null),
-        ("TimeZone", "UTC", true, @"(etc/)?(utc|gmt)|[+-]?00?(:00)?"),
+        ("TimeZone", "UTC", true, null),
         ("transaction_isolation", "read committed", false, "read (un)?committed"),
         ("transaction_read_only", "off", false, null),
+        ("transform_null_equals", "off", false, "off|false"),
     ];
 
-    private readonly Dictionary<string, string> _values = s_known.ToDictionary(s => s.Name, s => s.Value, StringComparer.OrdinalIgnoreCase);
-    private readonly Dictionary<string, string> _initial;
+    private readonly ImmutableDictionary<string, string> _initial;
     private readonly Dictionary<string, string> _reported = [];
+    private TextStyle _style = new(SessionZone.Utc, ClientEncoding.Utf8);
 
     /// <param name="startup">The parameters of the startup message.</param>
-    public SessionSettings(IReadOnlyDictionary<string, string> startup)
+    /// <param name="isPostgres">Whether SQL has PostgreSQL's meaning.</param>
+    public SessionSettings(IReadOnlyDictionary<string, string> startup, bool isPostgres)
     {
+        IsPostgres = isPostgres;
         User = startup.GetValueOrDefault("user", "pipeline");
-        Database = startup.GetValueOrDefault("database", User);
-        // JDBC sends the time zone of its machine unasked. The client is told that the session has UTC.
-        foreach (var (name, value) in startup.ExceptBy(["user", "database", "options", "TimeZone"], p => p.Key, _values.Comparer))
-            Set(name, value);
+        Database = startup.GetValueOrDefault("database") is { Length: > 0 } database ? database : User;
+        _initial = s_known.ToImmutableDictionary(s => s.Name, s => s.Value, StringComparer.OrdinalIgnoreCase);
+        State = new Snapshot(_initial, _initial);
+        foreach (var (name, value) in startup.ExceptBy(["user", "database", "options"], p => p.Key, _initial.KeyComparer))
+        {
+            // JDBC sends the time zone of its machine unasked. With DuckDB's SQL, the client is told that the session has UTC.
+            if (isPostgres || !_initial.KeyComparer.Equals(name, "TimeZone")) Set(name, value);
+        }
+
         foreach (Match option in Option().Matches(startup.GetValueOrDefault("options", "")))
             Set(option.Groups[1].Value.Replace('-', '_'), option.Groups[2].Value.Replace("\\ ", " ", StringComparison.Ordinal));
-        _initial = new(_values, _values.Comparer);
+        _initial = State.Current;
     }
+
+    public bool IsPostgres { get; }
 
     public string User { get; }
 
     public string Database { get; }
 
-    public IReadOnlyDictionary<string, string> Values => _values;
+    /// <summary>All values, which a rollback puts back.</summary>
+    public Snapshot State { get; set; }
 
-    public bool IsReadOnly => IsOn(_values["default_transaction_read_only"]) || IsOn(_values["transaction_read_only"]);
+    public IReadOnlyDictionary<string, string> Values => State.Current;
 
-    public TimeSpan StatementTimeout => ParseTimeout(_values["statement_timeout"]);
+    public bool IsReadOnly => IsOn(Values["default_transaction_read_only"]) || IsOn(Values["transaction_read_only"]);
 
-    /// <summary>Sets a value; null resets it.</summary>
-    public void Set(string name, string? value)
+    public bool WantsWarnings => !Values["client_min_messages"].Equals("error", StringComparison.OrdinalIgnoreCase);
+
+    public TimeSpan StatementTimeout => ParseTimeout(Values["statement_timeout"]);
+
+    public TextStyle Style
     {
-        if ((value ?? _initial.GetValueOrDefault(name)) is not { } given)
+        get
         {
-            _values.Remove(name);
-            return;
+            if (_style.Zone.Name != Values["TimeZone"] || _style.Encoding.Name != Values["client_encoding"])
+                _style = new TextStyle(SessionZone.Parse(Values["TimeZone"]), ClientEncoding.Parse(Values["client_encoding"]));
+            return _style;
         }
-
-        if (name.Length + given.Length > MaxLength || (_values.Count >= MaxCount && !_values.ContainsKey(name)))
-            throw new PgException(SqlState.LimitExceeded, "The setting is too long, or the session has too many.");
-        var known = Array.Find(s_known, setting => _values.Comparer.Equals(setting.Name, name));
-        if (known.Name == "statement_timeout") ParseTimeout(given);
-        if (known.Accepts is null) _values[name] = given;
-        else if (!Regex.IsMatch(given.Trim('\''), $"^(?:{known.Accepts})$", RegexOptions.IgnoreCase))
-            throw PgException.Unsupported($"{known.Name} is always '{known.Value}' here, and cannot be '{given}'.");
     }
 
-    public void ResetAll() => _values.Keys.ToList().ForEach(name => Set(name, null));
+    /// <summary>The schemas in which a name without one is looked up. They need not exist.</summary>
+    public IReadOnlyList<string> SearchPath =>
+    [
+        .. PathItem().Matches(Values["search_path"])
+            .Select(item => item.Value is ['"', .. var inner, '"']
+                ? inner.Replace("\"\"", "\"", StringComparison.Ordinal) : item.Value.ToLowerInvariant())
+            .Select(name => name == "$user" ? User : name).Where(name => name.Length > 0).Distinct(),
+    ];
+
+    /// <summary>Sets a value; null resets it. A local one lasts until the end of the transaction.</summary>
+    public void Set(string name, string? value, bool isLocal = false)
+    {
+        value = value is null ? _initial.GetValueOrDefault(name) : Normalize(name, value);
+        name = _initial.TryGetKey(name, out var spelling) ? spelling : name;
+        State = new Snapshot(With(State.Current), isLocal ? State.Lasting : With(State.Lasting));
+
+        ImmutableDictionary<string, string> With(ImmutableDictionary<string, string> values) =>
+            value is null ? values.Remove(name) : values.SetItem(name, value);
+    }
+
+    public void ResetAll() => State = new Snapshot(_initial, _initial);
+
+    public void EndTransaction() => State = State with { Current = State.Lasting };
 
     /// <summary>The values that the client has to be told of.</summary>
     public IEnumerable<(string Name, string Value)> TakeChanges()
     {
         foreach (var (name, _, isReported, _) in s_known)
         {
-            if (isReported && _reported.GetValueOrDefault(name) != _values[name]) yield return (name, _reported[name] = _values[name]);
+            if (isReported && _reported.GetValueOrDefault(name) != Values[name]) yield return (name, _reported[name] = Values[name]);
         }
+    }
+
+    private string Normalize(string name, string value)
+    {
+        if (name.Length + value.Length > MaxLength || (Values.Count >= MaxCount && !Values.ContainsKey(name)))
+            throw new PgException(SqlState.LimitExceeded, "The setting is too long, or the session has too many.");
+        var known = Array.Find(s_known, setting => _initial.KeyComparer.Equals(setting.Name, name));
+        if (known.Name == "statement_timeout") ParseTimeout(value);
+        return known.Name switch
+        {
+            "client_encoding" => ClientEncoding.Parse(value).Name,
+            "TimeZone" when IsPostgres => SessionZone.Parse(value).Name,
+            "TimeZone" when Matches("(etc/)?(utc|gmt)|[+-]?00?(:00)?") => known.Value,
+            "TimeZone" => throw PgException.Unsupported($"TimeZone is always 'UTC' here, and cannot be '{value}'. Use --postgres-port."),
+            _ when known.Accepts is null => value,
+            _ when Matches(known.Accepts) => known.Value,
+            _ => throw PgException.Unsupported($"{known.Name} is always '{known.Value}' here, and cannot be '{value}'."),
+        };
+
+        bool Matches(string pattern) => Regex.IsMatch(value.Trim('\''), $"^(?:{pattern})$", RegexOptions.IgnoreCase);
     }
 
     private static bool IsOn(string value) => value.ToUpperInvariant() is not ("OFF" or "FALSE" or "F" or "NO" or "0");
@@ -107,4 +162,13 @@ internal sealed partial class SessionSettings
 
     [GeneratedRegex("^([0-9]{1,10}) ?(ms|s|min|h|)$")]
     private static partial Regex Duration();
+
+    [GeneratedRegex("""
+        "(?:[^"]|"")*"|[^,\s]+
+        """)]
+    private static partial Regex PathItem();
+
+    /// <param name="Current">The values that apply now.</param>
+    /// <param name="Lasting">Those that apply after a commit.</param>
+    internal sealed record Snapshot(ImmutableDictionary<string, string> Current, ImmutableDictionary<string, string> Lasting);
 }

@@ -4,11 +4,13 @@ namespace Pipeline.Gateway;
 /// The transaction that a client believes it is in. Each statement commits by itself, so this only counts what a rollback would have to
 /// undo. As in PostgreSQL, no statement runs between an error and the end of the transaction.
 /// </summary>
-internal sealed class Transaction
+internal sealed class Transaction(SessionSettings settings)
 {
     private const int MaxSavepoints = 10_000;
 
-    private readonly List<(string Name, int Writes)> _savepoints = [];
+    private readonly List<(string Name, int Writes, SessionSettings.Snapshot Settings)> _savepoints = [];
+    private SessionSettings.Snapshot? _settingsAtStart;
+    private PgException? _firstError;
     private int _writes;
 
     /// <summary>I outside a transaction, T in one, E in a failed one.</summary>
@@ -19,19 +21,27 @@ internal sealed class Transaction
 
     public void EnsureUsable()
     {
-        if (Status == 'E') throw new PgException(SqlState.FailedTransaction, "The transaction has failed. End it with ROLLBACK.");
+        if (_firstError is null) return;
+        throw new PgException(
+            SqlState.FailedTransaction, $"The transaction has failed. End it with ROLLBACK. Its first error: {_firstError.Message}");
     }
 
-    public void Begin() => Status = 'T';
+    public void Begin()
+    {
+        _settingsAtStart ??= settings.State;
+        Status = 'T';
+    }
 
     public void CountWrite() => _writes++;
 
     /// <summary>Notes an error. Returns a warning if PostgreSQL would now undo statements.</summary>
-    public string? Fail(bool mayHaveCommitted)
+    public string? Fail(PgException error)
     {
         var warning = _writes == 0 ? null : $"{Committed(_writes)} before this error.";
-        if (mayHaveCommitted) _writes++;
-        if (Status == 'T') Status = 'E';
+        if (error.State == SqlState.CompletionUnknown) _writes++;
+        if (Status != 'T') return warning;
+        Status = 'E';
+        _firstError = error;
         return warning;
     }
 
@@ -39,21 +49,25 @@ internal sealed class Transaction
     {
         (Status, IsReadOnly, _writes) = ('I', null, 0);
         _savepoints.Clear();
+        _settingsAtStart = null;
+        _firstError = null;
+        settings.EndTransaction();
     }
 
     /// <exception cref="PgException">There are writes. The transaction ends anyway.</exception>
     public void Rollback()
     {
-        var writes = _writes;
+        var error = _writes > 0 ? CannotUndo(_writes) : null;
+        settings.State = _settingsAtStart ?? settings.State;
         Commit();
-        EnsureNone(writes);
+        if (error is not null) throw error;
     }
 
     public void Save(string name)
     {
         if (Status == 'I') throw new PgException(SqlState.NoTransaction, "SAVEPOINT needs a transaction. Start one with BEGIN.");
         if (_savepoints.Count == MaxSavepoints) throw new PgException(SqlState.LimitExceeded, "There are too many savepoints.");
-        _savepoints.Add((name, _writes));
+        _savepoints.Add((name, _writes, settings.State));
     }
 
     public void Release(string name) => Truncate(IndexOf(name));
@@ -61,17 +75,21 @@ internal sealed class Transaction
     public void RollbackTo(string name)
     {
         Truncate(IndexOf(name) + 1);
-        EnsureNone(_writes - _savepoints[^1].Writes);
+        if (_writes > _savepoints[^1].Writes) throw CannotUndo(_writes - _savepoints[^1].Writes);
+        settings.State = _savepoints[^1].Settings;
+        _firstError = null;
         Status = 'T';
     }
 
-    private static void EnsureNone(int writes)
+    // A driver rolls back after an error, and then reports only what the rollback raised.
+    private PgException CannotUndo(int writes)
     {
-        if (writes > 0)
-        {
-            throw PgException.Unsupported($"ROLLBACK cannot undo changes: {Committed(writes)} already. "
-                + "Each statement commits by itself. To go back, use 'pipeline datasets restore'.");
-        }
+        var message = $"ROLLBACK cannot undo changes: {Committed(writes)} already. "
+            + "Each statement commits by itself. To go back, use 'pipeline datasets restore'.";
+        if (_firstError is null) return PgException.Unsupported(message);
+        // On a write conflict, a client would run the committed statements again.
+        var state = _firstError.State == SqlState.WriteConflict ? SqlState.NotSupported : _firstError.State;
+        return new PgException(state, $"{_firstError.Message}\n{message}");
     }
 
     private static string Committed(int writes) => writes == 1 ? "1 statement has committed" : $"{writes} statements have committed";

@@ -4,19 +4,21 @@ using Pipeline.Sql;
 
 namespace Pipeline.Gateway;
 
-/// <summary>The rows of an Arrow file as DataRow messages. One record batch is in memory at a time.</summary>
+/// <summary>The rows of an Arrow file. One record batch is in memory at a time.</summary>
 internal sealed class ResultRows : IDisposable
 {
     private readonly ArrowStreamReader _reader;
     private RecordBatch? _batch;
-    private (IArrowArray Values, ValueWriter Write)[]? _writers;
     private int _row;
     private bool _hasEnded;
     private bool _hasFailed;
 
     private ResultRows(ArrowStreamReader reader, IReadOnlyList<PgColumn> columns) => (_reader, Columns) = (reader, columns);
 
-    public IReadOnlyList<PgColumn> Columns { get; private set; }
+    public IReadOnlyList<PgColumn> Columns { get; set; }
+
+    /// <summary>How many rows were sent or skipped.</summary>
+    public long Position { get; private set; }
 
     /// <summary>Takes a file over, and reads its schema.</summary>
     public static async Task<ResultRows> OpenAsync(Stream file, CancellationToken ct)
@@ -46,7 +48,7 @@ internal sealed class ResultRows : IDisposable
         return true;
     }
 
-    public async ValueTask<bool> HasMoreAsync(CancellationToken ct)
+    private async ValueTask<bool> HasMoreAsync(CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
         if (_hasFailed) throw new PgException(SqlState.UnknownPortal, "This portal has failed. Run the query again.");
@@ -55,26 +57,38 @@ internal sealed class ResultRows : IDisposable
             _batch?.Dispose();
             (_batch, _hasFailed) = (null, true);
             _batch = await _reader.ReadNextRecordBatchAsync(ct);
-            (_row, _writers, _hasEnded, _hasFailed) = (0, null, _batch is null, false);
+            (_row, _hasEnded, _hasFailed) = (0, _batch is null, false);
         }
 
         return !_hasEnded;
     }
 
-    /// <summary>Writes rows of the current batch, until there are enough rows or bytes, and returns their number.</summary>
-    public int Write(MessageWriter to, Func<int, bool> isBinary, long maxRows, int maxBytes)
+    /// <summary>Sends up to a number of rows, and returns how many there were.</summary>
+    public async Task<long> SendAsync(ClientChannel client, IRowEncoder encoder, long maxRows, CancellationToken ct)
     {
-        _writers ??= [.. _batch!.Arrays.Select((values, i) =>
-            (values, isBinary(i) ? BinaryValues.Of(values, Columns[i].Type) : TextValues.Of(values, Columns[i].Type)))];
-        var (first, end) = (_row, _row + (int)Math.Min(maxRows, _batch!.Length - _row));
-        do
+        var start = Position;
+        while (Position - start < maxRows && await HasMoreAsync(ct))
         {
-            to.Begin('D').Int16(_writers.Length);
-            foreach (var (values, write) in _writers) BinaryValues.WriteField(to, values, _row, write);
-            to.End();
+            var write = encoder.For(_batch!, Columns);
+            for (; _row < _batch!.Length && Position - start < maxRows && !client.IsFull; Position++) write(client.Out, _row++);
+            if (client.IsFull) await client.FlushAsync();
         }
-        while (++_row < end && to.Length < maxBytes);
-        return _row - first;
+
+        return Position - start;
+    }
+
+    /// <summary>Skips up to a number of rows, and returns how many there were.</summary>
+    public async Task<long> SkipAsync(long maxRows, CancellationToken ct)
+    {
+        var start = Position;
+        while (Position - start < maxRows && await HasMoreAsync(ct))
+        {
+            var count = (int)Math.Min(maxRows - (Position - start), _batch!.Length - _row);
+            _row += count;
+            Position += count;
+        }
+
+        return Position - start;
     }
 
     public void Dispose()

@@ -6,7 +6,13 @@ namespace Pipeline.Gateway;
 /// <summary>A statement as tokens that can be replaced. Blanks and comments stay, so positions in errors are nearly right.</summary>
 internal sealed class SqlTokenList(List<(string Gap, string Text)> tokens)
 {
+    // What a token takes beside its characters.
+    private const int TokenBytes = 48;
+
     public int Count => tokens.Count;
+
+    /// <summary>About its bytes in memory.</summary>
+    public long Size => tokens.Sum(token => TokenBytes + (2L * (token.Gap.Length + token.Text.Length)));
 
     /// <summary>A token; empty outside the statement, and where one was removed.</summary>
     public string this[int index]
@@ -36,6 +42,14 @@ internal sealed class SqlTokenList(List<(string Gap, string Text)> tokens)
         }
     }
 
+    /// <summary>A name as PostgreSQL prints it.</summary>
+    public static string QuoteIfNeeded(string name) =>
+        name is [not (>= '0' and <= '9'), ..] && name.All(c => c is '_' or (>= 'a' and <= 'z') or (>= '0' and <= '9'))
+            ? name : SqlText.Name(name);
+
+    /// <summary>A copy of the tokens from one up to another.</summary>
+    public SqlTokenList Slice(int start, int end) => new(tokens[start..end]);
+
     /// <summary>A token in upper case.</summary>
     public string Word(int index) => this[index].ToUpperInvariant();
 
@@ -50,7 +64,8 @@ internal sealed class SqlTokenList(List<(string Gap, string Text)> tokens)
     public bool IsCast(int index) => this[index] == ":" && this[index + 1] == ":";
 
     /// <summary>Whether some words follow each other anywhere.</summary>
-    public bool Has(params string[] words) => Enumerable.Range(0, Count).Any(i => words.Index().All(w => Word(i + w.Index) == w.Item));
+    public bool Has(params string[] words) => Enumerable.Range(0, Count)
+        .Where(i => NameScope.Same(this[i], words[0])).Any(i => words.Index().All(word => Word(i + word.Index) == word.Item));
 
     /// <summary>The parenthesis that closes one; -1 if there is none.</summary>
     public int Closing(int open)

@@ -7,6 +7,9 @@ namespace Pipeline.Gateway;
 /// <summary>Writes a row's value, which is not null.</summary>
 internal delegate void ValueWriter(MessageWriter to, int row);
 
+/// <summary>The settings of a session that decide how values are written as text.</summary>
+internal sealed record TextStyle(SessionZone Zone, ClientEncoding Encoding);
+
 /// <summary>Reads the arrays that DuckDB exports, whatever their width or unit.</summary>
 internal static class ArrowValues
 {

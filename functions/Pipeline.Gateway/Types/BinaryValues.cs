@@ -9,10 +9,10 @@ internal static class BinaryValues
     /// <summary>The sign of a negative <c>numeric</c>.</summary>
     public const int Negative = 0x4000;
 
-    public static ValueWriter Of(IArrowArray values, PgType type) => values switch
+    public static ValueWriter Of(IArrowArray values, PgType type, TextStyle style) => values switch
     {
         // For these, both formats are the same.
-        _ when type == PgType.Text || type == PgType.Json => TextValues.Of(values, type),
+        _ when type.DuckDb is "VARCHAR" or "JSON" => new TextValues(style).Of(values, type),
         _ when ArrowValues.Integers(values) is { } read => type.Length switch
         {
             2 => (to, row) => to.Int16((int)read(row)),
@@ -20,7 +20,7 @@ internal static class BinaryValues
             _ => (to, row) => to.Int64(read(row)),
         },
         _ when ArrowValues.Decimals(values) is { } read => (to, row) => Numeric(to, read(row)),
-        _ when ArrowValues.Lists(values) is var (elements, rangeOf) => Array(elements, rangeOf, type.Element!),
+        _ when ArrowValues.Lists(values) is var (elements, rangeOf) => Array(elements, rangeOf, type.Element!, style),
         StringArray uuids => (to, row) => Guid.Parse(uuids.GetBytes(row)).TryWriteBytes(to.Take(16), bigEndian: true, out _),
         BinaryArray a => (to, row) => to.Bytes(a.GetBytes(row)),
         BooleanArray a => (to, row) => to.Byte(a.GetValue(row) == true ? '\x01' : '\0'),
@@ -70,9 +70,9 @@ internal static class BinaryValues
         for (var i = 0; i < count; i++) to.Int16(int.Parse(digits.AsSpan(4 * (first + i), 4), CultureInfo.InvariantCulture));
     }
 
-    private static ValueWriter Array(IArrowArray elements, Func<int, (int Start, int Count)> rangeOf, PgType type)
+    private static ValueWriter Array(IArrowArray elements, Func<int, (int Start, int Count)> rangeOf, PgType type, TextStyle style)
     {
-        var write = Of(elements, type);
+        var write = Of(elements, type, style);
         return (to, row) =>
         {
             var (start, count) = rangeOf(row);

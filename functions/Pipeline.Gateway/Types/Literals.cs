@@ -12,39 +12,65 @@ namespace Pipeline.Gateway;
 /// </summary>
 internal static partial class Literals
 {
-    private const int UnknownOid = 705;
+    public const int UnknownOid = 705;
+
     private const int MaxPrecision = 38;
 
-    public static string Of(int oid, byte[]? value, bool isBinary)
+    public static string Of(int oid, byte[]? value, bool isBinary, ClientEncoding? encoding = null)
     {
+        encoding ??= ClientEncoding.Utf8;
         var type = oid is 0 or UnknownOid ? null : PgType.All.GetValueOrDefault(oid)
             ?? throw PgException.Unsupported($"Parameters of the type with OID {oid} are not supported. Send the value as text.");
         if (value is null) return type is null ? "NULL" : $"CAST(NULL AS {type.DuckDb})";
-        return isBinary ? OfBinary(type ?? PgType.Text, value) : OfText(type ?? PgType.Text, Message.Decode(value));
+        return isBinary ? OfBinary(type ?? PgType.Text, value, encoding) : OfText(type ?? PgType.Text, encoding.Decode(value));
     }
 
-    public static string OfText(PgType type, string text) =>
-        type.Element is { } element ? List(type, Elements(text).Select(item => item is null ? null : OfText(element, item)))
-        : type == PgType.Numeric ? Numeric(text)
-        : type == PgType.Bytea ? Hex().IsMatch(text) ? $"from_hex('{text[2..]}')" : throw Invalid(type, "Use the hex format")
-        : type.DuckDb == "VARCHAR" ? SqlText.Literal(text)
-        : Cast(type.Category == 'D' && BeforeChrist().Match(text) is { Success: true, Groups: [_, var day, var time] }
-            ? $"{day} (BC){time}" : text, type.DuckDb);
+    public static string OfText(PgType type, string text) => type switch
+    {
+        { Element: { } element } => List(type, Elements(text).Select(item => item is null ? null : OfText(element, item))),
+        { Name: "numeric" } => Numeric(text),
+        { Name: "bytea" } => $"from_hex('{HexOf(text)}')",
+        { DuckDb: "VARCHAR" } => SqlText.Literal(text),
+        _ => Cast(type.Category == 'D' ? WithDuckDbEra(text) : text, type.DuckDb),
+    };
+
+    /// <summary>The digits of a <c>bytea</c>.</summary>
+    public static string HexOf(string text) => Hex().IsMatch(text) ? text[2..] : throw Invalid(PgType.Bytea, "Use the hex format");
+
+    /// <summary>A date or timestamp with its BC, if it has one, where DuckDB reads it.</summary>
+    public static string WithDuckDbEra(string text) => text.EndsWith(" BC", StringComparison.Ordinal)
+        && BeforeChrist().Match(text) is { Success: true, Groups: [_, var day, var time] } ? $"{day} (BC){time}" : text;
 
     /// <summary>An array of unknown type, such as <c>{a,b}</c>, as a list of strings.</summary>
     public static string OfArray(string text) => $"[{string.Join(", ", Elements(text).Select(SqlText.LiteralOrNull))}]";
 
-    private static string OfBinary(PgType type, byte[] value)
+    /// <summary>The text of a binary value that is no array.</summary>
+    public static string TextOfBinary(PgType type, byte[] value, ClientEncoding encoding)
     {
-        if (type == PgType.Bytea) return $"from_hex('{Convert.ToHexString(value)}')";
-        if (type.DuckDb is "VARCHAR" or "JSON")
-            return OfText(type, Message.Decode(value is [1, .. var json] && type.Name == "jsonb" ? json : value));
+        if (type == PgType.Bytea) return $"\\x{Convert.ToHexString(value)}";
+        if (type.DuckDb is "VARCHAR" or "JSON") return encoding.Decode(value is [1, .. var json] && type.DuckDb == "JSON" ? json : value);
         var message = new Message('\0', value);
-        var literal = type.Element is not null ? Array(type, message) : type == PgType.Interval ? Interval(message)
-            : OfText(type, ScalarText(type, message));
+        var text = ScalarText(type, message);
         message.End();
-        return literal;
+        return text;
     }
+
+    /// <summary>The texts of a binary array's elements.</summary>
+    public static List<string?> ElementsOfBinary(PgType type, byte[] value, ClientEncoding encoding)
+    {
+        var array = new Message('\0', value);
+        var (dimensions, _, _) = (array.Int32(), array.Int32(), array.Int32());
+        if (dimensions is not (0 or 1)) throw Invalid(type, "Only one dimension is supported");
+        var (count, _) = dimensions == 0 ? (0, 0) : (array.Int32(), array.Int32());
+        var items = new List<string?>();
+        while (items.Count < count) items.Add(array.Value() is { } item ? TextOfBinary(type.Element!, item, encoding) : null);
+        array.End();
+        return items;
+    }
+
+    private static string OfBinary(PgType type, byte[] value, ClientEncoding encoding) => type.Element is { } element
+        ? List(type, ElementsOfBinary(type, value, encoding).Select(item => item is null ? null : OfText(element, item)))
+        : OfText(type, TextOfBinary(type, value, encoding));
 
     private static string ScalarText(PgType type, Message value)
     {
@@ -60,6 +86,8 @@ internal static partial class Literals
             case "float8": return BitConverter.Int64BitsToDouble(value.Int64()).ToString(CultureInfo.InvariantCulture);
             case "uuid": return new Guid(value.Bytes(16), bigEndian: true).ToString();
             case "numeric": return NumericText(value);
+            case "interval":
+                return FormattableString.Invariant($"{value.Int64()} microseconds {value.Int32()} days {value.Int32()} months");
             case "date":
                 var days = value.Int32();
                 TimeText.Date(text, days is int.MinValue or int.MaxValue ? days : (long)days + TimeText.EpochDays);
@@ -72,15 +100,12 @@ internal static partial class Literals
                 at = at is long.MinValue or long.MaxValue ? at
                     : at < long.MaxValue - TimeText.EpochMicroseconds ? at + TimeText.EpochMicroseconds
                     : throw Invalid(type, "It is too late");
-                TimeText.Timestamp(text, at, type == PgType.TimestampTz ? "+00"u8 : []);
+                TimeText.Timestamp(text, at, type == PgType.TimestampTz ? SessionZone.Utc : null);
                 break;
         }
 
         return Encoding.UTF8.GetString(text.Written);
     }
-
-    private static string Interval(Message value) =>
-        FormattableString.Invariant($"(to_microseconds({value.Int64()}) + to_days({value.Int32()}) + to_months({value.Int32()}))");
 
     private static string NumericText(Message value)
     {
@@ -103,6 +128,13 @@ internal static partial class Literals
     // DuckDB's DECIMAL without a scale would round to three decimals.
     private static string Numeric(string text)
     {
+        var (plain, precision, scale) = ParseNumeric(text);
+        return Cast(plain, $"DECIMAL({precision},{scale})");
+    }
+
+    /// <summary>A number without an exponent, a plus or leading zeros, and the size of the decimal that holds it.</summary>
+    public static (string Plain, int Precision, int Scale) ParseNumeric(string text)
+    {
         if (Number().Match(text) is not { Success: true, Groups: [_, var sign, var whole, var fraction, var exponent] })
             throw OutOfRange();
         var unscaled = BigInteger.Parse($"0{whole}{fraction}", CultureInfo.InvariantCulture);
@@ -110,25 +142,16 @@ internal static partial class Literals
         var digits = (unscaled * BigInteger.Pow(10, Math.Max(0, -scale))).ToString(CultureInfo.InvariantCulture);
         scale = Math.Max(0, scale);
         digits = digits.PadLeft(scale, '0');
-        return digits.Length > MaxPrecision ? throw OutOfRange()
-            : Cast($"{sign}0{digits[..^scale]}.{digits[^scale..]}", $"DECIMAL({digits.Length},{scale})");
-    }
-
-    private static string Array(PgType type, Message value)
-    {
-        var (dimensions, _, _) = (value.Int32(), value.Int32(), value.Int32());
-        if (dimensions is not (0 or 1)) throw Invalid(type, "Only one dimension is supported");
-        var (count, _) = dimensions == 0 ? (0, 0) : (value.Int32(), value.Int32());
-        var items = new List<string?>();
-        while (items.Count < count) items.Add(value.Value() is { } item ? OfBinary(type.Element!, item) : null);
-        return List(type, items);
+        if (digits.Length > MaxPrecision) throw OutOfRange();
+        return ($"{sign.Value.TrimStart('+')}{digits[..^scale].PadLeft(1, '0')}.{digits[^scale..]}".TrimEnd('.'), digits.Length, scale);
     }
 
     private static string List(PgType type, IEnumerable<string?> items) => items.ToList() is var all && all.TrueForAll(item => item is null)
         ? $"CAST([{string.Join(", ", all.Select(_ => "NULL"))}] AS {type.DuckDb})"
         : $"[{string.Join(", ", all.Select(item => item ?? "NULL"))}]";
 
-    private static List<string?> Elements(string text)
+    /// <summary>The elements of an array in the text format.</summary>
+    public static List<string?> Elements(string text)
     {
         if (ArrayText().Match(text) is not { Success: true } array)
             throw new PgException(SqlState.InvalidText, "An array must look like {a,\"b c\",NULL}, with one dimension.");
@@ -149,7 +172,7 @@ internal static partial class Literals
     [GeneratedRegex(@"\A\\x(?:[0-9a-fA-F]{2})*\z")]
     private static partial Regex Hex();
 
-    [GeneratedRegex(@"\A([0-9-]+)(.*) BC\z")]
+    [GeneratedRegex(@"\A((?>[0-9-]+))(.*) BC\z")]
     private static partial Regex BeforeChrist();
 
     [GeneratedRegex(@"\A([+-]?)(?=\.?[0-9])([0-9]{0,200})(?:\.([0-9]{0,200}))?(?:[eE]([+-]?[0-9]{1,3}))?\z")]

@@ -20,7 +20,7 @@ internal sealed record PgType(int Oid, string Name, string SqlName, short Length
     public static readonly PgType Int4 = new(23, "int4", "integer", 4, 'N', 1007, "INTEGER");
     public static readonly PgType Text = new(25, "text", "text", -1, 'S', 1009, "VARCHAR");
     public static readonly PgType Json = new(114, "json", "json", -1, 'U', 199, "JSON");
-    public static readonly PgType Float4 = new(700, "float4", "real", 4, 'N', 1021, "FLOAT");
+    public static readonly PgType Float4 = new(700, "float4", "real", 4, 'N', 1021, "REAL");
     public static readonly PgType Float8 = new(701, "float8", "double precision", 8, 'N', 1022, "DOUBLE");
     public static readonly PgType Date = new(1082, "date", "date", 4, 'D', 1182, "DATE");
     public static readonly PgType Time = new(1083, "time", "time without time zone", 8, 'D', 1183, "TIME");
@@ -30,12 +30,16 @@ internal sealed record PgType(int Oid, string Name, string SqlName, short Length
     public static readonly PgType Numeric = new(1700, "numeric", "numeric", -1, 'N', 1231, "DECIMAL(38,10)");
     public static readonly PgType Uuid = new(2950, "uuid", "uuid", 16, 'U', 2951, "UUID");
 
+    // Only parameters and the catalog have these.
+    public static readonly PgType Char = new(18, "char", "\"char\"", 1, 'Z', 1002, "VARCHAR");
+    public static readonly PgType ObjectId = new(26, "oid", "oid", 4, 'N', 1028, "BIGINT");
+
     private static readonly PgType[] s_scalars =
     [
         Bool, Bytea, Int8, Int2, Int4, Text, Json, Float4, Float8, Date, Time, Timestamp, TimestampTz, Interval, Numeric, Uuid,
+        Char, ObjectId,
         // Only parameters have these.
-        new(18, "char", "\"char\"", 1, 'Z', 1002, "VARCHAR"), new(19, "name", "name", 64, 'S', 1003, "VARCHAR"),
-        new(26, "oid", "oid", 4, 'N', 1028, "UINTEGER"), new(1042, "bpchar", "character", -1, 'S', 1014, "VARCHAR"),
+        new(19, "name", "name", 64, 'S', 1003, "VARCHAR"), new(1042, "bpchar", "character", -1, 'S', 1014, "VARCHAR"),
         new(1043, "varchar", "character varying", -1, 'S', 1015, "VARCHAR"), new(3802, "jsonb", "jsonb", -1, 'U', 3807, "JSON"),
     ];
 

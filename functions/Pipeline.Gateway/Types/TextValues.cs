@@ -8,12 +8,21 @@ using Apache.Arrow.Types;
 namespace Pipeline.Gateway;
 
 /// <summary>Writes Arrow values in PostgreSQL's text format.</summary>
-internal static class TextValues
+internal sealed class TextValues(TextStyle style)
 {
     private static readonly SearchValues<byte> s_needQuotes = SearchValues.Create("{},\"\\ \t\n\r\v\f"u8);
 
-    public static ValueWriter Of(IArrowArray values, PgType type) =>
-        type.Element is not null && ArrowValues.Lists(values) is var (elements, rangeOf) ? Array(elements, rangeOf) : Of(values);
+    public ValueWriter Of(IArrowArray values, PgType type)
+    {
+        var write = type.Element is not null && ArrowValues.Lists(values) is var (items, rangeOf) ? Array(items, rangeOf) : Of(values);
+        if (style.Encoding == ClientEncoding.Utf8) return write;
+        return (to, row) =>
+        {
+            var start = to.Length;
+            write(to, row);
+            to.Transcode(start, style.Encoding);
+        };
+    }
 
     /// <summary>The digits of a decimal's magnitude before and after the point.</summary>
     public static (string Whole, string Fraction) Digits(Int128 unscaled, int scale)
@@ -22,19 +31,19 @@ internal static class TextValues
         return (digits[..^scale], digits[^scale..]);
     }
 
-    private static ValueWriter Of(IArrowArray values) => values switch
+    private ValueWriter Of(IArrowArray values) => values switch
     {
         _ when ArrowValues.Integers(values) is { } read => (to, row) => to.Format(read(row)),
         _ when ArrowValues.Decimals(values) is { } read => (to, row) => Decimal(to, read(row)),
         StringArray a => (to, row) => to.Bytes(a.GetBytes(row)),
         BinaryArray a => (to, row) => Convert.TryToHexStringLower(a.GetBytes(row), to.Text("\\x").Take(2 * a.GetValueLength(row)), out _),
         BooleanArray a => (to, row) => to.Byte(a.GetValue(row) == true ? 't' : 'f'),
-        DoubleArray a => (to, row) => to.Format(a.Values[row]),
-        FloatArray a => (to, row) => to.Format(a.Values[row]),
+        DoubleArray a => (to, row) => Float(to, a.Values[row], 1e15),
+        FloatArray a => (to, row) => Float(to, a.Values[row], 1e6f),
         Date32Array a => (to, row) => TimeText.Date(to, a.Values[row]),
         Time64Array a when ArrowValues.Microseconds(a) is var read => (to, row) => TimeText.Time(to, read(row)),
         TimestampArray a when (ArrowValues.Microseconds(a), ((TimestampType)a.Data.DataType).IsTimeZoneAware) is var (read, hasZone) =>
-            (to, row) => TimeText.Timestamp(to, read(row), hasZone ? "+00"u8 : []),
+            (to, row) => TimeText.Timestamp(to, read(row), hasZone ? style.Zone : null),
         MonthDayNanosecondIntervalArray a =>
             (to, row) => TimeText.Interval(to, a.Values[row].Months, a.Values[row].Days, a.Values[row].Nanoseconds / 1_000),
         DictionaryArray a when (Of(a.Dictionary), ArrowValues.Integers(a.Indices)!) is var (write, read) =>
@@ -44,13 +53,32 @@ internal static class TextValues
         _ => throw PgException.Unsupported($"Values of the type {values.Data.DataType.Name} cannot be sent. Cast them to VARCHAR."),
     };
 
+    // .NET finds the same shortest digits, but writes a capital E, and starts to use it later.
+    private static void Float<T>(MessageWriter to, T value, T firstWithExponent)
+        where T : System.Numerics.IFloatingPoint<T>
+    {
+        Span<byte> text = stackalloc byte[32];
+        value.TryFormat(text, out var length, default, CultureInfo.InvariantCulture);
+        text = text[..length];
+        text.Replace((byte)'E', (byte)'e');
+        if (!T.IsFinite(value) || T.Abs(value) < firstWithExponent || text.Contains((byte)'e'))
+        {
+            to.Bytes(text);
+            return;
+        }
+
+        var parts = T.Abs(value).ToString(null, CultureInfo.InvariantCulture).Split('.');
+        var mantissa = string.Concat(parts).Insert(1, ".").TrimEnd('0').TrimEnd('.');
+        to.Text(T.IsNegative(value) ? "-" : "").Text(mantissa).Text("e+").Format(parts[0].Length - 1, "D2");
+    }
+
     private static void Decimal(MessageWriter to, (Int128 Unscaled, int Scale) value)
     {
         var (whole, fraction) = Digits(value.Unscaled, value.Scale);
         to.Text(value.Unscaled < 0 ? "-" : "").Text(whole).Text(value.Scale > 0 ? "." : "").Text(fraction);
     }
 
-    private static ValueWriter Array(IArrowArray elements, Func<int, (int Start, int Count)> rangeOf)
+    private ValueWriter Array(IArrowArray elements, Func<int, (int Start, int Count)> rangeOf)
     {
         var (write, element) = (Of(elements), new MessageWriter());
         return Sequence('{', '}', rangeOf, (to, i) =>
@@ -66,7 +94,7 @@ internal static class TextValues
         });
     }
 
-    private static ValueWriter Json(IArrowArray values)
+    private ValueWriter Json(IArrowArray values)
     {
         Nesting.EnsureStack();
         ValueWriter write = values switch
@@ -99,7 +127,7 @@ internal static class TextValues
         else otherwise(to, row);
     }
 
-    private static ValueWriter JsonObject(StructArray values)
+    private ValueWriter JsonObject(StructArray values)
     {
         var fields = ((StructType)values.Data.DataType).Fields.Zip(values.Fields, (field, child) =>
             (Name: $"\"{JsonEncodedText.Encode(field.Name, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\":", Write: Json(child))).ToList();
@@ -111,7 +139,7 @@ internal static class TextValues
         };
     }
 
-    private static ValueWriter JsonString(IArrowArray values)
+    private ValueWriter JsonString(IArrowArray values)
     {
         var (write, text) = (Of(values), new MessageWriter());
         return (to, row) =>

@@ -20,8 +20,8 @@ internal static class TimeText
         else if (WriteDay(to, days)) to.Text(" BC");
     }
 
-    /// <summary>Writes microseconds since 1970, followed by the zone.</summary>
-    public static void Timestamp(MessageWriter to, long microseconds, ReadOnlySpan<byte> zone)
+    /// <summary>Writes microseconds since 1970, in a zone and with its offset if one is given.</summary>
+    public static void Timestamp(MessageWriter to, long microseconds, SessionZone? zone)
     {
         if (microseconds is long.MaxValue or <= -long.MaxValue)
         {
@@ -29,10 +29,20 @@ internal static class TimeText
             return;
         }
 
-        var (days, rest) = Math.DivRem(microseconds, Day);
+        var offset = zone?.OffsetAt(microseconds) ?? 0;
+        var (days, rest) = Math.DivRem(checked(microseconds + (offset * 60 * Second)), Day);
         var isBeforeChrist = WriteDay(to, rest < 0 ? days - 1 : days);
         Time(to.Byte(' '), rest < 0 ? rest + Day : rest);
-        to.Bytes(zone).Bytes(isBeforeChrist ? " BC"u8 : []);
+        if (zone is not null) to.Text(Offset(offset));
+        if (isBeforeChrist) to.Text(" BC");
+    }
+
+    /// <summary>Minutes east of UTC, as in <c>-05</c> or <c>+05:30</c>.</summary>
+    public static string Offset(int minutes)
+    {
+        if (minutes == 0) return "+00";
+        var hours = FormattableString.Invariant($"{(minutes < 0 ? '-' : '+')}{Math.Abs(minutes) / 60:D2}");
+        return minutes % 60 == 0 ? hours : FormattableString.Invariant($"{hours}:{Math.Abs(minutes) % 60:D2}");
     }
 
     /// <summary>Writes microseconds that are not negative.</summary>

@@ -7,7 +7,7 @@ using Pipeline.Gateway;
 
 namespace Pipeline.EndToEnd.Gateway;
 
-/// <summary>An app with a table and two views, a user of each role, and the SQL endpoint in front of it.</summary>
+/// <summary>An app with a table and two views, a user of each role, and both ports of the SQL endpoint in front of it.</summary>
 public sealed class GatewaySite : IAsyncLifetime
 {
     private readonly Dictionary<string, string> _keys = [];
@@ -15,7 +15,11 @@ public sealed class GatewaySite : IAsyncLifetime
 
     public RunningApp App { get; private set; } = null!;
 
+    /// <summary>The port with DuckDB's SQL.</summary>
     internal GatewayServer Server { get; private set; } = null!;
+
+    /// <summary>The port with PostgreSQL's SQL.</summary>
+    internal GatewayServer PostgresServer { get; private set; } = null!;
 
     /// <summary>What the endpoint has logged as unexpected.</summary>
     public IReadOnlyCollection<string> Bugs => _bugs;
@@ -27,7 +31,9 @@ public sealed class GatewaySite : IAsyncLifetime
         App = await RunningApp.StartAsync();
         foreach (var role in AccessSettings.RoleWords)
             _keys[role] = (await App.Services.GetRequiredService<UserKeys>().AddAsync(role, role, null, default)).Key;
-        Server = new GatewayServer(new GatewayOptions(new(IPAddress.Loopback, 0), App.Http.BaseAddress!) { Log = _bugs.Enqueue });
+        var options = new GatewayOptions(new(IPAddress.Loopback, 0), App.Http.BaseAddress!) { Log = _bugs.Enqueue };
+        Server = new GatewayServer(options);
+        PostgresServer = new GatewayServer(options with { IsPostgres = true });
         await using var connection = await OpenAsync("submitter");
         await connection.ExecuteAsync("""
             create table sales as select range::int as id, ['north', 'south'][range % 2 + 1] as region,
@@ -37,11 +43,19 @@ public sealed class GatewaySite : IAsyncLifetime
             """);
     }
 
-    public async Task<NpgsqlConnection> OpenAsync(string role = "analyst")
+    public Task<NpgsqlConnection> OpenAsync(string role = "analyst") => OpenAsync(Server, role);
+
+    /// <summary>Connects to the port with PostgreSQL's SQL. The options are added to the connection string.</summary>
+    public Task<NpgsqlConnection> OpenPostgresAsync(string role = "analyst", string options = "") =>
+        OpenAsync(PostgresServer, role, options);
+
+    public string PostgresUrl(string role) => $"postgresql://anyone:{KeyOf(role)}@{PostgresServer.Address}/pipeline";
+
+    internal async Task<NpgsqlConnection> OpenAsync(GatewayServer server, string role, string options = "")
     {
         var connection = new NpgsqlConnection(
-            $"Host=127.0.0.1;Port={Server.Address.Port};Database=pipeline;Username={role};Password={_keys.GetValueOrDefault(role, role)};"
-            + "Timeout=120;Command Timeout=180;Pooling=false;Include Error Detail=true");
+            $"Host=127.0.0.1;Port={server.Address.Port};Database=pipeline;Username={role};Password={_keys.GetValueOrDefault(role, role)};"
+            + $"Timeout=120;Command Timeout=180;Pooling=false;Include Error Detail=true;{options}");
         await connection.OpenAsync();
         return connection;
     }
@@ -49,6 +63,7 @@ public sealed class GatewaySite : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await Server.DisposeAsync();
+        await PostgresServer.DisposeAsync();
         await App.DisposeAsync();
         Assert.Empty(_bugs);
     }

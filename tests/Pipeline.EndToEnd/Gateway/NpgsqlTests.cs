@@ -84,7 +84,7 @@ public sealed class NpgsqlTests(GatewaySite site)
     [InlineData("from pg_class, sales", "42P01")]
     [InlineData("begin isolation level serializable", "0A000")]
     [InlineData("set time zone 'Europe/Berlin'", "0A000")]
-    [InlineData("copy sales to stdout", "0A000")]
+    [InlineData("copy sales to stdout (on_error ignore)", "0A000")]
     [InlineData("begin read only; delete from sales", "25006")]
     [InlineData("set statement_timeout = 100; " + Endless, "57014")]
     public async Task Statement_ThatFails_HasItsSqlState(string sql, string state)
@@ -146,7 +146,9 @@ public sealed class NpgsqlTests(GatewaySite site)
         Assert.Equal(1, await connection.ExecuteAsync("delete from notes where id = $1", 2));
         Assert.Equal("2 statements have committed before this error.", (await connection.FailsAsync("from nowhere")).Detail);
         Assert.Equal("25P02", (await connection.FailsAsync("delete from notes")).SqlState);
-        Assert.StartsWith("ROLLBACK cannot undo changes: 2 statements", (await connection.FailsAsync("rollback")).MessageText);
+        var rollback = await connection.FailsAsync("rollback");
+        Assert.Equal("42P01", rollback.SqlState);
+        Assert.Matches("^There is no dataset 'nowhere'.*\nROLLBACK cannot undo changes: 2 statements", rollback.MessageText);
 
         Assert.Equal("it's {today}", await connection.ScalarAsync("select string_agg(text) from notes"));
     }

@@ -9,7 +9,7 @@ internal sealed class GatewayCommand : Verb
     private const int DefaultPort = 5433;
 
     private readonly SqlEndpointArguments _endpoint =
-        new("--port", $"Port to listen on; 0 picks a free one [default: {DefaultPort}]", "--listen");
+        new("--port", $"Accept them on this port, with DuckDB's SQL [default without --postgres-port: {DefaultPort}]", "--listen");
 
     private readonly TlsArguments _tls = new();
 
@@ -21,16 +21,18 @@ internal sealed class GatewayCommand : Verb
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
-        [("gateway --url https://NAME.azurewebsites.net", $"then connect with: psql -h localhost -p {DefaultPort}")];
+        [($"gateway --url https://NAME.azurewebsites.net --postgres-port {DefaultPort}", $"then: psql -h localhost -p {DefaultPort}")];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var url = context.Settings.Url ?? RootClaim.Served(context.Settings.Root)?.Url ?? throw new CliException(
-            CliFault.Usage("Name the app with --url URL. For an app on this machine, use 'serve --sql-port PORT'."));
+            CliFault.Usage("Name the app with --url URL. For an app on this machine, use 'serve --postgres-port PORT'."));
         if (url.Scheme == Uri.UriSchemeHttp && !url.IsLoopback)
             context.Note($"Keys and rows are sent to {url} unencrypted. Use https.");
         var certificate = _tls.ReadCertificate(context, parsed);
-        await using var server = SqlEndpointArguments.Start(context, _endpoint.Read(parsed, certificate, DefaultPort)!, url, certificate);
+        var endpoints = _endpoint.Read(parsed, certificate, DefaultPort);
+        await using var sql = SqlEndpointArguments.Start(context, endpoints.DuckDb, isPostgres: false, url, certificate);
+        await using var postgres = SqlEndpointArguments.Start(context, endpoints.Postgres, isPostgres: true, url, certificate);
         await Task.Delay(Timeout.Infinite, context.Interrupted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

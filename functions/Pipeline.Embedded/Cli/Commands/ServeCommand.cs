@@ -27,7 +27,8 @@ internal sealed class ServeCommand : Verb
 
     private readonly MemberArguments _member = new();
     private readonly TlsArguments _tls = new();
-    private readonly SqlEndpointArguments _sql = new("--sql-port", "Also accept PostgreSQL clients on this port", "--sql-listen");
+    private readonly SqlEndpointArguments _sql =
+        new("--sql-port", "Accept PostgreSQL clients on this port, with DuckDB's SQL", "--sql-listen");
 
     private readonly Option<int?> _slots = CommonArguments.Number(
         "--slots", "N", "Max concurrent tasks [default: 4 per core, at least 8; with --cluster 1 per core, at least 2]", 1, 1000);
@@ -73,10 +74,11 @@ internal sealed class ServeCommand : Verb
             KafkaPort = EventHubsOptions.UsualKafkaPort,
             Worker = parsed.GetResult(_worker) is null ? null : parsed.GetValue(_worker) ?? WorkerProgram.BuiltBeside(AppContext.BaseDirectory),
         };
-        var sqlAddress = _sql.Read(parsed, options.Certificate);
+        var endpoints = _sql.Read(parsed, options.Certificate);
         await using var app = await LocalApp.StartAsync(options, context.Note, context.Interrupted);
-        await using var sql =
-            sqlAddress is null ? null : SqlEndpointArguments.Start(context, sqlAddress, app.Host.BaseAddress, options.Certificate);
+        var url = app.Host.BaseAddress;
+        await using var sql = SqlEndpointArguments.Start(context, endpoints.DuckDb, isPostgres: false, url, options.Certificate);
+        await using var postgres = SqlEndpointArguments.Start(context, endpoints.Postgres, isPostgres: true, url, options.Certificate);
         app.Announce();
         if (!context.Settings.Quiet)
         {

@@ -11,25 +11,31 @@ internal sealed class SqlEndpointArguments(string portName, string portDescripti
 {
     private readonly Option<int?> _port = CommonArguments.Number(portName, "PORT", portDescription, 0, 65535);
 
+    private readonly Option<int?> _postgresPort = CommonArguments.Number(
+        "--postgres-port", "PORT", "Accept PostgreSQL clients on this port, with PostgreSQL's SQL; 0 picks a free one", 0, 65535);
+
     private readonly Option<string?> _listen = new(listenName)
     {
         Description = "IP address for PostgreSQL clients; any but loopback needs --certificate [default: 127.0.0.1]",
         HelpName = "ADDRESS",
     };
 
-    /// <summary>Starts the endpoint, and says where it is.</summary>
+    /// <summary>Starts the endpoint, and says where it is; null without an address.</summary>
     /// <exception cref="CliException">The address cannot be used.</exception>
-    public static GatewayServer Start(CliContext context, IPEndPoint address, Uri app, ServerCertificate? certificate)
+    public static GatewayServer? Start(CliContext context, IPEndPoint? address, bool isPostgres, Uri app, ServerCertificate? certificate)
     {
+        if (address is null) return null;
         try
         {
             var server = new GatewayServer(new GatewayOptions(address, app)
             {
+                IsPostgres = isPostgres,
                 Certificate = certificate is null ? null : () => certificate.Current(context.Note),
                 Log = context.Error.WriteLine,
             });
+            var name = isPostgres ? "PostgreSQL" : "SQL";
             if (!context.Settings.Quiet)
-                context.Out.WriteLine($"SQL endpoint: postgresql://{server.Address}/pipeline (any user name; the password is a key)");
+                context.Out.WriteLine($"{name} endpoint: postgresql://{server.Address}/pipeline (any user name; the password is a key)");
             return server;
         }
         catch (SocketException e)
@@ -40,21 +46,28 @@ internal sealed class SqlEndpointArguments(string portName, string portDescripti
 
     public void AddTo(Command command)
     {
+        command.Options.Add(_postgresPort);
         command.Options.Add(_port);
         command.Options.Add(_listen);
     }
 
-    /// <summary>The address; null without a port.</summary>
+    /// <summary>The address for each dialect; null without its port. The default port applies only if neither is given.</summary>
     /// <exception cref="CliException">It is invalid, or would expose keys.</exception>
-    public IPEndPoint? Read(ParseResult parsed, ServerCertificate? certificate, int? defaultPort = null)
+    public (IPEndPoint? Postgres, IPEndPoint? DuckDb) Read(ParseResult parsed, ServerCertificate? certificate, int? defaultPort = null)
     {
         var text = parsed.GetValue(_listen);
-        if ((parsed.GetValue(_port) ?? defaultPort) is not { } port)
-            return text is null ? null : throw Usage($"{listenName} needs {portName}.");
-        var address = text is null or "localhost" ? IPAddress.Loopback
-            : IPAddress.TryParse(text, out var given) ? given : throw Usage($"{listenName} must be an IP address; got '{text}'.");
-        return IPAddress.IsLoopback(address) || certificate is not null ? new IPEndPoint(address, port)
-            : throw Usage($"{listenName} {text} needs --certificate: without TLS, keys would cross the network unencrypted.");
+        var postgresPort = parsed.GetValue(_postgresPort);
+        var port = parsed.GetValue(_port) ?? (postgresPort is null ? defaultPort : null);
+        if (text is not null && (port ?? postgresPort) is null) throw Usage($"{listenName} needs {portName} or {_postgresPort.Name}.");
+        if (port > 0 && port == postgresPort) throw Usage($"{portName} and {_postgresPort.Name} need different ports.");
+        var address = IPAddress.Loopback;
+        if (text is not (null or "localhost") && !IPAddress.TryParse(text, out address))
+            throw Usage($"{listenName} must be an IP address; got '{text}'.");
+        if (!IPAddress.IsLoopback(address) && certificate is null)
+            throw Usage($"{listenName} {text} needs --certificate: without TLS, keys would cross the network unencrypted.");
+        return (At(postgresPort), At(port));
+
+        IPEndPoint? At(int? number) => number is null ? null : new IPEndPoint(address, number.Value);
     }
 
     private static CliException Usage(string message) => new(CliFault.Usage(message));

@@ -1,0 +1,22 @@
+namespace Pipeline.Sql;
+
+/// <summary>
+/// Writes many values as a few string constants. In a syntax tree, each constant takes about a kilobyte, and a query is parsed many times.
+/// </summary>
+internal static class PackedValues
+{
+    /// <summary>The name of a column of <see cref="Select"/>.</summary>
+    public static string Column(int index) => $"c{SqlText.Number(index)}";
+
+    /// <summary>A query with these columns of strings, which have the same number of rows, and at least one.</summary>
+    public static string Select(IReadOnlyList<IReadOnlyList<string?>> columns)
+    {
+        var lists = columns.Select((values, i) =>
+            $"unnest(string_split({SqlText.Literal(string.Join('|', values.Select(Escape)))}, '|')) AS {Column(i)}");
+        var items = columns.Select((_, i) => $"replace(replace(nullif({Column(i)}, '^'), '^1', '|'), '^0', '^') AS {Column(i)}");
+        return $"SELECT {string.Join(", ", items)} FROM (SELECT {string.Join(", ", lists)}) AS packed";
+    }
+
+    private static string Escape(string? value) =>
+        value?.Replace("^", "^0", StringComparison.Ordinal).Replace("|", "^1", StringComparison.Ordinal) ?? "^";
+}
