@@ -41,7 +41,7 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
         var read = spec.Once(BatchSpec.Read);
         var readsOutput = read.Statement is MergeStatement or ViewStatement or CatalogStatement { IsDefinition: false };
         var inputs = read.Tables.Select(table => table.Value.Name).Union(read.Checks?.Parents.Values ?? []);
-        var renamed = read.Statement is CatalogStatement { Action: CatalogAction.RenameTable } rename
+        var renamed = read.Statement is CatalogStatement { Renames: true } rename
             ? read.DatasetOf(rename.NewName!) : null;
         return new DataUse(
             by,

@@ -11,6 +11,9 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     /// <summary>Finds the values of a PIVOT that lists none; without it, such a query is rejected.</summary>
     internal PivotValues? Pivots { get; init; }
 
+    /// <summary>Gives the rows of information_schema. It is resolved late, because it plans the queries of views.</summary>
+    internal Lazy<CatalogReader>? Catalog { get; init; }
+
     /// <summary>Counts the slots of a cluster, by which large inputs are split.</summary>
     internal ClusterSlots? Slots { get; init; }
 
@@ -31,7 +34,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
 
     private async Task<BatchPlan> PlanAsync(BatchSpec spec, string? jobId, List<SpecFault> faults, CancellationToken cancellationToken)
     {
-        if (spec.Statement is CatalogStatement { Deletes: true } && jobId is null && Caller.Current?.Has(Role.Operator) == false)
+        if (DeletesHistory(spec) && jobId is null && Caller.Current?.Has(Role.Operator) == false)
             throw new SpecException(
                 "/query", "Dropping or renaming a dataset deletes its history, so it needs the operator role.", ProblemTypes.Forbidden);
         // A query that names tables can be checked against them only if all of them are there.
@@ -43,7 +46,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         }
 
         var lowered = spec.Query.Length == 0 ? new LoweredQuery(spec, open, null, e => e.Message)
-            : await new QueryLowering(datasets, publisher.Tables, queries, Pivots, jobId is not null)
+            : await new QueryLowering(datasets, publisher.Tables, queries, Pivots, jobId is not null) { Catalog = Catalog }
                 .LowerAsync(spec, open, faults, cancellationToken);
         (spec, var tables) = (lowered.Spec, lowered.Tables);
         if (Slots is not null && spec.Options.TaskSize is null && Largest(spec, tables) is not null)
@@ -86,6 +89,13 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             spec.Statement is not null && fault.Pointer.StartsWith("/output/", StringComparison.Ordinal)
                 ? fault with { Pointer = "/query" } : fault;
     }
+
+    private static bool DeletesHistory(BatchSpec spec) => spec.Statement switch
+    {
+        CatalogStatement statement => statement.Deletes && !SchemaNames.IsTemporary(spec.Output!.Dataset),
+        SchemaStatement statement => statement.Cascades && !SchemaNames.IsTemporary(statement.Schema),
+        _ => false,
+    };
 
     // The query does not run: over no rows, an aggregate still has a result, and a MERGE finds no target row in its source.
     private static BatchPlan EmptyPlan(BatchSpec spec, QueryPlan query, BatchScore? score) => new(
@@ -184,9 +194,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         {
             try
             {
-                tables.Add(dataset.Checkpoint is not null
-                    ? await IncrementalTables.OpenAsync(datasets, spec, name, dataset, cancellationToken)
-                    : await OpenTable.OpenAsync(datasets, dataset, name, cancellationToken));
+                tables.Add(await OpenAsync(spec, name, dataset, cancellationToken));
             }
             catch (DatasetNotFoundException) when (spec.Statement is CreateStatement or ViewStatement or CatalogStatement
                 && (Same(spec.Statement.Target, name) || Same((spec.Statement as CatalogStatement)?.NewName ?? "", name)))
@@ -201,6 +209,13 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         return tables;
     }
 
+    private async Task<OpenTable> OpenAsync(BatchSpec spec, string name, DatasetVersion dataset, CancellationToken ct)
+    {
+        if (dataset.Checkpoint is not null) return await IncrementalTables.OpenAsync(datasets, spec, name, dataset, ct);
+        if (Catalog is null || !InformationSchema.Contains(dataset.Name)) return await OpenTable.OpenAsync(datasets, dataset, name, ct);
+        return OpenTable.OfView(datasets, dataset.Name, name, await InformationSchema.DefineAsync(dataset.Name, Catalog.Value, ct));
+    }
+
     // Splitting pays when there is something to share; otherwise its steps only cost time. Null: not worth it.
     private static string? Largest(BatchSpec spec, IReadOnlyList<OpenTable> tables)
     {
@@ -213,7 +228,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var sql = spec.Statement is { } statement ? ChangeQuery.Outline(statement) : spec.Query;
         try
         {
-            await QueryPlanner.FillAsync(sql, spec.Parameters, cancellationToken);
+            if (ShowCreate.Parse(sql) is null) await QueryPlanner.FillAsync(sql, spec.Parameters, cancellationToken);
         }
         catch (SqlException e)
         {

@@ -159,6 +159,10 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         if (plan is { Statement: not null, HasNothingNew: false } && output.Mode == BatchOutputSpec.Append
             && plan.ResultColumns.Select(column => column.Name).Except(table?.Columns.Select(column => column.Name) ?? []).Any())
             throw new WriteConflictException(output.Dataset);
+        // Another CREATE TABLE has come first.
+        if (plan.Statement?.Definition is { } defined && table is not null && output.Mode == BatchOutputSpec.Fail
+            && !defined.IsSameAs(TableDefinition.Of(table)))
+            throw new WriteConflictException(output.Dataset);
         var live = table?.Files.Values.ToList() ?? [];
         var positions = IncrementalTables.Advance(plan, table, writesRows: added.Count > 0);
         if (plan.KeepsCommit && table is not null && added.Count + positions.Count == 0
@@ -190,6 +194,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
             Columns = ParquetCarrier.WithStoredNames(plan.Written()),
             PartitionBy = partitionBy,
             ClusterBy = plan.Statement?.ClusterBy,
+            Definition = plan.Statement?.Definition,
             IsWhole = whole,
             DeclaresTypes = whole ? plan.Statement?.DeclaresTypes ?? false : null,
             Transactions = [.. positions.UnionBy(invalidated, txn => txn.AppId)],

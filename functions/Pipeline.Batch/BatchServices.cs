@@ -18,11 +18,13 @@ public static class BatchServices
         .AddSingleton<ISpecExpander, BatchExpander>()
         .AddSingleton<IStepBinder, StepBinder>()
         .AddSingleton<PivotValues>()
+        .AddSingleton<CatalogReader>()
         .AddSingleton(provider => new BatchPlanner(
             provider.GetRequiredService<DatasetCatalog>(), provider.GetRequiredService<QueryPlanner>(),
             provider.GetRequiredService<BatchScoring>(), provider.GetRequiredService<BatchPublisher>())
         {
             Pivots = provider.GetRequiredService<PivotValues>(),
+            Catalog = new Lazy<CatalogReader>(provider.GetRequiredService<CatalogReader>),
             Slots = provider.GetService<TaskPlacement>() is { } placement
                 ? new ClusterSlots(placement, provider.GetRequiredService<TimeProvider>()) : null,
         })

@@ -24,7 +24,7 @@ public sealed record BatchSpec(
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, DatasetVersion>>> Tables = Table.Datasets("tables",
             "Maps table names in the query to datasets, optionally at a specific version. Other names are those of datasets.");
         public static readonly SpecField<string?> Query = Table.Lines("query",
-            "One SELECT, or one statement that changes a table or a view, as a string or an array of lines.", required: true);
+            "A SELECT, a statement that changes a table or a view, or several of them, as a string or an array of lines.", required: true);
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> Parameters = Table.Values("parameters",
             "Values for the query's parameters: 'day' sets $day. Strings such as 2026-12-01 are treated as dates.");
         public static readonly SpecField<SpecReader?> Score = ScoreSpec.Declare(Table, "A model that scores each row of the result.");
@@ -34,6 +34,7 @@ public sealed record BatchSpec(
         public static readonly SpecField<IReadOnlyList<string>> Checks = Table.Texts("checks",
             "Rules that the output must pass, or nothing is written: a condition, 'unique (a)' or 'a references t (b)'.");
         public static readonly SpecField<SpecReader?> Options = Table.Section("options", BatchOptions.Fields.Table, "Execution options.");
+        public static readonly SqlSession.Fields Session = new(Table);
     }
 
     /// <summary>The values of the query's parameters, as constants of SQL.</summary>
@@ -105,6 +106,7 @@ public sealed record BatchSpec(
         var options = reader.Read(Fields.Options) is { } optionsReader ? BatchOptions.Read(optionsReader) : BatchOptions.Default;
         var sink = BatchSink.Read(reader.Read(Fields.Sink));
         var checks = reader.Read(Fields.Checks);
+        Fields.Session.Read(reader); // It is applied and removed when the job is submitted.
         reader.End();
         var read = new BatchSpec(valid, query ?? "", score, output, options) { Parameters = parameters, Name = spec.Name, Sink = sink };
         read = IncrementalTables.Check(WithStatement(read, values, faults), faults);
@@ -130,11 +132,12 @@ public sealed record BatchSpec(
 
         if (statement is null) return spec;
         if (spec.Output is not null)
-            faults.Add(new SpecFault("/output", $"The statement writes to '{statement.Target}'. Remove 'output', or write a SELECT."));
+            faults.Add(new SpecFault("/output", "A statement names what it writes. Remove 'output', or write a SELECT."));
         if (spec.Score is not null)
             faults.Add(new SpecFault("/score", "Only the rows of a SELECT can be scored. Write them to a dataset with 'output'."));
         if (spec.Sink is not null)
             faults.Add(new SpecFault("/sink", "Only the rows of a SELECT can go to a sink. Use a second job."));
+        if (statement is UntargetedStatement) return spec with { Statement = statement, Score = null, Output = null };
         var (name, target) = spec.Tables.FirstOrDefault(table => NameScope.Same(table.Key, statement.Target));
         if (target is { IsPast: true } or { Checkpoint: not null })
             faults.Add(new SpecFault(TablePointer(name),
@@ -142,11 +145,29 @@ public sealed record BatchSpec(
         var isView = statement is ViewStatement or CatalogStatement;
         foreach (var (table, _) in spec.Tables.Where(table => isView && table.Value is { IsPast: true } or { Checkpoint: not null }))
             faults.Add(new SpecFault(TablePointer(table), "This statement takes the latest version. Give only the dataset's name."));
-        if (statement is CatalogStatement { Action: CatalogAction.RenameTable } rename)
+        if (statement is CatalogStatement { Renames: true } rename)
             CheckDataset(spec.DatasetOf(rename.NewName!), "/query", faults);
         var dataset = target?.Name ?? statement.Target;
+        if (SchemaFault(spec, statement, dataset) is { } fault)
+            faults.Add(new SpecFault("/query", fault) { Code = ErrorCodes.NotSupported });
         return CheckDataset(dataset, "/query", faults)
             ? spec with { Statement = statement, Score = null, Output = BatchOutputSpec.Of(statement, dataset) } : spec with { Query = "" };
+    }
+
+    private static string? SchemaFault(BatchSpec spec, WriteStatement statement, string dataset)
+    {
+        var isTemporary = SchemaNames.IsTemporary(dataset);
+        return statement switch
+        {
+            _ when InformationSchema.Contains(dataset) => $"{SchemaNames.Information} is read-only.",
+            { IsTemporary: true } when !isTemporary => "A temporary table or view has no schema and no entry in 'tables'. Remove that.",
+            CatalogStatement { Renames: true } rename when SchemaNames.IsTemporary(spec.DatasetOf(rename.NewName!)) != isTemporary =>
+                "A table cannot move into or out of the temporary schema. Copy it with CREATE TABLE … AS.",
+            ViewStatement or CatalogStatement { IsDefinition: true }
+                when !isTemporary && spec.Tables.Any(table => SchemaNames.IsTemporary(table.Value.Name)) =>
+                "The view would outlive a temporary table that it reads. Write CREATE TEMP VIEW, or CREATE OR REPLACE TABLE … AS.",
+            _ => null,
+        };
     }
 
     internal static string TablePointer(string table) => $"/tables/{SpecReader.Escape(table)}";

@@ -35,9 +35,13 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
         }
         catch (DatasetNotFoundException e) when (e.View is not null)
         {
-            return new OpenTable(datasets, new DatasetSnapshot(dataset.Name, null, [], [], []), name) { View = e.View };
+            return OfView(datasets, dataset.Name, name, e.View);
         }
     }
+
+    /// <summary>A plain view as a table.</summary>
+    public static OpenTable OfView(DatasetCatalog datasets, string dataset, string name, ViewDefinition view) =>
+        new(datasets, new DatasetSnapshot(dataset, null, [], [], []), name) { View = view };
 
     /// <summary>The columns of one of some tables; null if it is not among them, or is a view.</summary>
     public static IReadOnlyList<ColumnSchema>? ColumnsOf(IEnumerable<OpenTable> tables, string name) =>

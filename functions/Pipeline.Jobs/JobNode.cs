@@ -15,7 +15,8 @@ internal sealed class JobNode
         try
         {
             var sql = string.Join('\n', lines.Select(TextOf));
-            (Statement, Sql) = (StatementParser.Parse(sql), sql);
+            if (SqlScript.Is(sql)) Script = sql;
+            else (Statement, Sql) = (StatementParser.Parse(sql), sql);
         }
         catch (SqlException)
         {
@@ -27,6 +28,9 @@ internal sealed class JobNode
 
     /// <summary>The query of a batch job; null for other jobs.</summary>
     public string? Sql { get; }
+
+    /// <summary>Its SQL if that has several statements. It then has no <see cref="Sql"/>.</summary>
+    public string? Script { get; }
 
     /// <summary>The statement that <see cref="Sql"/> is; null for a SELECT.</summary>
     public WriteStatement? Statement { get; }
@@ -58,7 +62,8 @@ internal sealed class JobNode
         if (Sql is null) return [];
         try
         {
-            var query = Statement is null ? Sql : ChangeQuery.Outline(Statement);
+            var flat = TableReferences.Flatten(Sql);
+            var query = Statement is null ? flat : ChangeQuery.Outline(flat == Sql ? Statement : StatementParser.Parse(flat) ?? Statement);
             var names = await QueryPlanner.SpellingsAsync(
                 query, [.. StepTemplate.ParametersOf(query).Select(name => KeyValuePair.Create(name, "NULL"))], ct);
             var output = Statement is null ? DatasetOf(Json["output"]) : DatasetOf(Statement.Target);

@@ -36,12 +36,13 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var top = format is null ? Responses.Top(request.Query, 1_000, 100_000) : Responses.Number(request.Query, "top", 1);
         if (!QuerySpec.IsWhole(body, out var json))
         {
-            var (sql, parameters) = QuerySpec.Read(body);
-            var known = QuerySpec.IsShowTables(sql) ? await TablesAsync(cancellationToken)
-                : QuerySpec.Explained(sql) is { } explained
-                    ? Lines(await jobs.PlanAsync(await SpecAsync(explained, parameters, cancellationToken), cancellationToken)) : null;
+            var input = QueryInput.Read(body);
+            var known = QuerySpec.IsShowTables(input.Sql) ? await TablesAsync(cancellationToken)
+                : QuerySpec.Explained(input.Sql) is { } explained
+                    ? Lines(await jobs.PlanAsync(await SpecAsync(input with { Sql = explained }, cancellationToken), cancellationToken))
+                    : null;
             if (known is not null && format is null) return Responses.Ok(known);
-            json = await SpecAsync(known is null ? sql : AsQuery(known), known is null ? parameters : [], cancellationToken);
+            json = await SpecAsync(known is null ? input : new QueryInput(AsQuery(known), []), cancellationToken);
         }
 
         // What runs now means the dates of now, whether or not it becomes a job.
@@ -49,7 +50,8 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var sent = json;
         if (spec.Kind == "batch") (spec, json) = await jobs.ExpandAsync((spec, json), cancellationToken, isStep: true);
         var use = jobs.Use(json, "query");
-        if (AnalystJobs.IsAnalyst && (spec.Kind != "batch" || use.Outputs.Count + use.LeavesBy.Count > 0))
+        if (AnalystJobs.IsAnalyst
+            && (spec.Kind != "batch" || use.Outputs.Count + use.LeavesBy.Count > 0 || BatchSpec.Read(spec).Statement is not null))
             throw AnalystJobs.Forbidden("/query", "Changing or exporting data");
         if (await policy.EnsureAsync(use, cancellationToken)) DataFlow.Enter(use with { IsConfidential = true });
         if (Responses.Number(request.Query, "describe", 0, 1) == 1)
@@ -86,11 +88,12 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         }
     }
 
-    private static async Task<byte[]> SpecAsync(string sql, JsonObject parameters, CancellationToken cancellationToken)
+    private async Task<byte[]> SpecAsync(QueryInput input, CancellationToken cancellationToken)
     {
         try
         {
-            return await QuerySpec.MakeAsync(sql, "query", parameters, datasetOf: null, cancellationToken);
+            var sql = await new NameResolver(datasets).ResolveAsync(input.Sql, input.Session, cancellationToken);
+            return await QuerySpec.MakeAsync(sql, "query", input.Parameters, datasetOf: null, cancellationToken);
         }
         catch (SqlException e)
         {
@@ -110,8 +113,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
 
     // Files are written by DuckDB.
     private static string AsQuery(JobResult known) =>
-        $"SELECT {string.Join(", ", known.Columns.Select((column, i) => $"CAST(t ->> {i} AS {column.Type}) AS {column.Name}"))} "
-        + $"FROM unnest(CAST({SqlText.Literal(JsonSerializer.Serialize(known.Rows))} AS JSON[])) AS u(t)";
+        QuerySpec.OfRows(known.Columns.Select(column => new ColumnSchema(column.Name, column.Type)), known.Rows);
 
     private static JobResult Lines(JobPlan plan)
     {

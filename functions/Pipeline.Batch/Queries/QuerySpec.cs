@@ -1,7 +1,7 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Pipeline.Jobs;
 using Pipeline.Sql;
 
 namespace Pipeline.Batch;
@@ -9,32 +9,11 @@ namespace Pipeline.Batch;
 /// <summary>Makes the spec of a batch job of a query alone: its tables are the datasets that it names.</summary>
 internal static partial class QuerySpec
 {
-    private static class Fields
-    {
-        public static readonly SpecTable Table = new("A query. Table names refer to datasets.");
-        public static readonly SpecField<string?> Query = Table.Lines("query",
-            "One SELECT, or one statement that changes a table or a view, as a string or an array of lines.", required: true);
-        public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> Parameters = Table.Values("parameters", "Values for the query's parameters: 'day' sets $day.");
-    }
-
     /// <summary>Whether what is sent is the spec of a job, and no query alone.</summary>
     public static bool IsWhole(ReadOnlyMemory<byte> body, out ReadOnlyMemory<byte> spec)
     {
         spec = SpecJson.ToUtf8(body);
         return IsJson(spec.Span) && SpecJson.Parse(spec) is { ValueKind: JsonValueKind.Object } document && document.TryGetProperty("kind", out _);
-    }
-
-    /// <summary>Reads a query as it is sent: a JSON document, or the SQL itself.</summary>
-    /// <exception cref="SpecException">It is neither.</exception>
-    public static (string Sql, JsonObject Parameters) Read(ReadOnlyMemory<byte> body)
-    {
-        body = SpecJson.ToUtf8(body);
-        if (!IsJson(body.Span)) return (Encoding.UTF8.GetString(body.Span), []);
-        var faults = new List<SpecFault>();
-        var reader = SpecReader.Open(SpecJson.Parse(body), faults);
-        var (sql, parameters) = (reader.Read(Fields.Query), reader.Read(Fields.Parameters));
-        reader.End();
-        return faults.Count > 0 ? throw new SpecException(faults) : (sql!, new JsonObject(parameters.Select(p => KeyValuePair.Create(p.Key, JsonNode.Parse(p.Value.GetRawText())))));
     }
 
     /// <summary>Makes the spec.</summary>
@@ -46,12 +25,58 @@ internal static partial class QuerySpec
     /// <exception cref="SqlException">It is no query.</exception>
     public static async Task<byte[]> MakeAsync(string sql, string name, JsonObject parameters, Func<string, string>? datasetOf, CancellationToken cancellationToken)
     {
-        sql = sql.Trim('\uFEFF').Trim().TrimEnd(';').TrimEnd();
-        var statement = StatementParser.Parse(sql);
-        var tables = new JsonObject((await TablesAsync(sql, statement, parameters, cancellationToken))
-            .Select(t => KeyValuePair.Create(t, (JsonNode?)(datasetOf?.Invoke(t) ?? t))));
-        if (statement is not null && (datasetOf?.Invoke(statement.Target) ?? statement.Target) != statement.Target)
+        sql = sql.Trim('\uFEFF').TrimStart(' ').TrimEnd().TrimEnd(';').TrimEnd();
+        var tables = new JsonObject();
+        await AddTablesAsync(tables, sql, parameters, datasetOf, cancellationToken);
+        return Make(sql, name, parameters, tables);
+    }
+
+    /// <summary>Makes the spec of a job that runs several statements.</summary>
+    /// <inheritdoc cref="MakeAsync" path="/exception"/>
+    public static async Task<byte[]> MakeScriptAsync(
+        string sql, string name, JsonObject parameters, Func<string, string> datasetOf, CancellationToken cancellationToken)
+    {
+        SqlParameters.Check([.. StepTemplate.ParametersOf(sql)], [.. parameters.Select(parameter => parameter.Key)]);
+        var tables = new JsonObject();
+        foreach (var statement in SqlScript.Parse(sql).Where(statement => !IsShowTables(statement.Text)))
+        {
+            var text = Explained(statement.Text) ?? statement.InPlace;
+            await AddTablesAsync(tables, text, UsedBy(text, parameters), datasetOf, cancellationToken);
+        }
+
+        return Make(sql, name, parameters, tables);
+    }
+
+    /// <summary>Those of a script's parameters that one of its statements has.</summary>
+    public static JsonObject UsedBy(string sql, JsonObject parameters) => new(parameters
+        .IntersectBy(StepTemplate.ParametersOf(sql), parameter => parameter.Key, StringComparer.OrdinalIgnoreCase)
+        .Select(parameter => KeyValuePair.Create(parameter.Key, parameter.Value?.DeepClone())));
+
+    /// <summary>A query that returns rows which are known, each an array of values. Its tree is small however many there are.</summary>
+    public static string OfRows<TRow>(IEnumerable<ColumnSchema> columns, IEnumerable<TRow> rows) =>
+        $"SELECT {string.Join(", ", columns.Select((column, i) => $"CAST(t ->> {i} AS {column.Type}) AS {SqlText.Name(column.Name)}"))} "
+        + $"FROM unnest(CAST({SqlText.Literal(JsonSerializer.Serialize(rows))} AS JSON[])) AS u(t)";
+
+    // The app resolves the names again, with the session's search path.
+    private static async Task AddTablesAsync(
+        JsonObject tables, string sql, JsonObject parameters, Func<string, string>? datasetOf, CancellationToken cancellationToken)
+    {
+        var references = TableReferences.MayBeQualified(sql) ? new TableReferences(sql) : null;
+        var qualified = (references?.All ?? []).Where(table => table.Name.Schema is not null).Select(t => t.Name.Dataset).ToHashSet();
+        var flat = references?.Flatten() ?? sql;
+        var statement = references is not null && flat == sql ? references.Statement : StatementParser.Parse(flat);
+        var read = await TablesAsync(flat, statement, parameters, cancellationToken);
+        foreach (var table in read.Except(tables.Select(known => known.Key), StringComparer.OrdinalIgnoreCase).ToList())
+            tables[table] = DatasetOf(table);
+        if (statement is not (null or UntargetedStatement) && DatasetOf(statement.Target) != statement.Target)
             throw new SqlException(SqlErrorKind.Forbidden, $"Statements change datasets, not files. Upload '{statement.Target}' first.");
+
+        // A table such as raw.json is no file.
+        string DatasetOf(string table) => datasetOf is null || qualified.Contains(table) ? table : datasetOf(table);
+    }
+
+    private static byte[] Make(string sql, string name, JsonObject parameters, JsonObject tables)
+    {
         var spec = new JsonObject
         {
             ["kind"] = "batch",
@@ -87,7 +112,8 @@ internal static partial class QuerySpec
     /// <summary>The query whose plan is asked for; null where rows are.</summary>
     public static string? Explained(string sql) => Explain().Match(sql) is { Success: true } explain ? sql[explain.Length..] : null;
 
-    private static bool IsJson(ReadOnlySpan<byte> body) => body.TrimStart(" \t\r\n"u8).StartsWith("{"u8);
+    /// <summary>Whether what is sent is a JSON document, and not SQL.</summary>
+    public static bool IsJson(ReadOnlySpan<byte> body) => body.TrimStart(" \t\r\n"u8).StartsWith("{"u8);
 
     [GeneratedRegex(@"^\s*show\s+(all\s+)?(tables|datasets)\s*;?\s*$", RegexOptions.IgnoreCase)]
     private static partial Regex ShowTables();
@@ -99,4 +125,23 @@ internal static partial class QuerySpec
 /// <summary>The request body of <c>POST /api/query</c>. Plain SQL is also accepted.</summary>
 /// <param name="Query">One SELECT, or a statement that changes a table. Table names refer to datasets.</param>
 /// <param name="Parameters">Values for the query's parameters: <c>day</c> sets <c>$day</c>.</param>
-public sealed record QueryRequest(string Query, IReadOnlyDictionary<string, JsonElement>? Parameters = null);
+public sealed record QueryRequest(string Query, IReadOnlyDictionary<string, JsonElement>? Parameters = null)
+{
+    /// <summary><c>duckdb</c> (the default), <c>postgres</c>, or <c>duckdb-warn</c>, which warns where PostgreSQL differs.</summary>
+    public string? Dialect { get; init; }
+
+    /// <summary>With the dialect <c>postgres</c>, the session's time zone.</summary>
+    public string? TimeZone { get; init; }
+
+    /// <summary>With <c>describe=1</c>, the types of <c>$1</c> and so on; an empty string for one that is to be inferred.</summary>
+    public IReadOnlyList<string>? ParameterTypes { get; init; }
+
+    /// <summary>The schemas in which table names without one are looked for. The default is <c>public</c>.</summary>
+    public IReadOnlyList<string>? SearchPath { get; init; }
+
+    /// <summary>The name that three-part names start with. The default is <c>pipeline</c>.</summary>
+    public string? Database { get; init; }
+
+    /// <summary>32 random hex digits. Requests with the same value share temporary tables, until DISCARD TEMP drops them.</summary>
+    public string? Session { get; init; }
+}

@@ -17,18 +17,27 @@ internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
         var document = JsonObject.Create(spec.Document)!;
         var hasTables = document["tables"] is not (null or JsonObject { Count: 0 });
         var all = JobNode.AllIn(document).ToList();
+        var isWorkflow = spec.Kind == WorkflowSpec.Kind;
+        if ((isWorkflow || !isStep) && all.FindAll(job => job.Script is not null) is { Count: > 0 } scripts)
+        {
+            foreach (var script in scripts) await ScriptWorkflow.ExpandAsync(script, ct);
+            all = [.. JobNode.AllIn(document)];
+            isWorkflow = true;
+        }
+
+        all = await SpecNames.ResolveAsync(all, datasets, ct);
         var jobs = all.FindAll(job => job.Sql is not null);
         var resolver = new TableResolver(datasets.Names, all);
         // The step that defines a view reads its sources, whatever an earlier definition read.
         var views = new Dictionary<string, ViewDefinition?>();
-        foreach (var job in jobs.Where(_ => spec.Kind == WorkflowSpec.Kind))
+        foreach (var job in jobs.Where(_ => isWorkflow))
         {
-            if (job.Statement is CatalogStatement { Action: CatalogAction.ReplaceView or CatalogAction.DropView } statement)
+            if (job.Statement is CatalogStatement statement && (statement.IsDefinition || statement.Action == CatalogAction.DropView))
                 views[await resolver.ResolveAsync(job.DatasetOf(statement.Target), ct)] = null;
         }
 
-        foreach (var job in jobs) await CompleteAsync(job, spec.Kind == WorkflowSpec.Kind, resolver, views, ct);
-        if (spec.Kind == "batch" && !isStep && !hasTables && jobs is [{ Statement: ViewStatement { Query: null } refresh }])
+        foreach (var job in jobs) await CompleteAsync(job, isWorkflow, resolver, views, ct);
+        if (!isWorkflow && !isStep && !hasTables && jobs is [{ Statement: ViewStatement { Query: null } refresh }])
             await new StackedRefresh(this, refresh with { Target = jobs[0].DatasetOf(refresh.Target) }).ExpandAsync(document, ct);
         return JsonNode.DeepEquals(document, JsonObject.Create(spec.Document)) ? null : document;
     }

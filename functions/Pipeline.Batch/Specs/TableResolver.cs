@@ -56,7 +56,7 @@ internal sealed class TableResolver(DatasetNames names, IReadOnlyList<JobNode> j
     {
         CreateStatement or ViewStatement { Query: not null } or CatalogStatement { IsDefinition: true } =>
             job.DatasetOf(job.Statement.Target),
-        CatalogStatement { Action: CatalogAction.RenameTable } rename => job.DatasetOf(rename.NewName!),
+        CatalogStatement { Renames: true } rename => job.DatasetOf(rename.NewName!),
         _ => JobNode.DatasetOf(job.Json["output"]),
     };
 

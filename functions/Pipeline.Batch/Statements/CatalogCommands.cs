@@ -16,7 +16,7 @@ internal sealed record CatalogCommand(CatalogStatement Statement, string? TableI
     /// <summary>For OPTIMIZE, whether the table is clustered.</summary>
     public bool Sorts { get; init; }
 
-    /// <summary>The view that is created.</summary>
+    /// <summary>The plain view that is created, or that the target is.</summary>
     public ViewDefinition? View { get; init; }
 }
 
@@ -24,6 +24,8 @@ internal sealed record CatalogCommand(CatalogStatement Statement, string? TableI
 internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter tables)
 {
     private ColumnChanges Columns => new(datasets.Store, tables.Pseudonyms);
+
+    private ViewCommands Views => new(datasets, tables);
 
     private TableRename Rename => new(datasets.Store, datasets, tables);
 
@@ -35,30 +37,33 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
     public async Task<CatalogCommand?> PlanAsync(CatalogCommand command, bool forJob, CancellationToken ct)
     {
         var (statement, name) = (command.Statement, command.Statement.Target);
-        var isView = await ViewFiles.FindAsync(datasets.Store, name, ct) is not null;
+        var view = await ViewFiles.FindAsync(datasets.Store, name, ct);
         var table = forJob ? await tables.FindAsync(name, ct) : await datasets.Log.FindAsync(name, ct);
         var kind = ViewState.Of(table) is not null ? "materialized view"
-            : table is not null || await datasets.ExistsAsync(name, ct) ? "table" : isView ? "view" : null;
+            : table is not null || await datasets.ExistsAsync(name, ct) ? "table" : view is not null ? "view" : null;
         var expected = statement.Action switch
         {
-            CatalogAction.DropView or CatalogAction.CreateView or CatalogAction.ReplaceView => "view",
-            CatalogAction.DropMaterializedView => "materialized view",
+            CatalogAction.DropView or CatalogAction.CreateView or CatalogAction.ReplaceView or CatalogAction.RenameView => "view",
+            CatalogAction.DropMaterializedView or CatalogAction.RenameMaterializedView => "materialized view",
+            CatalogAction.RenameTable or CatalogAction.Comment => kind,
             CatalogAction.Optimize when kind == "materialized view" => kind,
             _ => "table",
         };
         if (kind is not null && kind != expected)
-            throw new StorageException($"'{name}' is a {kind}, not a {expected}. To remove it, write DROP {kind.ToUpperInvariant()}.");
-        if (command.View is not null)
         {
-            return !isView || statement.Action == CatalogAction.ReplaceView ? command
-                : statement.IsConditional ? null : throw ViewExists(name);
+            throw new StorageException($"'{name}' is a {kind}, not a {expected}. To remove it, write DROP {kind.ToUpperInvariant()}.")
+            {
+                Code = ErrorCodes.WrongObjectType,
+            };
         }
 
-        if (kind is null && statement is { IsConditional: true, Column: null }) return null;
+        if (kind == "view") return await Views.PlanAsync(command, view!, ct);
+        if (statement.IsDefinition) return command;
+        if (kind is null && statement is { IsConditional: true, Column: null } or { IfTargetExists: true }) return null;
         if (kind is null) await datasets.FindAsync(name, ct); // Explains that there is none.
         if (table is null) return command;
-        if (statement.Action == CatalogAction.RenameTable) await Rename.CheckAsync(table, statement.NewName!, ct);
-        else if (statement is { Column: not null } or { ClusterBy: not null }) await ChangeAsync(command, table, ct);
+        if (statement.Renames) await Rename.CheckAsync(table, statement.NewName!, ct);
+        else if (statement is { Column: not null } or { ClusterBy: not null } or { Edits: not null }) await ChangeAsync(command, table, ct);
         if (statement.Action is CatalogAction.ClusterBy or CatalogAction.Optimize && !TableRules.IsMaintained(table))
         {
             throw new StorageException($"Another program maintains the files of dataset '{name}'. "
@@ -68,24 +73,26 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
         return command with { TableId = table.Metadata.Id, Version = table.Version, Sorts = Clustering.Of(table).Count > 0 };
     }
 
-    /// <summary>Runs a command.</summary>
+    /// <summary>Runs a statement that writes no rows.</summary>
     /// <exception cref="StorageException">The dataset has changed, so that it no longer fits.</exception>
-    public async Task<StatementResult> RunAsync(CatalogCommand command, JobRun run, CancellationToken ct)
+    public async Task<StatementResult> RunAsync(PlannedStatement planned, JobRun run, CancellationToken ct)
     {
-        var (statement, name, id) = (command.Statement, command.Statement.Target, $"{run.JobId}~{run.Run}");
+        var id = $"{run.JobId}~{run.Run}";
         var nothing = new StatementResult(0, 0, 0, null);
-        switch (statement.Action)
+        foreach (var dependent in planned.Cascaded ?? []) await dependent.DeleteAsync(tables, ct);
+        if (planned.Schema is { } schema) await new SchemaCommands(datasets, tables).RunAsync(schema, ct);
+        if (planned.Command is not { Statement: var statement } command) return nothing;
+        switch (command)
         {
-            case CatalogAction.CreateView or CatalogAction.ReplaceView:
-                var replaces = statement.Action == CatalogAction.ReplaceView;
-                return await ViewFiles.TryWriteAsync(datasets.Store, name, command.View!, replaces, ct) || statement.IsConditional
-                    ? nothing : throw ViewExists(name);
-            case CatalogAction.DropView or CatalogAction.DropTable or CatalogAction.DropMaterializedView:
-                // A late attempt must not delete what has been created under that name since.
-                await tables.DeleteAsync(name, table => table?.IsDeleted == true || table?.Metadata.Id == command.TableId, ct);
+            case { Statement.Drops: true }:
+                await new DroppedRelation(statement.Target, command.TableId).DeleteAsync(tables, ct);
                 return nothing;
-            case CatalogAction.RenameTable:
-                return nothing with { Version = (await Rename.RenameAsync(name, command.TableId!, statement.NewName!, id, ct)).Version };
+            case { View: { } view }:
+                await Views.RunAsync(statement, view, ct);
+                return nothing;
+            case { Statement.Renames: true }:
+                var renamed = await Rename.RenameAsync(statement.Target, command.TableId!, statement.NewName!, id, ct);
+                return nothing with { Version = renamed.Version };
             default:
                 return await CommitAsync(command, id, ct);
         }
@@ -102,6 +109,7 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
             if (actions.Any(action => action.CommitInfo?.TxnId == id)) return null;
             var change = await ChangeAsync(command, table, ct);
             removed = change?.Removed ?? [];
+            ReadWarnings.Add(change?.Notices);
             return change is null ? null : change with { Id = id };
         }, ct);
         var rows = removed.Sum(file => (DeltaStatistics.Rows(file.Stats) ?? 0) - (file.DeletionVector?.Cardinality ?? 0));
@@ -119,7 +127,4 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
         return names.SequenceEqual(Clustering.Of(table), StringComparer.OrdinalIgnoreCase) ? null
             : new TableChange(operation) { Columns = [], ClusterBy = names, KeepsAutoCommit = true };
     }
-
-    private static StorageException ViewExists(string name) =>
-        new($"The view '{name}' already exists. Write CREATE OR REPLACE VIEW.") { Code = ErrorCodes.DuplicateTable };
 }

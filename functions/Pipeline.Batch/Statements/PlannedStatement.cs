@@ -1,4 +1,5 @@
 using Pipeline.Sql;
+using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
@@ -13,6 +14,18 @@ internal sealed record PlannedStatement(string Operation, string? Target = null,
 
     /// <summary>For a statement that needs no query, what is done.</summary>
     public CatalogCommand? Command { get; init; }
+
+    /// <summary>For a statement about a schema, what is done.</summary>
+    public SchemaCommand? Schema { get; init; }
+
+    /// <summary>The views that a CASCADE drops first, in their order; null for none.</summary>
+    public IReadOnlyList<DroppedRelation>? Cascaded { get; init; }
+
+    /// <summary>The job's warnings if it succeeds; null for none.</summary>
+    public IReadOnlyList<string>? Notices { get; init; }
+
+    /// <summary>For CREATE TABLE, its constraints, defaults and comments; null if it neither has nor replaces any.</summary>
+    public TableDefinition? Definition { get; init; }
 
     /// <summary>For CREATE TABLE, the columns that the table is clustered by.</summary>
     public IReadOnlyList<string>? ClusterBy { get; init; }

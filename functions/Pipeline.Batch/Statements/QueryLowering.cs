@@ -14,6 +14,9 @@ namespace Pipeline.Batch;
 /// <param name="forJob">Whether the job is about to run, and not only checked.</param>
 internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tables, QueryPlanner queries, PivotValues? pivots, bool forJob)
 {
+    /// <summary>Describes views.</summary>
+    public Lazy<CatalogReader>? Catalog { get; init; }
+
     /// <summary>Lowers the SQL of a spec whose tables are open.</summary>
     public async Task<LoweredQuery> LowerAsync(BatchSpec spec, IReadOnlyList<OpenTable> open, List<SpecFault> faults, CancellationToken ct)
     {
@@ -26,7 +29,9 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
                 return await new ViewLowering(datasets, tables.Pseudonyms, refreshes).LowerAsync(query, view, ct);
             }
 
-            if (spec.Statement is CatalogStatement catalog) return await CatalogAsync(query, catalog, ct);
+            if (spec.Statement is CatalogStatement or UntargetedStatement)
+                return query.WithoutWork() with { Statement = await Definitions(query, ct).PlanAsync(spec, ct) };
+            if (spec.Statement is null && ShowCreate.Parse(spec.Query) is { } show) return await ShowAsync(query, show, ct);
             if (spec.Statement is CreateStatement create)
                 query = await CreateAsync(query, create, ct);
             else if (spec.Statement is { } statement)
@@ -71,17 +76,10 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
     private async Task<LoweredQuery> CreateAsync(LoweredQuery query, CreateStatement create, CancellationToken ct)
     {
         await ViewFiles.EnsureIsNoViewAsync(datasets.Store, query.Spec.Output!.Dataset, ct);
-        var planned = new PlannedStatement(create.Operation) { ClusterBy = create.ClusterBy, DeclaresTypes = create.DeclaresTypes };
+        var planned = await Definitions(query, ct).CreateAsync(query.Spec.Output.Dataset, create, ct);
         query = With(query, create.Query) with { Statement = planned };
-        if (create.ClusterBy.Count > 0)
-        {
-            var dataset = query.Spec.Output!.Dataset;
-            var columns = ParquetCarrier.WithStoredNames(await DescribeAsync(query, create.Query, ct));
-            Clustering.Check(dataset, create.ClusterBy, TableRules.Merge(dataset, [], columns), create.PartitionBy);
-        }
-
         if (create.OrReplace || !await datasets.ExistsAsync(query.Spec.Output!.Dataset, ct)) return query;
-        return create.IfNotExists ? query.WithoutWork()
+        return create.IfNotExists ? query.WithoutWork() with { Statement = planned with { Notices = null } }
             : throw new StorageException($"The dataset '{query.Spec.Output.Dataset}' already exists. "
                 + "Write CREATE OR REPLACE TABLE, CREATE TABLE IF NOT EXISTS or INSERT INTO.")
             {
@@ -89,19 +87,15 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
             };
     }
 
-    private async Task<LoweredQuery> CatalogAsync(LoweredQuery query, CatalogStatement statement, CancellationToken ct)
-    {
-        var spec = query.Spec;
-        var newName = statement.Action == CatalogAction.RenameTable ? spec.DatasetOf(statement.NewName!) : statement.NewName;
-        var command = new CatalogCommand(statement with { Target = spec.Output!.Dataset, NewName = newName, Query = null });
-        if (statement.Query is { } sql && await DescribeAsync(query, sql, ct) is var columns)
-        {
-            command = statement.IsDefinition ? command with { View = await PlainViews.DefineAsync(spec, sql, datasets, ct) }
-                : command with { Type = DeltaColumn.Of("", columns[0].Type).SqlType };
-        }
+    private DefinitionLowering Definitions(LoweredQuery query, CancellationToken ct) =>
+        new(datasets, tables, Catalog, sql => DescribeAsync(query, sql, ct), forJob);
 
-        var planned = await new CatalogCommands(datasets, tables).PlanAsync(command, forJob, ct);
-        return query.WithoutWork() with { Statement = new PlannedStatement(statement.Operation) { Command = planned } };
+    private async Task<LoweredQuery> ShowAsync(LoweredQuery query, ShowCreate show, CancellationToken ct)
+    {
+        var table = query.Tables.FirstOrDefault(open => NameScope.Same(open.Schema.Name, show.Table))
+            ?? throw new DatasetNotFoundException($"There is no dataset '{show.Table}'.");
+        var sql = $"SELECT {SqlText.Literal(await DefinitionWriter.WriteAsync(table, datasets, ct))} AS {ShowCreate.Column}";
+        return With(query, sql) with { Tables = [] };
     }
 
     private async Task<LoweredQuery> ChangeAsync(LoweredQuery query, WriteStatement statement, CancellationToken ct)
@@ -135,7 +129,7 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
             return With(query, changes.Sql) with { Statement = new(statement.Operation, target.Schema.Name, changes.Updated) };
         }
 
-        var insert = (InsertStatement)statement;
+        var insert = DefaultValues.Fill((InsertStatement)statement, target);
         var inserted = await InsertedRows.BindAsync(insert, sql => DescribeAsync(query, sql, ct));
         query = With(query, ChangeQuery.Of(insert, target, inserted));
         return query with

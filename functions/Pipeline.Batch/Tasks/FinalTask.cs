@@ -11,6 +11,7 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
     public async Task<BatchOutcome> RunAsync(BatchPlan plan, JobRun run, CancellationToken ct)
     {
         var returnsCounts = plan.Statement is not null || plan.Export is not null;
+        ReadWarnings.Add(plan.Statement?.Notices);
         if (returnsCounts && await EndStatementAsync(plan, run, new TaskReport(), ct) is { } ended)
             return ended;
         var hasQuery = !plan.StatesAreResult && plan is not { Statement: not null, Output: null };
@@ -60,8 +61,7 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
         {
             await publisher.Checks.GuardAsync(plan, null, ct);
             return plan.Graph is [.., CompactStage] ? await publisher.Optimizer.CommitAsync(plan, run, ct)
-                : plan.Statement!.Command is { } command ? await publisher.Commands.RunAsync(command, run, ct)
-                : new StatementResult(0, 0, 0, null);
+                : await publisher.Commands.RunAsync(plan.Statement!, run, ct);
         }
 
         if (output.Mode == BatchOutputSpec.Change)

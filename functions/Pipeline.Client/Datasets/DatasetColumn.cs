@@ -12,4 +12,12 @@ public sealed record DatasetColumn(string Name, string Type, bool Nullable)
     /// <summary>Set if the files store the column under a different name; otherwise null.</summary>
     [JsonIgnore]
     public ColumnSource? Source { get; init; }
+
+    /// <summary>The SQL of its default; null if it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Default { get; init; }
+
+    /// <summary>Its comment; null if it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Comment { get; init; }
 }

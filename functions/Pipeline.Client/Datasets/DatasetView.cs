@@ -22,6 +22,15 @@ public sealed record DatasetView(
     long? Version = null,
     string? Fault = null)
 {
+    /// <summary>Its SQL schema, with which its name starts; null for <c>public</c>.</summary>
+    public string? Schema { get; init; }
+
+    /// <summary>Its comment; null if it has none.</summary>
+    public string? Comment { get; init; }
+
+    /// <summary>Its keys and checks, each as its name and its SQL; null if it has none, and in a list.</summary>
+    public IReadOnlyList<string>? Constraints { get; init; }
+
     /// <summary>The columns of its CLUSTER BY; null if it has none, and in a list.</summary>
     public IReadOnlyList<string>? ClusterColumns { get; init; }
 

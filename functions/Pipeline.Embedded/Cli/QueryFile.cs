@@ -16,8 +16,21 @@ internal static class QueryFile
     /// <summary>Whether a file holds a query, by its name.</summary>
     public static bool Is(string path) => path.EndsWith(".sql", StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>Whether one statement returns rows, and writes nothing.</summary>
+    public static bool IsQuery(string sql)
+    {
+        try
+        {
+            return StatementParser.Parse(sql) is null && CopyStatement.Parse(sql) is null;
+        }
+        catch (SqlException)
+        {
+            return false; // Making its spec reports it.
+        }
+    }
+
     /// <summary>Makes the spec.</summary>
-    /// <param name="sql">One SELECT, perhaps with a semicolon at its end.</param>
+    /// <param name="sql">A query, a statement, or several of them.</param>
     /// <param name="name">What the job is called.</param>
     /// <param name="parameters">The values of its parameters.</param>
     /// <param name="folder">Where paths start from, and where data is looked for.</param>
@@ -27,6 +40,7 @@ internal static class QueryFile
     public static async Task<SpecFile> ToSpecAsync(
         string sql, string name, JsonObject parameters, string folder, CancellationToken cancellationToken, bool lines = false)
     {
+        Nesting.EnsureStack();
         if (QuerySpec.IsShowTables(sql))
         {
             var list = Encoding.UTF8.GetBytes(new JsonObject { ["query"] = sql }.ToJsonString());
@@ -37,7 +51,16 @@ internal static class QueryFile
         var files = new List<(string Dataset, LocalDataset Local)>();
         try
         {
-            if (explained is null && StatementParser.Parse(sql) is null && CopyStatement.Parse(sql) is null
+            if (SqlScript.Is(sql))
+            {
+                var job = await QuerySpec.MakeScriptAsync(sql, name, parameters, DatasetOf, cancellationToken);
+                var script = new QueryScript(
+                    SqlScript.Parse(sql),
+                    one => ToSpecAsync(one, name, QuerySpec.UsedBy(one, parameters), folder, cancellationToken, lines));
+                return new SpecFile(job, SpecJson.Parse(job), folder) { LocalTables = files, IsQuery = true, Script = script };
+            }
+
+            if (explained is null && IsQuery(sql) && ShowCreate.Parse(sql) is null
                 && await LiveQuery.ReadAsync(sql, QuerySpec.Constants(parameters), cancellationToken) is not null)
             {
                 var live = Encoding.UTF8.GetBytes(new JsonObject { ["query"] = sql, ["parameters"] = parameters.DeepClone() }.ToJsonString());

@@ -12,6 +12,12 @@ internal static class QueryRunner
     /// <inheritdoc cref="RunAsync(CliContext, AppConnection, SpecFile, ResultOutput.Target)"/>
     public static async Task RunAsync(CliContext context, SpecFile spec, ResultOutput.Target target)
     {
+        if (spec.Script is not null)
+        {
+            await ScriptSession.RunAsync(context, spec, target);
+            return;
+        }
+
         await using var app = context.ConnectToData();
         await RunAsync(context, app, spec, target);
     }
@@ -43,6 +49,8 @@ internal static class QueryRunner
         if (isDone) return;
         if (rows.Job is { Id.Length: > 0 } job)
             await JobRunner.FinishAsync(context, app, job.Id, target);
+        else if (app.InProcess)
+            await JobRunner.FinishAsync(context, app, (await app.Client.SubmitAsync(spec.Json, CancellationToken.None)).Id, target);
         else
             await JobRunner.RunAsync(context, spec with { Updates = DataUpdates.None }, target, volunteers: null); // Its data is uploaded.
     }

@@ -28,6 +28,9 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     /// <summary>Whether it was made of a query alone.</summary>
     public bool IsQuery { get; init; }
 
+    /// <summary>Its statements, if it was made of several; null otherwise.</summary>
+    public QueryScript? Script { get; init; }
+
     /// <summary>Whether the query is over the events of a hub, and goes on as they come.</summary>
     public bool IsLive { get; init; }
 

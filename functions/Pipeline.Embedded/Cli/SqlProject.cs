@@ -45,8 +45,8 @@ internal static partial class SqlProject
             foreach (Match comment in CheckComment().Matches(sql))
                 ((step["checks"] ??= new JsonArray()) as JsonArray)?.Add((JsonNode)comment.Groups[1].Value.Trim());
             // On the query's first line, so that errors have the line numbers of the file.
-            if (IsQuery(sql) && step["kind"] is null && step["output"] is null && step["sink"] is null)
-                step["query"] ??= $"CREATE OR REFRESH MATERIALIZED VIEW {SqlText.Name(name)} AS {sql}";
+            if (step["kind"] is null && step["output"] is null && step["sink"] is null && AsView(sql, name) is { } view)
+                step["query"] ??= view;
         }
 
         foreach (var (name, step) in own) steps[name] = step?.DeepClone();
@@ -56,16 +56,11 @@ internal static partial class SqlProject
 
     private static IEnumerable<string> FilesIn(string folder) => Directory.EnumerateFiles(folder, "*.sql", s_search);
 
-    private static bool IsQuery(string sql)
+    // Null unless the last statement is a SELECT.
+    private static string? AsView(string sql, string name)
     {
-        try
-        {
-            return StatementParser.Parse(sql) is null && CopyStatement.Parse(sql) is null;
-        }
-        catch (SqlException)
-        {
-            return false; // Reading the step's file reports it.
-        }
+        var start = SqlScript.Is(sql) ? SqlScript.Split(sql).Last().Start : 0;
+        return QueryFile.IsQuery(sql[start..]) ? sql.Insert(start, $"CREATE OR REFRESH MATERIALIZED VIEW {SqlText.Name(name)} AS ") : null;
     }
 
     private static async Task<ReadOnlyMemory<byte>> ReadAsync(string folder, string file, CancellationToken ct)

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Pipeline.Sql;
+using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
 
@@ -21,8 +22,11 @@ internal static class OutputPrefix
         var (datasets, models) = (new HashSet<string>(), new HashSet<string>());
         foreach (var job in jobs)
         {
-            var renamed = (job.Statement as CatalogStatement) is { Action: CatalogAction.RenameTable } rename ? rename.NewName : null;
-            foreach (var table in new[] { job.Statement?.Target, renamed }.OfType<string>())
+            if (job.Statement is SchemaStatement schema && !SchemaNames.IsTemporary(schema.Schema) && !SchemaNames.IsPublic(schema.Schema))
+                job.Json["query"] = (schema with { Schema = prefix + schema.Schema }).ToSql();
+            if (job.Statement is UntargetedStatement) continue;
+            var renamed = job.Statement is CatalogStatement { Renames: true } rename ? rename.NewName : null;
+            foreach (var table in new[] { job.Statement?.Target, renamed }.OfType<string>().Where(name => !SchemaNames.IsTemporary(name)))
             {
                 datasets.Add(job.DatasetOf(table));
                 if (!job.Maps(table) && (job.Json["tables"] ??= new JsonObject()) is JsonObject tables) tables[table] = table;
@@ -49,7 +53,8 @@ internal static class OutputPrefix
     /// <exception cref="SpecException">It does not.</exception>
     public static void Verify(WorkflowGraph original, WorkflowGraph renamed)
     {
-        var real = original.Use("").Outputs;
+        var use = original.Use("");
+        var real = use.Outputs.Except(use.OutputDatasets.Where(SchemaNames.IsTemporary).Select(DataUse.Dataset)).ToList();
         foreach (var job in renamed.Jobs)
         {
             if (job.Use.Inputs.Concat(job.Use.Outputs).Intersect(real).FirstOrDefault() is { } missed && !job.IsFaulty)

@@ -22,6 +22,10 @@ internal sealed partial class StepTemplate(IReadOnlyDictionary<string, JsonEleme
         SqlToken().Matches(sql).Select(token => token.Groups["name"].Value).Where(name => name.Length > 0)
             .Distinct(StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>The names that a text has as <c>${name}</c>.</summary>
+    public static IEnumerable<string> PlaceholdersOf(string text) =>
+        Placeholder().Matches(text).Where(match => !match.Groups["escape"].Success).Select(match => match.Groups["name"].Value);
+
     /// <summary>Whether a parameter or variable may have this name.</summary>
     public static bool IsName(string name) => Name().IsMatch(name);
 

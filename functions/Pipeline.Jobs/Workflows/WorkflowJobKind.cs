@@ -1,4 +1,6 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
@@ -12,6 +14,9 @@ namespace Pipeline.Jobs;
 internal sealed class WorkflowJobKind(
     Lazy<JobService> service, IDataPolicy policy, DatasetListing datasets, IObjectStore store, IStepBinder? binder = null) : IJobKind
 {
+    // Among what earlier steps will write, it stands for schemas and for all that a CASCADE drops. No dataset has this name.
+    private const string Catalog = "datasets/*";
+
     public string Kind => WorkflowSpec.Kind;
 
     public string Orchestrator => WorkflowOrchestrator.Name;
@@ -76,6 +81,8 @@ internal sealed class WorkflowJobKind(
         var (skipped, admitted) = (new HashSet<string>(StringComparer.Ordinal), new HashSet<string>(StringComparer.Ordinal));
         var toRun = graph.Jobs.Index().Where(job => resumed?.Completed.ContainsKey(job.Item.Step.Name) != true).ToDictionary();
         var outputs = graph.Use("").Outputs;
+        var changesCatalog = graph.Jobs.Select(job => StatementsOf(job)
+            .Any(statement => statement is SchemaStatement or CatalogStatement { Behavior: DropBehavior.Cascade })).ToList();
         // Later runs of a backfill see what earlier ones have written.
         foreach (var (index, job) in graph.Spec.IsBackfill ? toRun.Take(1) : toRun)
         {
@@ -89,6 +96,7 @@ internal sealed class WorkflowJobKind(
             var earlier = graph.Spec.IsBackfill ? []
                 : toRun.Keys.Where(i => job.IsFaulty || graph.Faults.Count > 0 ? i != index : ancestors[index].Contains(i));
             HashSet<string> pending = [.. outer, .. earlier.SelectMany(i => graph.Jobs[i].Use.Outputs)];
+            if (earlier.Any(i => changesCatalog[i])) pending.Add(Catalog);
             var found = job.Nested is { } nested
                 ? await ValidateAsync(nested, name, resumed?.Nested.GetValueOrDefault(step.Name), pending, cancellationToken)
                 : await ValidateAsync(job, pending, outputs, cancellationToken);
@@ -98,6 +106,9 @@ internal sealed class WorkflowJobKind(
         }
         return faults;
     }
+
+    private static IEnumerable<WriteStatement?> StatementsOf(StepJob job) =>
+        JobNode.AllIn(JsonObject.Create(job.Step.Job)!).Select(node => node.Statement);
 
     // The job's spec is incomplete after such an error, such as an unknown parameter.
     private static bool IsInJob(SpecFault fault, WorkflowStep step) =>
@@ -123,7 +134,8 @@ internal sealed class WorkflowJobKind(
             return faults;
 
         // A dataset that exists may get other columns before the step runs.
-        var isStale = await job.Use.Inputs.Intersect(unknown).ToAsyncEnumerable()
+        var changed = StatementsOf(job).Any(statement => statement is InsertStatement) ? unknown : job.Use.Inputs.Intersect(unknown);
+        var isStale = pending.Contains(Catalog) || await changed.ToAsyncEnumerable()
             .AnyAsync(async (subject, token) => await ExistsAsync(subject, token), cancellationToken);
         var excused = unknown.Select(subject => PointerOf(job.Step.Job, NameOf(subject), "")).ToHashSet();
         faults.RemoveAll(fault => !fault.IsStructural && !fault.Detail.Contains("Invalid SQL", StringComparison.Ordinal)
@@ -151,6 +163,7 @@ internal sealed class WorkflowJobKind(
         {
             return IsModel(subject) ? await store.ListAsync("models", $"{name}/", cancellationToken).AnyAsync(cancellationToken)
                 : subject != DataUse.Dataset(name) || ConnectedName.Is(name)
+                    || NameScope.Same(SchemaNames.PrefixOf(name) ?? "", SchemaNames.Information)
                     || await datasets.Log.FindAsync(name, cancellationToken) is not null
                     || (await datasets.ReadAsync(name, null, cancellationToken)).Count > 0
                     || await ViewFiles.FindAsync(store, name, cancellationToken) is not null;

@@ -1,7 +1,7 @@
 namespace Pipeline.Sql;
 
 /// <summary>
-/// A statement that runs no query: <c>ALTER TABLE</c>, <c>DROP</c>, <c>TRUNCATE</c>, <c>OPTIMIZE</c> or <c>CREATE VIEW</c>.
+/// A statement that runs no query: <c>ALTER</c>, <c>COMMENT ON</c>, <c>DROP</c>, <c>TRUNCATE</c>, <c>OPTIMIZE</c> or <c>CREATE VIEW</c>.
 /// </summary>
 /// <param name="Target">The table or view.</param>
 /// <param name="Action">What it does.</param>
@@ -25,8 +25,24 @@ internal sealed record CatalogStatement(string Target, CatalogAction Action) : W
     /// <summary>Whether an OPTIMIZE also sorts the rows that are sorted already.</summary>
     public bool IsFull { get; init; }
 
-    /// <summary>Whether it deletes a dataset together with its history.</summary>
-    public bool Deletes => Action is CatalogAction.DropTable or CatalogAction.DropMaterializedView or CatalogAction.RenameTable;
+    /// <summary>The changes to constraints, defaults and comments; null for none.</summary>
+    public IReadOnlyList<TableEdit>? Edits { get; init; }
+
+    /// <summary>What a DROP does about the views that read its target.</summary>
+    public DropBehavior Behavior { get; init; }
+
+    /// <summary>Whether an ALTER does nothing if its target is missing.</summary>
+    public bool IfTargetExists { get; init; }
+
+    /// <summary>Whether it drops its target.</summary>
+    public bool Drops => Action is CatalogAction.DropTable or CatalogAction.DropView or CatalogAction.DropMaterializedView;
+
+    /// <summary>Whether it gives its target the <see cref="NewName"/>.</summary>
+    public bool Renames => Action is CatalogAction.RenameTable or CatalogAction.RenameView or CatalogAction.RenameMaterializedView;
+
+    /// <summary>Whether it may delete a dataset together with its history.</summary>
+    public bool Deletes => (Drops || Renames)
+        && (Action is not (CatalogAction.DropView or CatalogAction.RenameView) || Behavior == DropBehavior.Cascade);
 
     /// <summary>Whether it defines a view.</summary>
     public bool IsDefinition => Action is CatalogAction.CreateView or CatalogAction.ReplaceView;
@@ -38,7 +54,9 @@ internal sealed record CatalogStatement(string Target, CatalogAction Action) : W
         CatalogAction.DropColumn => "DROP COLUMNS",
         CatalogAction.RenameColumn => "RENAME COLUMN",
         CatalogAction.WidenColumn => "CHANGE COLUMN",
-        CatalogAction.RenameTable => "CLONE",
+        CatalogAction.RenameTable or CatalogAction.RenameView or CatalogAction.RenameMaterializedView => "CLONE",
+        CatalogAction.Redefine => "ALTER TABLE",
+        CatalogAction.Comment => "COMMENT",
         CatalogAction.CreateView or CatalogAction.ReplaceView => "CREATE VIEW",
         CatalogAction.ClusterBy => "CLUSTER BY",
         CatalogAction.Optimize => "OPTIMIZE",
@@ -62,4 +80,16 @@ internal enum CatalogAction
     ReplaceView = 10,
     ClusterBy = 11,
     Optimize = 12,
+    RenameView = 13,
+    RenameMaterializedView = 14,
+    Redefine = 15,
+    Comment = 16,
+}
+
+/// <summary>What happens if views read what is dropped. Plans store these numbers.</summary>
+internal enum DropBehavior
+{
+    Warn = 0,
+    Restrict = 1,
+    Cascade = 2,
 }

@@ -62,8 +62,13 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
     public static Dictionary<string, string> ValuesOf(MergeClause clause, MergeStatement statement, StatementTarget target)
     {
         var source = SqlText.Name(statement.Source?.Alias ?? "");
-        return target.Assign(clause.Values?.Select(value => (value.Column, $"({value.Value})")).ToList()
-            ?? [.. target.Schema.Columns.Select(column => ((string?)column.Name, $"{source}.{SqlText.Name(column.Name)}"))]);
+        if (clause.Values is null)
+            return target.Assign([.. target.Schema.Columns.Select(c => ((string?)c.Name, $"{source}.{SqlText.Name(c.Name)}"))]);
+        var assigned = target.Assign([.. clause.Values.Select(value => (value.Column, SqlOf(value.Value)))]);
+        return assigned.ToDictionary(
+            value => value.Key, value => value.Value == DefaultValues.Keyword ? target.DefaultOf(target.Column(value.Key)) : value.Value);
+
+        static string SqlOf(SqlFragment value) => NameScope.Same(value.Text, DefaultValues.Keyword) ? DefaultValues.Keyword : $"({value})";
     }
 
     /// <summary>The WITH clause of the statement's queries, which names a MERGE's source <see cref="Source"/>.</summary>
@@ -96,6 +101,8 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
     /// </summary>
     public static string Outline(WriteStatement statement) => statement switch
     {
+        NoticeStatement notice => notice.Query,
+        SchemaStatement => "SELECT 1",
         CreateStatement create => create.Query,
         ViewStatement view => view.Query?.ToString() ?? "SELECT 1",
         CatalogStatement catalog => catalog.Query ?? "SELECT 1",

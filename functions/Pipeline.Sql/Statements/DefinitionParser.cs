@@ -1,65 +1,143 @@
 namespace Pipeline.Sql;
 
-/// <summary>Parses the statements that define tables and views: CREATE, REFRESH, ALTER, DROP, TRUNCATE and OPTIMIZE.</summary>
+/// <summary>Parses the statements that define tables, views and schemas: CREATE, REFRESH, ALTER, DROP, TRUNCATE and OPTIMIZE.</summary>
 internal sealed class DefinitionParser(SqlTokens tokens)
 {
-    private static readonly string[] s_constraints =
-        ["PRIMARY KEY", "NOT NULL", "UNIQUE", "DEFAULT", "CHECK", "REFERENCES", "FOREIGN KEY", "CONSTRAINT"];
+    private static readonly string[] s_temporary =
+        ["TEMP", "TEMPORARY", "LOCAL TEMP", "LOCAL TEMPORARY", "GLOBAL TEMP", "GLOBAL TEMPORARY"];
 
     /// <summary>The statement that comes next; null if it is none of them.</summary>
-    public WriteStatement? Statement() =>
-        tokens.Accept("CREATE TABLE") ? CreateTable(orReplace: false)
-        : tokens.Accept("CREATE OR REPLACE TABLE") ? CreateTable(orReplace: true)
-        : tokens.Accept("CREATE MATERIALIZED VIEW IF NOT EXISTS") ? CreateMaterializedView(ViewAction.CreateIfNotExists)
-        : tokens.Accept("CREATE MATERIALIZED VIEW") ? CreateMaterializedView(ViewAction.Create)
-        : tokens.Accept("CREATE OR REPLACE MATERIALIZED VIEW") ? CreateMaterializedView(ViewAction.Replace)
-        : tokens.Accept("CREATE OR REFRESH MATERIALIZED VIEW") ? CreateMaterializedView(ViewAction.CreateOrRefresh)
-        : tokens.Accept("CREATE VIEW") ? CreateView(CatalogAction.CreateView, tokens.Accept("IF NOT EXISTS"))
-        : tokens.Accept("CREATE OR REPLACE VIEW") ? CreateView(CatalogAction.ReplaceView, ifNotExists: false)
-        : tokens.Accept("REFRESH") ? Refresh()
-        : tokens.Accept("ALTER TABLE") ? Alter(tokens.TableName())
-        : tokens.Accept("DROP TABLE") ? Drop(CatalogAction.DropTable)
-        : tokens.Accept("DROP VIEW") ? Drop(CatalogAction.DropView)
-        : tokens.Accept("DROP MATERIALIZED VIEW") ? Drop(CatalogAction.DropMaterializedView)
-        : tokens.Accept("TRUNCATE TABLE") || tokens.Accept("TRUNCATE") ? new CatalogStatement(tokens.TableName(), CatalogAction.Truncate)
-        : tokens.Accept("OPTIMIZE TABLE") || tokens.Accept("OPTIMIZE") ? Optimize()
-        : null;
+    public WriteStatement? Statement()
+    {
+        if (tokens.Accept("REFRESH")) return Refresh();
+        if (tokens.Accept("ALTER TABLE")) return new AlterParser(tokens).Statement(CatalogAction.RenameTable);
+        if (tokens.Accept("ALTER VIEW")) return new AlterParser(tokens).Statement(CatalogAction.RenameView);
+        if (tokens.Accept("ALTER MATERIALIZED VIEW")) return new AlterParser(tokens).Statement(CatalogAction.RenameMaterializedView);
+        if (tokens.Accept("DROP TABLE")) return Drop(CatalogAction.DropTable);
+        if (tokens.Accept("DROP VIEW")) return Drop(CatalogAction.DropView);
+        if (tokens.Accept("DROP MATERIALIZED VIEW")) return Drop(CatalogAction.DropMaterializedView);
+        if (tokens.Accept("TRUNCATE TABLE") || tokens.Accept("TRUNCATE")) return Truncate();
+        if (tokens.Accept("OPTIMIZE TABLE") || tokens.Accept("OPTIMIZE")) return Optimize();
+        return Create() ?? Schema() ?? CommentParser.Statement(tokens) ?? new IndexParser(tokens).Statement();
+    }
+
+    /// <summary>Consumes CASCADE or RESTRICT, if one comes next.</summary>
+    public static DropBehavior Behavior(SqlTokens tokens)
+    {
+        if (tokens.Accept("CASCADE")) return DropBehavior.Cascade;
+        return tokens.Accept("RESTRICT") ? DropBehavior.Restrict : DropBehavior.Warn;
+    }
+
+    private WriteStatement? Create()
+    {
+        if (tokens.Accept("CREATE MATERIALIZED VIEW IF NOT EXISTS")) return CreateMaterializedView(ViewAction.CreateIfNotExists);
+        if (tokens.Accept("CREATE MATERIALIZED VIEW")) return CreateMaterializedView(ViewAction.Create);
+        if (tokens.Accept("CREATE OR REPLACE MATERIALIZED VIEW")) return CreateMaterializedView(ViewAction.Replace);
+        if (tokens.Accept("CREATE OR REFRESH MATERIALIZED VIEW")) return CreateMaterializedView(ViewAction.CreateOrRefresh);
+        var start = tokens.NextOffset;
+        if (!tokens.Accept("CREATE")) return null;
+        var orReplace = tokens.Accept("OR REPLACE");
+        var isTemporary = s_temporary.Any(tokens.Accept);
+        // UNLOGGED only permits a database to lose the rows.
+        if (tokens.Accept("TABLE") || tokens.Accept("UNLOGGED TABLE")) return CreateTable(orReplace) with { IsTemporary = isTemporary };
+        if (tokens.Accept("VIEW")) return CreateView(orReplace) with { IsTemporary = isTemporary };
+        tokens.MoveTo(start);
+        return null;
+    }
 
     private CreateStatement CreateTable(bool orReplace)
     {
-        if (orReplace && tokens.At("IF NOT EXISTS")) throw tokens.Error("Write either OR REPLACE or IF NOT EXISTS.");
-        var ifNotExists = tokens.Accept("IF NOT EXISTS");
-        var target = tokens.TableName();
-        var columns = tokens.At("(") ? tokens.List(() => NullOfType(NewColumn())) : null;
+        var ifNotExists = IfNotExists(orReplace);
+        var target = tokens.TableName(TableRole.Created);
+        var definition = new ColumnParser(tokens);
+        var names = ColumnNames();
+        var declaresTypes = names.Count == 0 && tokens.At("(");
+        if (declaresTypes) definition.ReadElements();
         tokens.Accept("USING DELTA");
         var partitionBy = PartitionBy();
         var clusterBy = tokens.Accept("CLUSTER BY") ? tokens.List(tokens.ColumnName) : [];
-        if (columns is null) tokens.Expect("AS");
-        var query = columns is null ? $"{tokens.Until("a query")}" : $"SELECT {string.Join(", ", columns)} WHERE false";
+        if (tokens.Accept("COMMENT")) definition.Edits.Add(new SetComment(null, CommentParser.Text(tokens)));
+        tokens.Accept("ON COMMIT PRESERVE ROWS");
+        RejectTableOptions();
+        var query = declaresTypes ? definition.Query : AsQuery(names);
+        if (tokens.Accept("WITH NO DATA")) query = $"SELECT * FROM ({query}) LIMIT 0";
+        tokens.Accept("WITH DATA");
         return new CreateStatement(target, query, partitionBy, orReplace, ifNotExists)
         {
             ClusterBy = clusterBy,
-            DeclaresTypes = columns is not null,
+            DeclaresTypes = declaresTypes,
+            Edits = definition.Edits,
         };
+    }
+
+    private void RejectTableOptions()
+    {
+        if (tokens.At("ON COMMIT"))
+            throw tokens.Unsupported($"ON COMMIT {tokens.Peek(2)}", "Each statement commits. Drop the table when you are done with it.");
+        if (tokens.At("PARTITION"))
+            throw tokens.Unsupported($"PARTITION {tokens.Peek(1)}", "Write PARTITIONED BY (columns): each value gets a partition.");
+        if (tokens.Peek() is "INHERITS" or "TABLESPACE" or "WITH" or "TBLPROPERTIES" or "LOCATION")
+            throw tokens.Unsupported($"CREATE TABLE … {tokens.Peek()}", "Remove that clause.");
     }
 
     private ViewStatement CreateMaterializedView(ViewAction action)
     {
-        var (target, partitionBy) = (tokens.TableName(), PartitionBy());
-        tokens.Expect("AS");
-        return new ViewStatement(target, action, tokens.Until("a query"), partitionBy);
+        var target = tokens.TableName(TableRole.Created);
+        var partitionBy = PartitionBy();
+        var query = Query();
+        if (tokens.At("WITH NO DATA")) throw tokens.Unsupported("WITH NO DATA", "A materialized view always has its rows. Remove it.");
+        tokens.Accept("WITH DATA");
+        return new ViewStatement(target, action, query, partitionBy);
     }
 
-    private CatalogStatement CreateView(CatalogAction action, bool ifNotExists)
+    private CatalogStatement CreateView(bool orReplace)
     {
-        var target = tokens.TableName();
+        var ifNotExists = IfNotExists(orReplace);
+        return new CatalogStatement(tokens.TableName(TableRole.Created), orReplace ? CatalogAction.ReplaceView : CatalogAction.CreateView)
+        {
+            Query = AsQuery(ColumnNames()),
+            IsConditional = ifNotExists,
+        };
+    }
+
+    private bool IfNotExists(bool orReplace) =>
+        orReplace && tokens.At("IF NOT EXISTS") ? throw tokens.Error("Write either OR REPLACE or IF NOT EXISTS.")
+        : tokens.Accept("IF NOT EXISTS");
+
+    private List<string> ColumnNames() => tokens.At("(") && tokens.Peek(2) is "," or ")" ? tokens.List(tokens.ColumnName) : [];
+
+    private string AsQuery(List<string> names) =>
+        names.Count == 0 ? $"{Query()}" : $"SELECT * FROM ({Query()}) AS named({string.Join(", ", names.Select(SqlText.Name))})";
+
+    // The final space stands for the end of the statement: elsewhere, "data" is the name of a CTE.
+    private SqlFragment Query()
+    {
         tokens.Expect("AS");
-        return new CatalogStatement(target, action) { Query = $"{tokens.Until("a query")}", IsConditional = ifNotExists };
+        return tokens.Until("a query", "WITH DATA ", "WITH NO DATA");
+    }
+
+    private SchemaStatement? Schema()
+    {
+        if (tokens.Accept("DISCARD TEMP") || tokens.Accept("DISCARD TEMPORARY"))
+            return new SchemaStatement(SchemaStatement.Drop, SchemaNames.Temporary) { IsConditional = true, Cascades = true };
+        if (Array.Find([SchemaStatement.Create, SchemaStatement.Drop], tokens.Accept) is not { } operation) return null;
+        var drops = operation == SchemaStatement.Drop;
+        var isConditional = tokens.Accept(drops ? "IF EXISTS" : "IF NOT EXISTS");
+        var name = tokens.At("AUTHORIZATION") ? "" : tokens.Name("a schema");
+        if (tokens.At("AUTHORIZATION")) throw tokens.Unsupported("AUTHORIZATION", "Schemas have no owners. Remove it.");
+        RejectList(operation);
+        return new SchemaStatement(operation, name)
+        {
+            IsConditional = isConditional,
+            Cascades = drops && Behavior(tokens) == DropBehavior.Cascade,
+        };
     }
 
     private ViewStatement Refresh()
     {
         tokens.Expect("MATERIALIZED VIEW");
+        // No refresh blocks readers.
+        if (tokens.Peek(1) is not ("" or "FULL")) tokens.Accept("CONCURRENTLY");
         var target = tokens.TableName();
         return new ViewStatement(target, tokens.Accept("FULL") ? ViewAction.RefreshFull : ViewAction.Refresh, null, []);
     }
@@ -74,56 +152,26 @@ internal sealed class DefinitionParser(SqlTokens tokens)
     private CatalogStatement Drop(CatalogAction action)
     {
         var ifExists = tokens.Accept("IF EXISTS");
-        return new CatalogStatement(tokens.TableName(), action) { IsConditional = ifExists };
+        var target = tokens.TableName();
+        RejectList("DROP");
+        return new CatalogStatement(target, action) { IsConditional = ifExists, Behavior = Behavior(tokens) };
     }
 
-    private CatalogStatement Alter(string target)
+    // Its options concern sequences and foreign keys, of which there are none.
+    private CatalogStatement Truncate()
     {
-        if (tokens.Accept("RENAME TO")) return new CatalogStatement(target, CatalogAction.RenameTable) { NewName = tokens.TableName() };
-        if (tokens.Accept("CLUSTER BY"))
-        {
-            var columns = tokens.Accept("NONE") ? [] : tokens.List(tokens.ColumnName);
-            return new CatalogStatement(target, CatalogAction.ClusterBy) { ClusterBy = columns };
-        }
+        tokens.Accept("ONLY");
+        var target = tokens.TableName();
+        RejectList("TRUNCATE");
+        if (!tokens.Accept("RESTART IDENTITY")) tokens.Accept("CONTINUE IDENTITY");
+        Behavior(tokens);
+        return new CatalogStatement(target, CatalogAction.Truncate);
+    }
 
-        var action = tokens.Accept("ADD") ? CatalogAction.AddColumn
-            : tokens.Accept("DROP") ? CatalogAction.DropColumn
-            : tokens.Accept("RENAME") ? CatalogAction.RenameColumn
-            : tokens.Accept("ALTER") ? CatalogAction.WidenColumn
-            : throw tokens.Unexpected("ADD COLUMN, DROP COLUMN, RENAME COLUMN, ALTER COLUMN, CLUSTER BY or RENAME TO");
-        tokens.Accept("COLUMN");
-        var isConditional = action == CatalogAction.AddColumn ? tokens.Accept("IF NOT EXISTS")
-            : action == CatalogAction.DropColumn && tokens.Accept("IF EXISTS");
-        var statement = new CatalogStatement(target, action) { Column = NewColumn(), IsConditional = isConditional };
-        if (action == CatalogAction.DropColumn) return statement;
-        if (action == CatalogAction.RenameColumn)
-        {
-            tokens.Expect("TO");
-            return statement with { NewName = tokens.ColumnName() };
-        }
-
-        if (action == CatalogAction.WidenColumn && !tokens.Accept("SET DATA TYPE")) tokens.Expect("TYPE");
-        return statement with { Query = $"SELECT {NullOfType(statement.Column)}" };
+    private void RejectList(string statement)
+    {
+        if (tokens.At(",")) throw tokens.Unsupported($"{statement} with several names", "Write a statement for each.");
     }
 
     private List<string> PartitionBy() => tokens.Accept("PARTITIONED BY") ? tokens.List(tokens.ColumnName) : [];
-
-    private string NewColumn()
-    {
-        RejectConstraint();
-        return tokens.ColumnName();
-    }
-
-    private string NullOfType(string column)
-    {
-        var type = tokens.Until("a type", [",", "USING", .. s_constraints]);
-        RejectConstraint();
-        return $"CAST(NULL AS {type}) AS {SqlText.Name(column)}";
-    }
-
-    private void RejectConstraint()
-    {
-        if (Array.Find(s_constraints, tokens.At) is { } found)
-            throw tokens.Error($"{found} is not supported: datasets have no constraints or defaults. Remove it.");
-    }
 }

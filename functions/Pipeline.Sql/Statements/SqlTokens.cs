@@ -41,6 +41,15 @@ internal sealed partial class SqlTokens
     /// <summary>The offset after the last token that was consumed.</summary>
     public int Offset => _next == 0 ? 0 : _tokens[_next - 1].End;
 
+    /// <summary>The offset of the next token.</summary>
+    public int NextOffset => AtEnd ? _sql.Length : _tokens[_next].Start;
+
+    /// <summary>The next token as it is written.</summary>
+    public string NextText => AtEnd ? "" : _sql[_tokens[_next].Start.._tokens[_next].End];
+
+    /// <summary>The tables that parsers have consumed.</summary>
+    public List<TableReference> Tables { get; } = [];
+
     /// <summary>Where the tokens of SQL are.</summary>
     public static List<(int Start, int End)> Spans(string sql) => new SqlTokens(sql)._tokens.ConvertAll(token => (token.Start, token.End));
 
@@ -59,8 +68,8 @@ internal sealed partial class SqlTokens
         return false;
     }
 
-    /// <summary>The next token, or one after it, in upper case; empty after the last.</summary>
-    public string Peek(int ahead = 0) => _next + ahead < _tokens.Count ? _tokens[_next + ahead].Keyword : "";
+    /// <summary>The next token, or one after or before it, in upper case; empty if there is none.</summary>
+    public string Peek(int ahead = 0) => (uint)(_next + ahead) < _tokens.Count ? _tokens[_next + ahead].Keyword : "";
 
     /// <summary>Whether these keywords, separated by spaces, come next.</summary>
     public bool At(string keywords) => keywords.Split(' ').Index().All(word => Peek(word.Index) == word.Item);
@@ -74,6 +83,9 @@ internal sealed partial class SqlTokens
     }
 
     public void Skip() => _next++;
+
+    /// <summary>Continues with the first token at or after an offset.</summary>
+    public void MoveTo(int offset) => _next = _tokens.TakeWhile(token => token.Start < offset).Count();
 
     public void Expect(string keywords)
     {
@@ -92,21 +104,47 @@ internal sealed partial class SqlTokens
 
     public string ColumnName() => Name("a column name");
 
-    public string TableName()
+    /// <summary>Consumes identifiers that are joined by dots.</summary>
+    public QualifiedName QualifiedName()
     {
-        Accept("MAIN .");
-        var name = Name("a table name");
-        return At("-") || At(".") ? throw Error($"Put a table name that contains '{Peek()}' in double quotes.") : name;
+        var parts = new List<NamePart>();
+        while (true)
+        {
+            var start = NextOffset;
+            parts.Add(new NamePart(Name("a table name"), start, Offset));
+            if (!Accept(".")) return new QualifiedName(parts);
+            if (AtName) continue;
+            _next--;
+            return new QualifiedName(parts);
+        }
+    }
+
+    /// <summary>Consumes the name of a table, and returns its dataset.</summary>
+    /// <param name="role">What the statement does with it.</param>
+    /// <param name="takesAlias">Whether an alias may follow.</param>
+    public string TableName(TableRole role = TableRole.Existing, bool takesAlias = false)
+    {
+        var name = QualifiedName();
+        if (At("-") || At(".")) throw Error($"Put a table name that contains '{Peek()}' in double quotes.");
+        Tables.Add(new TableReference(name, role) { LacksAlias = takesAlias && !TableScanner.IsAtAlias(this) });
+        return name.Dataset;
     }
 
     /// <summary>Consumes a list in parentheses.</summary>
     public List<T> List<T>(Func<T> item)
     {
         Expect("(");
+        var items = Items(item);
+        Expect(")");
+        return items;
+    }
+
+    /// <summary>Consumes items that are separated by commas.</summary>
+    public List<T> Items<T>(Func<T> item)
+    {
         var items = new List<T>();
         do items.Add(item());
         while (Accept(","));
-        Expect(")");
         return items;
     }
 
@@ -138,7 +176,11 @@ internal sealed partial class SqlTokens
     public SqlException Unexpected(string expected) =>
         Error($"Invalid SQL: expected {expected}, but found {(AtEnd ? "the end" : $"'{Shorten(_tokens[_next])}'")}.");
 
-    public SqlException Error(string message) => new(SqlErrorKind.Syntax, message, Position);
+    public SqlException Error(string message, string? code = null) => new(SqlErrorKind.Syntax, message, Position) { Code = code };
+
+    /// <summary>The error for valid SQL that Pipeline does not have.</summary>
+    public SqlException Unsupported(string what, string remedy) =>
+        Error($"{what[..Math.Min(what.Length, 80)].TrimEnd()} is not supported. {remedy}", ErrorCodes.NotSupported);
 
     private SqlPosition Position => SqlFragment.PositionAt(_sql, AtEnd ? _sql.TrimEnd().Length : _tokens[_next].Start);
 

@@ -16,16 +16,26 @@ internal sealed class StatementParser(SqlTokens tokens)
     public static WriteStatement? Parse(string sql, int maxBytes = SqlParser.MaxBytes)
     {
         if (Encoding.UTF8.GetByteCount(sql) > maxBytes) return null;
-        var tokens = new SqlTokens(sql);
+        return Parse(new SqlTokens(sql));
+    }
+
+    /// <inheritdoc cref="Parse(string, int)"/>
+    public static WriteStatement? Parse(SqlTokens tokens)
+    {
         var hasCtes = tokens.At("WITH") && tokens.FirstOf("SELECT", "FROM", "INTO", "SET", "DELETE") is "INTO" or "SET" or "DELETE";
         var with = hasCtes ? tokens.Until("WITH", s_verbs) : null;
-        if (new StatementParser(tokens).Statement() is not { } statement) return null;
+        if (new StatementParser(tokens).Statement() is not { } statement)
+        {
+            UnsupportedStatements.Check(tokens);
+            return null;
+        }
+
         if (tokens.AtEnd) return statement with { With = with };
         throw tokens.Peek() switch
         {
-            ";" => tokens.Error("Write one statement. To run several in order, make them the steps of a workflow."),
-            Returning => tokens.Error("RETURNING is not supported. A statement returns the numbers of rows that it has changed."),
-            "ON" when tokens.At("ON CONFLICT") => tokens.Error("Datasets have no keys for ON CONFLICT. Use MERGE INTO."),
+            ";" => tokens.Error("Write one statement. To run several in order, put them into a .sql file or a job."),
+            Returning => tokens.Unsupported(Returning, "A statement returns the numbers of rows that it has changed."),
+            "ON" when tokens.At("ON CONFLICT") => tokens.Unsupported("ON CONFLICT", "Use MERGE INTO."),
             _ => tokens.Unexpected("the end of the statement"),
         };
     }
@@ -39,12 +49,13 @@ internal sealed class StatementParser(SqlTokens tokens)
 
     private InsertStatement Insert()
     {
-        if (tokens.At("OR")) throw tokens.Error("Datasets have no keys for INSERT OR REPLACE or INSERT OR IGNORE. Use MERGE INTO.");
+        if (tokens.At("OR")) throw tokens.Unsupported($"INSERT OR {tokens.Peek(1)}", "Use MERGE INTO.");
         if (tokens.At("OVERWRITE"))
             throw tokens.Error("Use CREATE OR REPLACE TABLE … AS, or a job whose output.mode is 'replace-partitions'.");
         tokens.Expect("INTO");
         tokens.Accept("TABLE");
         var target = tokens.TableName();
+        if (tokens.Accept("DEFAULT VALUES")) return new InsertStatement(target, new("VALUES (DEFAULT)", tokens.Offset), [], ByName: false);
         var byName = tokens.Accept("BY NAME");
         tokens.Accept("BY POSITION");
         var hasColumns = !byName && tokens.At("(") && tokens.Peek(2) is "," or ")";
@@ -54,7 +65,7 @@ internal sealed class StatementParser(SqlTokens tokens)
 
     private MergeStatement Update()
     {
-        var target = tokens.TableName();
+        var target = tokens.TableName(takesAlias: true);
         var alias = Alias("SET") ?? target;
         tokens.Expect("SET");
         var values = Assignments(alias, "FROM", "WHERE");
@@ -65,7 +76,7 @@ internal sealed class StatementParser(SqlTokens tokens)
     private MergeStatement Delete()
     {
         tokens.Expect("FROM");
-        var target = tokens.TableName();
+        var target = tokens.TableName(takesAlias: true);
         var alias = Alias("USING", "WHERE", Returning) ?? target;
         var joined = tokens.Accept("USING") ? tokens.Until("a table", "WHERE", Returning) : null;
         return new MergeStatement("DELETE", target, alias, [new(MergeMatch.Both, Where(), RowAction.Delete, [])]) { Joined = joined };
@@ -75,7 +86,7 @@ internal sealed class StatementParser(SqlTokens tokens)
     {
         var evolves = tokens.Accept("WITH SCHEMA EVOLUTION");
         tokens.Expect("INTO");
-        var target = tokens.TableName();
+        var target = tokens.TableName(takesAlias: true);
         var alias = Alias("USING") ?? target;
         tokens.Expect("USING");
         var source = Source(alias);
@@ -87,7 +98,7 @@ internal sealed class StatementParser(SqlTokens tokens)
 
     private MergeSource Source(string target)
     {
-        var table = tokens.At("(") ? null : tokens.Name("a table or a subquery");
+        var table = tokens.At("(") ? null : tokens.QualifiedName().Dataset;
         var relation = table is null ? Parenthesized() : SqlText.Name(table);
         if (table is not null && tokens.At("(")) relation += Parenthesized();
         var alias = Alias("ON", "USING", "AT", "WHEN", "JOIN") ?? table ?? "source";

@@ -2,9 +2,10 @@ namespace Pipeline.Sql;
 
 /// <summary>The table that a statement writes to.</summary>
 /// <param name="Schema">Its columns, under the name by which the lowered query reads it with <see cref="MetadataColumns.RowId"/>.</param>
-/// <param name="NotNull">The columns that reject nulls.</param>
+/// <param name="Defaults">The defaults of the columns that have one.</param>
 /// <param name="Pseudonymised">The columns that hold pseudonyms.</param>
-internal sealed record StatementTarget(TableSchema Schema, IReadOnlyCollection<string> NotNull, IReadOnlyCollection<string> Pseudonymised)
+internal sealed record StatementTarget(
+    TableSchema Schema, IReadOnlyDictionary<string, string> Defaults, IReadOnlyCollection<string> Pseudonymised)
 {
     /// <summary>The column that a statement names.</summary>
     /// <exception cref="SqlException">There is none.</exception>
@@ -37,13 +38,13 @@ internal sealed record StatementTarget(TableSchema Schema, IReadOnlyCollection<s
     }
 
     /// <summary>A value as it is written to a column.</summary>
-    /// <param name="value">An expression; null writes NULL.</param>
+    /// <param name="value">An expression; null writes the column's default.</param>
     /// <param name="type">Its type; null if that is the column's.</param>
     /// <param name="column">The column.</param>
-    public string Cast(string? value, string? type, ColumnSchema column)
-    {
-        var cast = LosslessCast.Of(value ?? "NULL", type ?? column.Type, column);
-        return NotNull.Contains(column.Name)
-            ? $"coalesce({cast}, error({SqlText.Literal($"The column '{column.Name}' of the target table cannot be null.")}))" : cast;
-    }
+    public string Cast(string? value, string? type, ColumnSchema column) =>
+        LosslessCast.Of(value ?? DefaultOf(column), type ?? column.Type, column);
+
+    /// <summary>The SQL of a column's default.</summary>
+    public string DefaultOf(ColumnSchema column) =>
+        Defaults.TryGetValue(column.Name, out var value) ? StoredExpression.AsType(value, column.Type) : "NULL";
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Sql;
 
 /// <summary>A statement that writes to a table.</summary>
@@ -7,6 +9,10 @@ internal abstract record WriteStatement(string Operation, string Target)
 {
     /// <summary>The common table expressions before it, with their WITH; null for none.</summary>
     public SqlFragment? With { get; init; }
+
+    /// <summary>Whether it creates a table or a view that lasts only for its session.</summary>
+    [JsonIgnore]
+    public bool IsTemporary { get; init; }
 }
 
 /// <summary><c>CREATE TABLE</c>, with a query or with column definitions.</summary>
@@ -23,6 +29,9 @@ internal sealed record CreateStatement(string Target, string Query, IReadOnlyLis
 
     /// <summary>Whether it has column definitions.</summary>
     public bool DeclaresTypes { get; init; }
+
+    /// <summary>Its constraints, defaults and comments.</summary>
+    public IReadOnlyList<TableEdit> Edits { get; init; } = [];
 }
 
 /// <summary><c>CREATE MATERIALIZED VIEW</c> or <c>REFRESH MATERIALIZED VIEW</c>.</summary>

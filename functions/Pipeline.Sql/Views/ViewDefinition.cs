@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Sql;
 
 /// <summary>A plain view: a query that takes the place of its name in other queries.</summary>
@@ -6,6 +8,14 @@ namespace Pipeline.Sql;
 internal sealed record ViewDefinition(string Query, IReadOnlyDictionary<string, string> Tables)
 {
     private const string SourceSuffix = " (for a view)";
+
+    /// <summary>Its comment; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Comment { get; init; }
+
+    /// <summary>The comments of its columns; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? ColumnComments { get; init; }
 
     /// <summary>The name under which a job reads a dataset on behalf of a view. No name in the job's own query hides it.</summary>
     public static string SourceName(string dataset) => dataset + SourceSuffix;

@@ -24,8 +24,8 @@ internal sealed record ChangeSet(IReadOnlyList<ColumnSchema> Columns, IReadOnlyL
         }
 
         if (rewrites) EnsureHasMetadata(dataset);
-        var notNull = table?.Columns.Where(column => !column.Nullable).Select(column => column.Name).ToList() ?? [];
-        return new StatementTarget(schema, notNull, pseudonymised);
+        var defaults = dataset.Columns.Where(column => column.Default is not null).DistinctBy(column => column.Name);
+        return new StatementTarget(schema, defaults.ToDictionary(column => column.Name, column => column.Default!), pseudonymised);
     }
 
     /// <summary>Checks that scans of a dataset can compute <see cref="MetadataColumns"/>.</summary>

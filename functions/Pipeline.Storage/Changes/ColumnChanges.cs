@@ -2,7 +2,7 @@ using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
-/// <summary>The commits that add, drop, rename and widen a column.</summary>
+/// <summary>The commits that add, drop, rename and widen a column, and that change constraints, defaults and comments.</summary>
 internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudonyms)
 {
     /// <summary>The change; null if there is nothing to do.</summary>
@@ -12,6 +12,42 @@ internal sealed class ColumnChanges(IObjectStore store, DatasetPseudonyms pseudo
     /// <param name="ct">Cancels the work.</param>
     /// <exception cref="StorageException">It does not fit the table, or could lose data.</exception>
     public async Task<TableChange?> PlanAsync(DeltaSnapshot table, CatalogStatement statement, string? type, CancellationToken ct)
+    {
+        var change = statement.Column is null ? Redefine(table, statement) : await PlanColumnAsync(table, statement, type, ct);
+        if (change is null) return null;
+        var editor = new DefinitionEditor(table.Dataset, TableDefinition.Of(table));
+        switch (change)
+        {
+            case { Removal: { NewName: { } name } renamed }:
+                await editor.ChangeColumnAsync(renamed.Column, new ColumnSchema(name, Find(table, renamed.Column)!.SqlType), ct);
+                break;
+            case { Removal: { } dropped }:
+                editor.DropColumn(dropped.Column);
+                break;
+            case { Columns: [var added] } when statement.Action == CatalogAction.AddColumn:
+                editor.AddColumn(added);
+                break;
+            case { Columns: [var widened] }:
+                await editor.ChangeColumnAsync(widened.Name, widened, ct);
+                break;
+        }
+
+        await editor.ApplyAsync(statement.Edits ?? [], table, ct);
+        change = change with { Definition = editor.Result, Notices = editor.Notices };
+        var backfills = statement.Action == CatalogAction.AddColumn && change.Definition.Columns[^1].Default is not null;
+        return backfills ? change with { Operation = ColumnDefaults.Backfill } : change;
+    }
+
+    // A comment concerns no rows, so a materialized view takes it too.
+    private static TableChange Redefine(DeltaSnapshot table, CatalogStatement statement)
+    {
+        var isComment = statement.Action == CatalogAction.Comment;
+        var change = new TableChange(statement.Operation) { Columns = isComment ? null : [], KeepsAutoCommit = isComment };
+        TableRules.EnsureWritable(table, change);
+        return change;
+    }
+
+    private async Task<TableChange?> PlanColumnAsync(DeltaSnapshot table, CatalogStatement statement, string? type, CancellationToken ct)
     {
         var (name, change) = (statement.Column!, new TableChange(statement.Operation) { Columns = [] });
         TableRules.EnsureWritable(table, change);

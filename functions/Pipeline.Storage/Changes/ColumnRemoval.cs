@@ -9,8 +9,9 @@ namespace Pipeline.Storage;
 /// <param name="NewName">Its new name; null if it is dropped.</param>
 internal sealed record ColumnRemoval(string Column, string? NewName)
 {
-    /// <summary>Whether a commit did that. Files that it has not rewritten no longer fit the table.</summary>
-    public static bool IsIn(DeltaAction action) => action.CommitInfo?.Operation is "DROP COLUMNS" or "RENAME COLUMN";
+    /// <summary>Whether a commit did that, or filled a new column. Files that it has not rewritten no longer fit the table.</summary>
+    public static bool IsIn(DeltaAction action) =>
+        action.CommitInfo?.Operation is "DROP COLUMNS" or "RENAME COLUMN" or ColumnDefaults.Backfill;
 
     /// <summary>The table's columns afterwards.</summary>
     public IReadOnlyList<DeltaColumn> Apply(IReadOnlyList<DeltaColumn> columns) => NewName is null

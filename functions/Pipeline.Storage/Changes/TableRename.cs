@@ -19,7 +19,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
     /// <exception cref="StorageException">The table cannot be renamed, or the name is taken.</exception>
     public async Task CheckAsync(DeltaSnapshot table, string name, CancellationToken ct)
     {
-        TableRules.EnsureWritable(table, new TableChange("CLONE") { Columns = [] });
+        TableRules.EnsureWritable(table, new TableChange("CLONE") { Columns = [], View = ViewState.Of(table) });
         await ViewFiles.EnsureIsNoViewAsync(store, name, ct);
         if (await datasets.ExistsAsync(name, ct)) throw Taken(name);
         await datasets.Names.EnsureIsAvailableAsync(name, ct);
@@ -80,6 +80,9 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
             PartitionBy = table.Metadata.PartitionColumns,
             ClusterBy = Clustering.Of(table),
             IsWhole = true,
+            Definition = TableDefinition.Of(table),
+            // The new log does not tell what has happened to a view since its last refresh, so the next one is full.
+            View = ViewState.Of(table) is { } view ? view with { Version = -1 } : null,
             DeclaresTypes = DeclaredTypes.AreOf(table),
             Transactions = [.. table.Transactions.Values, new DeltaTransaction { AppId = AppId + run, Version = table.Version }],
         };
@@ -104,7 +107,8 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
         await store.WriteAsync(DatasetFolders.Container, target, content, WriteCondition.None, ct);
     }
 
-    private static StorageException Taken(string name) =>
+    /// <summary>The error for a new name that is in use.</summary>
+    public static StorageException Taken(string name) =>
         new($"The dataset '{name}' already exists. Choose another name, or drop it first.") { Code = ErrorCodes.DuplicateTable };
 
     private static StorageException Changed(string dataset) =>

@@ -36,7 +36,8 @@ internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, T
             PartitionBy = past.Metadata.PartitionColumns,
             IsWhole = !isSameSchema,
             DeclaresTypes = DeclaredTypes.AreOf(past),
-            IsValidated = isSameSchema && !TableRules.Constraints(latest).Except(TableRules.Constraints(past)).Any(),
+            IsValidated = isSameSchema && !TableRules.ForeignConstraints(latest).Except(TableRules.ForeignConstraints(past)).Any()
+                && !TableConstraints.Of(latest).Except(TableConstraints.Of(past)).All.Any(),
             Transactions = [.. latest.Transactions.Values.Where(txn => txn.AppId.StartsWith(ReadPosition.Prefix, StringComparison.Ordinal))
                 .Select(txn => txn with { Version = ReadPosition.Stored(past, txn.AppId) })
                 .Where(txn => txn.Version != ReadPosition.Stored(latest, txn.AppId))],

@@ -60,11 +60,12 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
     {
         var (dataset, statement) = (DatasetCatalog.SnapshotOf(table), Statement(rows));
         var target = ChangeSet.TargetOf(dataset, table, (await tables.Pseudonyms.FindAsync(table.Dataset, ct)).Columns, statement);
+        await ColumnDefaults.ReadAsync(table.Columns, ct); // No planner checks this query.
         var query = ChangeQuery.Of(statement, target);
         using var folder = TaskFolder.Create();
         var (file, options) = (folder.File("changes.parquet"), new DuckDbSessionOptions { TempDirectory = folder.Path });
         var keys = rows.Key.Select(target.Column).ToList();
-        var files = await FetchAsync(dataset, keys, await FilterAsync(rows, keys, options, ct), folder, ct);
+        var files = await FetchAsync(dataset, keys, await MayMatchAsync(dataset, rows, keys, options, ct), folder, ct);
         IReadOnlyList<ColumnSchema> columns;
         using (var session = DuckDbSession.Open(options))
         {
@@ -104,33 +105,18 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         session.AddQuery("batch", $"SELECT *, {string.Join(" OR ", deletes.DefaultIfEmpty("false"))} AS {Deletes} FROM rows");
     }
 
-    // Only files whose ranges of keys overlap those of the rows can match. The statistics of other types may not order as SQL does.
-    private static async Task<ScanFilter> FilterAsync(
-        UpsertRows rows, List<ColumnSchema> keys, DuckDbSessionOptions options, CancellationToken ct)
+    private static async Task<IReadOnlyList<bool>> MayMatchAsync(
+        DatasetSnapshot dataset, UpsertRows rows, List<ColumnSchema> keys, DuckDbSessionOptions options, CancellationToken ct)
     {
         using var session = DuckDbSession.Open(options);
         AddRows(session, rows);
         session.Confine();
-        var conditions = new List<string> { "true" };
-        foreach (var key in keys.Where(key =>
-            key.Type is "TINYINT" or "SMALLINT" or "INTEGER" or "BIGINT" or "VARCHAR" or "DATE" or "TIMESTAMP"))
-        {
-            var value = $"CAST({SqlText.Name(key.Name)} AS {key.Type})";
-            var sql = $"SELECT CAST(min({value}) AS VARCHAR), CAST(max({value}) AS VARCHAR) FROM rows HAVING count({value}) = count(*)";
-            conditions.Add(await session.RunAsync(sql, reader => !reader.Read() || reader.IsDBNull(0) ? "true"
-                : $"coalesce({SqlText.Name($"max_{key.Name}")} >= {SqlText.Literal(reader.GetString(0))} "
-                    + $"AND {SqlText.Name($"min_{key.Name}")} <= {SqlText.Literal(reader.GetString(1))}, true)", ct));
-        }
-
-        return new ScanFilter(null, string.Join(" AND ", conditions), keys, []);
+        return await KeyFilter.MayMatchAsync(session, "rows", keys, dataset.Files.Select(file => file.Entry!), ct);
     }
 
     private async Task<List<ParquetFile>> FetchAsync(
-        DatasetSnapshot dataset, List<ColumnSchema> keys, ScanFilter filter, TaskFolder folder, CancellationToken ct)
+        DatasetSnapshot dataset, List<ColumnSchema> keys, IReadOnlyList<bool> mayMatch, TaskFolder folder, CancellationToken ct)
     {
-        var unknown = new RowGroupStatistics(1, new Dictionary<string, ColumnStatistics>());
-        var mayMatch = await ScanPruner.KeepRowGroupsAsync(
-            filter, [.. dataset.Files.Select(file => DeltaStatistics.Read(file.Statistics, keys) ?? unknown)], ct);
         var numbers = Enumerable.Range(0, dataset.Files.Count).Where(number => mayMatch[number]).ToList();
         var files = new List<ParquetFile>();
         foreach (var (number, file) in numbers.Zip(await catalog.LoadAsync(numbers.ConvertAll(number => dataset.Files[number]), ct)))

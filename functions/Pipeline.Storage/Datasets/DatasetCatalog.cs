@@ -12,7 +12,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     // Each job that reads a table asks for it several times.
     private static readonly ConditionalWeakTable<DeltaSnapshot, DatasetSnapshot> s_snapshots = [];
 
-    /// <summary>Lists the datasets that have Parquet files, by name. Reads no footers.</summary>
+    /// <summary>Lists the datasets that have Parquet files, by name, without temporary tables. Reads no footers.</summary>
     public async Task<IReadOnlyList<DatasetView>> ListAsync(CancellationToken ct)
     {
         var views = new List<DatasetView>();
@@ -20,7 +20,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         await foreach (var file in store.ListAsync(DatasetFolders.Container, "", ct))
         {
             if (file.Path.EndsWith($"/{DatasetFolders.SuccessMarker}", StringComparison.Ordinal)) closed.Add(file.Path[..^(DatasetFolders.SuccessMarker.Length + 1)]);
-            if (file.Path.IndexOf('/') is not (var slash and > 0)) continue;
+            if (file.Path.IndexOf('/') is not (var slash and > 0) || SchemaNames.IsTemporary(file.Path)) continue;
             var name = file.Path[..slash];
             var isLog = DeltaPath.Parse(file.Path) is not null;
             if (isLog || file.Path == CompactionFiles.Marker(name) || DatasetPseudonyms.IsSetting(file.Path)) logged.Add(name);
@@ -36,7 +36,10 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         {
             if (logged.Contains(views[i].Name)) views[i] = await CountAsync(views[i], token);
         });
-        return [.. views.Where(v => v.Files >= 0).Select(v => v with { Closed = closed.Contains(v.Name) }).OrderBy(v => v.Name, StringComparer.Ordinal)];
+        var schemaOf = views.Exists(view => SchemaNames.PrefixOf(view.Name) is not null) ? await Schemas.ReadMembershipAsync(ct) : null;
+        return [.. views.Where(v => v.Files >= 0)
+            .Select(v => v with { Closed = closed.Contains(v.Name), Schema = schemaOf?.Invoke(v.Name) })
+            .OrderBy(v => v.Name, StringComparer.Ordinal)];
     }
 
     /// <summary>The versions of a dataset that can be read, newest first; none of a plain folder.</summary>
@@ -68,12 +71,17 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     {
         var dataset = await FindAsync(name, ct);
         var unknown = await LoadAsync([.. dataset.Files.Where(f => f.Rows is null)], ct);
+        var table = dataset.Version is null ? null : await listing.Log.FindAsync(name, ct);
+        var constraints = TableConstraints.Of(table).All.Select(own => $"{own.Name}: {own.ToSql()}").ToList();
         return new DatasetView(
             name, dataset.Files.Count, dataset.Files.Sum(f => f.Object.Length), dataset.PartitionColumns,
             dataset.Files.Sum(f => f.Rows ?? 0) + unknown.Sum(f => f.Rows), dataset.Columns,
             await store.FindAsync(DatasetFolders.Container, $"{name}/{DatasetFolders.SuccessMarker}", ct) is not null, dataset.Version)
         {
             ClusterColumns = dataset.ClusterColumns.Count > 0 ? dataset.ClusterColumns : null,
+            Schema = SchemaNames.PrefixOf(name) is null ? null : (await Schemas.ReadMembershipAsync(ct))(name),
+            Comment = table?.Metadata.Description,
+            Constraints = constraints.Count > 0 ? constraints : null,
         };
     }
 
@@ -166,6 +174,9 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     /// <summary>Resolves and reserves names.</summary>
     internal DatasetNames Names { get; } = new(store);
 
+    /// <summary>The schemas.</summary>
+    internal SchemaFiles Schemas { get; } = new(store);
+
     /// <summary>The logs of the datasets that are tables.</summary>
     internal DeltaLog Log => listing.Log;
 
@@ -197,7 +208,12 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         var stored = partitions.Select(p => table.Columns.FirstOrDefault(c => c.Name == p)?.StoredName ?? p).ToList();
         return new DatasetSnapshot(
             table.Dataset, table.Version,
-            [.. table.Columns.Select(c => new DatasetColumn(c.Name, c.SqlType, c.Nullable) { Source = DeltaSchema.Source(c) is { } sql ? new ColumnSource(c.StoredName, sql) : null })],
+            [.. table.Columns.Select(c => new DatasetColumn(c.Name, c.SqlType, c.Nullable)
+            {
+                Source = DeltaSchema.Source(c) is { } sql ? new ColumnSource(c.StoredName, sql) : null,
+                Default = ColumnDefinition.DefaultOf(c),
+                Comment = ColumnDefinition.CommentOf(c),
+            })],
             partitions,
             [.. files.Select(f => new SnapshotFile(DatasetListing.ObjectOf(table.Dataset, f),
                 stored.Count == 0 ? [] : [.. stored.Select(p => f.PartitionValues.GetValueOrDefault(p))])
@@ -237,11 +253,13 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         {
             if (await listing.Log.FindLastAsync(view.Name, ct) is { IsDeleted: true }) return view with { Files = -1 };
             var files = await listing.ReadAsync(view.Name, null, ct);
+            var table = await listing.Log.FindAsync(view.Name, ct);
             return view with
             {
+                Comment = table?.Metadata.Description,
                 Files = files.Count,
                 Bytes = files.Sum(f => f.Length),
-                PartitionColumns = await listing.Log.FindAsync(view.Name, ct) is { HasSchema: true } table ? table.Metadata.PartitionColumns : view.PartitionColumns,
+                PartitionColumns = table is { HasSchema: true } ? table.Metadata.PartitionColumns : view.PartitionColumns,
             };
         }
         catch (StorageException e) when (e is DeltaException or DataPolicyException)

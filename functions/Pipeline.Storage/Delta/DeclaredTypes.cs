@@ -18,7 +18,7 @@ internal sealed class DeclaredTypes(IObjectStore store, DatasetCatalog catalog)
 
     /// <summary>Whether the files that a change adds are cast to a table's types, instead of widening them.</summary>
     public static bool ApplyTo(DeltaSnapshot? table, TableChange change) =>
-        AreOf(table) && change is { IsWhole: false, Operation: "WRITE" or "STREAMING UPDATE" or "REPLAY" };
+        AreOf(table) && change is { IsWhole: false, IsPlainWrite: true };
 
     /// <summary>Checks that the values of the added files fit the table's types.</summary>
     /// <exception cref="IncompatibleColumnsException">One does not.</exception>

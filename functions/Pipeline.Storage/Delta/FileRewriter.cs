@@ -32,7 +32,7 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
         await EnsureNoNanosecondIsLostAsync(DatasetListing.ObjectOf(dataset, file), footer, ct);
         var copies = new List<DeltaAdd>();
         foreach (var rowGroups in parts)
-            copies.Add(await RewriteAsync(dataset, file, schema, rowGroups, null, ct));
+            copies.Add(await RewriteAsync(dataset, file, schema, rowGroups, null, schema.DefaultsFor(footer), ct));
         return copies;
     }
 
@@ -41,7 +41,7 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
         string dataset, DeltaAdd file, FileSchema schema, IReadOnlyList<(long First, long Last)> rows, CancellationToken ct)
     {
         var footer = await footers.ReadAsync(DatasetListing.ObjectOf(dataset, file), ct);
-        return await RewriteAsync(dataset, file, schema, [.. Enumerable.Range(0, footer.RowGroups.Count)], rows, ct);
+        return await RewriteAsync(dataset, file, schema, [.. Enumerable.Range(0, footer.RowGroups.Count)], rows, [], ct);
     }
 
     /// <summary>
@@ -129,9 +129,12 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
     }
 
     private Task<DeltaAdd> RewriteAsync(
-        string dataset, DeltaAdd file, FileSchema schema, List<int> rowGroups, IReadOnlyList<(long, long)>? rows, CancellationToken ct)
+        string dataset, DeltaAdd file, FileSchema schema, List<int> rowGroups, IReadOnlyList<(long, long)>? rows,
+        List<string> defaults, CancellationToken ct)
     {
-        var content = string.Join('\n', [.. schema.Input.Select(c => $"{c.Name} {c.Type}"), rowGroups.FirstOrDefault(), .. rows ?? []]);
+        var content = string.Join(
+            '\n', [.. schema.Input.Select(c => $"{c.Name} {c.Type}"), rowGroups.FirstOrDefault(), .. rows ?? [], .. defaults]);
+        var sql = defaults.Count == 0 ? $"SELECT * FROM {Table}" : $"SELECT * REPLACE ({string.Join(", ", defaults)}) FROM {Table}";
         return WriteOnceAsync(dataset, file, content, async folder =>
         {
             var (source, target) = (DatasetListing.ObjectOf(dataset, file), folder.File("copy.parquet"));
@@ -144,7 +147,7 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
             using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
             session.AddTable(new TableSchema(Table, schema.Input), [rows is null ? input : input with { Rows = rows }]);
             session.Confine(target);
-            await ReadingAsync(source.Path, () => session.WriteAsync($"SELECT * FROM {Table}", schema.Columns, target, "zstd", [], ct));
+            await ReadingAsync(source.Path, () => session.WriteAsync(sql, schema.Columns, target, "zstd", [], ct));
             await _fetcher.EnsureUnchangedAsync(slice, local, ct);
             return target;
         }, ct);

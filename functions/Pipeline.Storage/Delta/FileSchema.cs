@@ -25,6 +25,9 @@ internal sealed class FileSchema
     /// <summary>A column that the files still have, but the table no longer; null for none.</summary>
     public ColumnRemoval? Removal { get; init; }
 
+    /// <summary>The columns whose default is written into a file that lacks them.</summary>
+    public IReadOnlyList<ColumnDefinition> Defaults { get; init; } = [];
+
     /// <summary>The columns as a file that is converted is read.</summary>
     public IReadOnlyList<ColumnSchema> Input => Removal is null ? Logical : [.. Logical.Select(Removal.InOldFile)];
 
@@ -32,9 +35,17 @@ internal sealed class FileSchema
     public static IReadOnlyList<ColumnSchema> Stored(IEnumerable<DeltaColumn> columns) =>
         [.. columns.Select(column => new ColumnSchema(column.Name, DeltaSchema.SqlType(column.Type)))];
 
-    /// <summary>Whether other engines can read a file as part of the table. It may lack columns.</summary>
+    /// <summary>Whether other engines can read a file as part of the table. It may lack columns but for the defaults.</summary>
     public bool Matches(ParquetFooter footer) =>
-        footer.Columns.All(column => column.Source is null && Accepts(column.Name, column.Type)) && ParquetAnnotations.AreStandard(footer);
+        footer.Columns.All(column => column.Source is null && Accepts(column.Name, column.Type)) && ParquetAnnotations.AreStandard(footer)
+        && DefaultsFor(footer).Count == 0;
+
+    /// <summary>The items of a SELECT for the <see cref="Defaults"/> that a file lacks.</summary>
+    public List<string> DefaultsFor(ParquetFooter footer) =>
+    [
+        .. Defaults.Where(column => _byName.ContainsKey(column.Name) && !footer.Columns.Any(own => NameScope.Same(own.Name, column.Name)))
+            .Select(column => $"{StoredExpression.AsType(column.Default!, column.Type)} AS {SqlText.Name(column.Name)}"),
+    ];
 
     /// <summary>Whether files with these columns match.</summary>
     public bool Accepts(IEnumerable<ColumnSchema> columns) => columns.All(column => Accepts(column.Name, column.Type));

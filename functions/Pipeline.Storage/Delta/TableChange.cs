@@ -55,6 +55,15 @@ internal sealed record TableChange(string Operation)
     /// <summary>Whether it adds rows that the table's rules apply to. The files that a deletion adds hold only rows that stay.</summary>
     public bool AddsRows => DataChange && Added.Count > 0 && !IsValidated && Operation != "DELETE";
 
+    /// <summary>Whether its files may have other columns than the table: those of an upload, a job's result or a stream.</summary>
+    public bool IsPlainWrite => Operation is "WRITE" or "STREAMING UPDATE" or "REPLAY";
+
+    /// <summary>The table's constraints, defaults and comments afterwards; null for those that it has.</summary>
+    public TableDefinition? Definition { get; init; }
+
+    /// <summary>What the user should know once it is committed.</summary>
+    public IReadOnlyList<string> Notices { get; init; } = [];
+
     /// <summary>The column that is dropped or renamed; null for none.</summary>
     public ColumnRemoval? Removal { get; init; }
 

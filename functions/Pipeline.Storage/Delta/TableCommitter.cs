@@ -242,8 +242,7 @@ public sealed class TableCommitter(
         var columns = TableRules.ColumnsAfter(dataset, before, change);
         try
         {
-            if (before is not null) await new TableValidator(store, catalog).CheckAsync(before, change, columns, ct);
-            change = await new TableConformer(store, catalog, Rewriter).ApplyAsync(dataset, before, change, columns, ct);
+            change = await ValidateAndConformAsync(dataset, before, change, columns, ct);
         }
         catch (Exception e) when (e is ObjectNotFoundException or ConditionFailedException or SqlExecutionException { MayHeal: true })
         {
@@ -272,6 +271,21 @@ public sealed class TableCommitter(
         }
 
         return after;
+    }
+
+    private async Task<TableChange> ValidateAndConformAsync(
+        string dataset, DeltaSnapshot? before, TableChange change, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)
+    {
+        var defaults = await ColumnDefaults.OfAsync(change, columns, ct);
+        var conformer = new TableConformer(store, catalog, Rewriter, defaults);
+        if (before is null) return await conformer.ApplyAsync(dataset, null, change, columns, ct);
+        var validator = new TableValidator(store, catalog);
+        await validator.CheckColumnsAsync(before, change, columns, ct);
+        // Rows that are rejected need no conversion, but the rules apply to rows with their defaults.
+        if (defaults.IsEmpty) await validator.CheckRowsAsync(before, change, columns, ct);
+        change = await conformer.ApplyAsync(dataset, before, change, columns, ct);
+        if (!defaults.IsEmpty) await validator.CheckRowsAsync(before, change, columns, ct);
+        return change;
     }
 
     private DatasetSnapshot Preview(string dataset, DeltaSnapshot? before, List<DeltaAction> actions)

@@ -4,7 +4,7 @@ namespace Pipeline.Storage;
 /// Enforces Delta's rule that data files have the names and types of the table's schema. A new file that differs is converted before it is
 /// added. When a column's stored type changes, the files that the table retains are rewritten in the same commit.
 /// </summary>
-internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog, FileRewriter rewriter)
+internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog, FileRewriter rewriter, ColumnDefaults defaults)
 {
     private const int ParallelFiles = 4;
 
@@ -15,15 +15,16 @@ internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog,
         // Pipeline adds no rows to a table whose files use other column names.
         if (columns.Any(column => DeltaSchema.Source(column) is not null))
             return change;
-        var schema = new FileSchema(columns, change.PartitionBy ?? before?.Metadata.PartitionColumns ?? []) { Removal = change.Removal };
+        var schema = SchemaWith(defaults.ForAdded);
 
         // Writers produce the stored types of their own columns, so unless those differ, an unread footer need not be read.
-        var mayDiffer = change.Columns is { } own && !schema.Accepts(DeltaTypes.StoredColumns(own));
+        var mayDiffer = defaults.ForAdded.Count > 0 || (change.Columns is { } own && !schema.Accepts(DeltaTypes.StoredColumns(own)));
         var added = await ConvertAsync(dataset, [.. change.Added.Where(file => mayDiffer || file.Footer is not null)], schema, ct);
         var removed = change.Removed.Concat(change.Added).Select(file => file.Key).ToHashSet();
         var isRetyped = before is not null && change.Columns is not null && !schema.Accepts(FileSchema.Stored(before.Columns));
-        var retained = isRetyped || change.Repairs ? before!.Files.Values.Where(file => !removed.Contains(file.Key)).ToList() : [];
-        var rewritten = await ConvertAsync(dataset, retained, schema, ct);
+        var rewrites = isRetyped || change.Repairs || defaults.ForRetained.Count > 0;
+        var retained = rewrites ? before!.Files.Values.Where(file => !removed.Contains(file.Key)).ToList() : [];
+        var rewritten = await ConvertAsync(dataset, retained, SchemaWith(defaults.ForRetained), ct);
 
         var converted = added.ToDictionary(pair => pair.Old.Key, pair => pair.New);
         return change with
@@ -32,6 +33,9 @@ internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog,
             Discarded = [.. change.Discarded, .. added.Select(pair => pair.Old)],
             Rewritten = rewritten,
         };
+
+        FileSchema SchemaWith(IReadOnlyList<ColumnDefinition> filled) =>
+            new(columns, change.PartitionBy ?? before?.Metadata.PartitionColumns ?? []) { Removal = change.Removal, Defaults = filled };
     }
 
     private async Task<List<(DeltaAdd Old, IReadOnlyList<DeltaAdd> New)>> ConvertAsync(

@@ -9,7 +9,7 @@ internal static class TableRules
     private static readonly string[] s_writable =
     [
         "appendOnly", "changeDataFeed", "checkConstraints", "columnMapping", "deletionVectors", "generatedColumns", "identityColumns", "invariants", "timestampNtz", "typeWidening",
-        "typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck",
+        "typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck", TableConstraints.Feature,
     ];
 
     private const int MaxWriterVersion = 7;
@@ -25,9 +25,10 @@ internal static class TableRules
     public static bool IsMaintained(DeltaSnapshot table) =>
         table.Metadata.Configuration.ContainsKey(OfPipeline) && ProtocolObstacle(table.Protocol) is null;
 
-    /// <summary>A table's CHECK constraints.</summary>
-    public static IEnumerable<KeyValuePair<string, string?>> Constraints(DeltaSnapshot table) =>
-        table.Metadata.Configuration.Where(setting => setting.Key.StartsWith("delta.constraints.", StringComparison.OrdinalIgnoreCase));
+    /// <summary>The CHECK constraints that other engines have given a table, in their own dialects.</summary>
+    public static IEnumerable<KeyValuePair<string, string?>> ForeignConstraints(DeltaSnapshot table) => table.Metadata.Configuration
+        .Where(setting => setting.Key.StartsWith(TableConstraints.DeltaPrefix, StringComparison.OrdinalIgnoreCase))
+        .Except(TableConstraints.Of(table).Checks.Select(check => KeyValuePair.Create(check.Setting, check.Portable)));
 
     /// <summary>Checks the rules that the log alone decides; <see cref="TableValidator"/> checks the others.</summary>
     /// <exception cref="StorageException">The change is not allowed; the message names what stands in the way.</exception>
@@ -73,7 +74,7 @@ internal static class TableRules
         if (change.Removed.Count > 0 && change.DataChange && IsEnabled(table, "delta.appendOnly"))
             return "it is append-only (delta.appendOnly)";
         if (change.Columns is null && !change.AddsRows) return null;
-        if (Constraints(table).FirstOrDefault().Key is { } constraint) return $"it has a constraint ({constraint})";
+        if (ForeignConstraints(table).FirstOrDefault().Key is { } constraint) return $"it has a constraint ({constraint})";
         if (table.Columns.FirstOrDefault(column => column.Metadata.Any(entry => IsExpression(entry.Key))) is { } computed)
             return $"its column '{computed.Name}' has an invariant or generated values, which are not supported";
         return table.Columns.FirstOrDefault(column => DeltaSchema.Source(column) is not null) is { } renamed
@@ -116,6 +117,12 @@ internal static class TableRules
     /// <inheritdoc cref="Merge" path="/exception"/>
     public static IReadOnlyList<DeltaColumn> ColumnsAfter(string dataset, DeltaSnapshot? before, TableChange change)
     {
+        var columns = TypesAfter(dataset, before, change);
+        return change.Definition?.ApplyTo(columns) ?? columns;
+    }
+
+    private static IReadOnlyList<DeltaColumn> TypesAfter(string dataset, DeltaSnapshot? before, TableChange change)
+    {
         var known = before?.Columns ?? [];
         if (change.Removal is { } removal) return removal.Apply(known);
         if (change.Columns is not { } added) return known;
@@ -127,12 +134,12 @@ internal static class TableRules
     }
 
     /// <summary>The actions that create a table or change its metadata; none if it stays as it is.</summary>
-    /// <remarks>Pipeline's own tables use reader version 1 and writer version 2, which every engine supports. Version 1.0 enabled column
+    /// <remarks>Without constraints, tables use reader version 1 and writer version 2, which every engine has. Version 1.0 enabled column
     /// mapping for names with spaces; the physical names equal the logical ones, so the next write drops it.</remarks>
     public static IEnumerable<DeltaAction> Describe(DeltaSnapshot? before, TableChange change, IReadOnlyList<DeltaColumn> columns, long now)
     {
         foreach (var transaction in change.Transactions) yield return new DeltaAction { Txn = transaction with { LastUpdated = now } };
-        if (before is not null && change is { Columns: null, Repairs: false, View: null }) yield break;
+        if (before is not null && change is { Columns: null, Repairs: false, View: null, Definition: null }) yield break;
         var settings = new Dictionary<string, string?>(before?.Metadata.Configuration ?? new Dictionary<string, string?>());
         var protocol = before?.Protocol ?? new DeltaProtocol();
         if (before is null) settings[OfPipeline] = "true";
@@ -154,14 +161,17 @@ internal static class TableRules
             columns = ColumnMapping.AssignIds(columns, settings);
         }
 
+        change.Definition?.Constraints.Record(before, settings);
+        protocol = change.Definition?.Constraints.Require(protocol) ?? protocol;
         var metadata = (before?.Metadata ?? new DeltaMetadata { Id = Guid.NewGuid().ToString(), SchemaString = "", CreatedTime = now }) with
         {
             SchemaString = DeltaSchema.Write(columns),
+            Description = change.Definition is { } definition ? definition.Comment : before?.Metadata.Description,
             PartitionColumns = partitions,
             Configuration = settings,
         };
         if (protocol != before?.Protocol) yield return new DeltaAction { Protocol = protocol };
-        if (before?.Metadata is not { } old || old.SchemaString != metadata.SchemaString
+        if (before?.Metadata is not { } old || old.SchemaString != metadata.SchemaString || old.Description != metadata.Description
             || !old.Configuration.ToHashSet().SetEquals(settings)
             || !old.PartitionColumns.SequenceEqual(metadata.PartitionColumns) || change.View is not null)
             yield return new DeltaAction { MetaData = metadata };

@@ -8,27 +8,75 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
     private const string Table = "file";
     private const int ParallelFiles = 4;
 
-    /// <summary>Checks a change.</summary>
+    /// <summary>Checks the columns and types of a change.</summary>
     /// <param name="before">The table.</param>
     /// <param name="change">The change.</param>
     /// <param name="columns">The table's columns after it.</param>
     /// <param name="ct">Cancels the check.</param>
     /// <exception cref="IncompatibleColumnsException">It breaks a rule.</exception>
-    public async Task CheckAsync(DeltaSnapshot before, TableChange change, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)
+    public async Task CheckColumnsAsync(DeltaSnapshot before, TableChange change, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)
     {
         if (change is { Columns: not null, IsWhole: false } && ColumnMapping.MayHaveDroppedFields(before))
             await CheckNamesAreUnusedAsync(before, columns, ct);
         if (DeclaredTypes.ApplyTo(before, change)) await new DeclaredTypes(store, catalog).CheckAsync(before, change, ct);
-        if (!change.AddsRows || columns.SelectMany(ColumnRules.Of).ToList() is not { Count: > 0 } rules) return;
+        if (change is not { IsWhole: true, Definition: null }) return;
+        var names = columns.Select(column => column.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        foreach (var constraint in TableConstraints.Of(before).All)
+        {
+            if (constraint.Columns.FirstOrDefault(column => !names.Contains(column)) is not { } missing) continue;
+            throw new IncompatibleColumnsException($"Cannot write to dataset '{before.Dataset}': the rows lack column '{missing}', "
+                + $"which the constraint '{constraint.Name}' reads. Add the column, or drop the constraint.");
+        }
+    }
+
+    /// <summary>Checks the rows that a change adds against all rules, and those that stay against the rules that it adds.</summary>
+    /// <inheritdoc cref="CheckColumnsAsync"/>
+    public async Task CheckRowsAsync(DeltaSnapshot before, TableChange change, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)
+    {
+        var addsRules = change is { Definition: not null, Removal: null };
+        if (!change.AddsRows && !addsRules) return;
         var partitionBy = change.PartitionBy ?? before.Metadata.PartitionColumns;
+        var rules = columns.SelectMany(ColumnRules.Of).ToList();
+        var constraints = change.Definition?.Constraints ?? TableConstraints.Of(before);
+        if (rules.Count == 0 && !constraints.All.Any()) return;
+        var after =
+            new TableSchema(Table, [.. columns.Select(c => new ColumnSchema(c.Name, c.SqlType))]) { PartitionColumns = partitionBy };
+        var validator = new ConstraintValidator(catalog, before, after);
+        var retained = addsRules || constraints.Keys.Count > 0 ? Retained(before, change) : [];
+        if (addsRules)
+        {
+            var known = before.Columns.SelectMany(ColumnRules.Of).Select(rule => rule.Violation);
+            await CheckRulesAsync(before, [.. rules.ExceptBy(known, rule => rule.Violation)], retained, partitionBy, ct);
+            await validator.CheckAsync(constraints.Except(TableConstraints.Of(before)), retained, [], ct);
+        }
+
+        if (!change.AddsRows) return;
+        await CheckRulesAsync(before, rules, change.Added, partitionBy, ct);
+        await validator.CheckAsync(constraints, change.Added, retained, ct);
+    }
+
+    private static List<DeltaAdd> Retained(DeltaSnapshot before, TableChange change)
+    {
+        // A file that was overwritten in place is added again.
+        var gone = change.Removed.Concat(change.Added).Concat(change.Rewritten.Select(pair => pair.Old)).Select(file => file.Key);
+        return [.. before.Files.Values.ExceptBy(gone, file => file.Key), .. change.Rewritten.SelectMany(pair => pair.New)];
+    }
+
+    private async Task CheckRulesAsync(
+        DeltaSnapshot before, List<ColumnRule> rules, IReadOnlyList<DeltaAdd> files, IReadOnlyList<string> partitionBy,
+        CancellationToken ct)
+    {
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct };
-        await Parallel.ForEachAsync(change.Added, options, async (file, token) =>
+        await Parallel.ForEachAsync(files, options, async (file, token) =>
         {
             var open = rules.FindAll(rule => !(rule.IsNotNull && HasNoNulls(file, rule.Column.Name)));
             if (open.Count > 0 && await FindBrokenAsync(before.Dataset, file, open, partitionBy, token) is { } broken)
             {
                 throw new IncompatibleColumnsException($"Cannot write to dataset '{before.Dataset}': in column '{broken.Column.Name}', "
-                    + $"a row has {broken.Problem}. Correct or filter such rows, or write to another dataset.");
+                    + $"a row has {broken.Problem}. Correct or filter such rows, or write to another dataset.")
+                {
+                    Code = broken.IsNotNull ? ErrorCodes.NotNullViolation : ErrorCodes.CheckViolation,
+                };
             }
         });
     }
@@ -39,16 +87,12 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
         TaskFolder folder, CancellationToken ct, params string[] writable)
     {
         var partitions = partitionBy.Intersect(table.Columns.Select(column => column.Name), StringComparer.OrdinalIgnoreCase).ToList();
-        // Delta reads an empty partition value as null.
-        var values = partitions.ConvertAll(name => file.PartitionValues.GetValueOrDefault(name) is { Length: > 0 } value ? value : null);
-        var source = DatasetListing.ObjectOf(dataset, file);
-        var footer = file.Footer ?? await catalog.Footers.ReadAsync(source, ct);
-        var slice = new DatasetFile(source, values, footer) { Deletes = file.DeletionVector }.Slice(table.Columns);
-        var local = await new ParquetFetcher(store, catalog.Footers).FetchAsync(slice, folder, ct);
+        table = table with { PartitionColumns = partitions };
+        var local = await FetchAsync(store, catalog, dataset, file, table, folder, ct);
         var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
         try
         {
-            session.AddTable(table with { PartitionColumns = partitions }, [local.ToFile(partitions, values)]);
+            session.AddTable(table, [local]);
             session.Confine(writable);
             return session;
         }
@@ -57,6 +101,21 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
             session.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Fetches some columns of a data file.</summary>
+    public static async Task<ParquetFile> FetchAsync(
+        IObjectStore store, DatasetCatalog catalog, string dataset, DeltaAdd file, TableSchema table, TaskFolder folder,
+        CancellationToken ct)
+    {
+        // Delta reads an empty partition value as null.
+        var values = table.PartitionColumns
+            .Select(name => file.PartitionValues.GetValueOrDefault(name) is { Length: > 0 } value ? value : null).ToList();
+        var source = DatasetListing.ObjectOf(dataset, file);
+        var footer = file.Footer ?? await catalog.Footers.ReadAsync(source, ct);
+        var slice = new DatasetFile(source, values, footer) { Deletes = file.DeletionVector }.Slice(table.Columns);
+        var local = await new ParquetFetcher(store, catalog.Footers).FetchAsync(slice, folder, ct);
+        return local.ToFile(table.PartitionColumns, values);
     }
 
     // A dropped column stays in the files. Pipeline stores a new one under its own name, and so would bring the old values back.

@@ -11,7 +11,8 @@ internal sealed class DatasetSubjects(
     public string Place => DatasetFolders.Container;
 
     public async Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken) =>
-        await store.ListAsync(DatasetFolders.Container, "", cancellationToken).Select(f => f.Path.Split('/')[0]).Distinct().ToListAsync(cancellationToken);
+        await store.ListAsync(DatasetFolders.Container, "", cancellationToken).Where(f => f.Path.Contains('/', StringComparison.Ordinal))
+            .Select(f => f.Path.Split('/')[0]).Distinct().ToListAsync(cancellationToken);
 
     public Task<long> FindAsync(string name, DataSubject subject, TextWriter? rows, CancellationToken cancellationToken) => tables.FindAsync(name, subject, rows, cancellationToken);
 

@@ -12,10 +12,10 @@ internal static class ViewFiles
     public static async Task<ViewDefinition?> FindAsync(IObjectStore store, string name, CancellationToken ct) =>
         (await store.FindJsonAsync<ViewDefinition>(DatasetFolders.Container, PathOf(name), JsonSerializerOptions.Web, ct))?.Value;
 
-    /// <summary>The names of all views.</summary>
+    /// <summary>The names of all views but temporary ones.</summary>
     public static IAsyncEnumerable<string> ListAsync(IObjectStore store, CancellationToken ct) =>
         store.ListAsync(DatasetFolders.Container, "", ct).Select(file => file.Path.Split('/')).Where(path => path is [_, FileName])
-            .Select(path => path[0]);
+            .Select(path => path[0]).Where(name => !SchemaNames.IsTemporary(name));
 
     /// <summary>Creates a view, or replaces it. Returns false if another one is in the way.</summary>
     public static async Task<bool> TryWriteAsync(IObjectStore store, string name, ViewDefinition view, bool replaces, CancellationToken ct)
@@ -33,6 +33,32 @@ internal static class ViewFiles
             // An earlier attempt may have written it.
             return (await store.TryReadAllAsync(DatasetFolders.Container, PathOf(name), ct)).AsSpan().SequenceEqual(json);
         }
+    }
+
+    /// <summary>Whether a name has this view.</summary>
+    public static async Task<bool> HasAsync(IObjectStore store, string name, ViewDefinition view, CancellationToken ct) =>
+        JsonSerializer.Serialize(await FindAsync(store, name, ct)) == JsonSerializer.Serialize(view);
+
+    /// <summary>Changes a view, without undoing the change of another writer. Returns false if there is none.</summary>
+    public static async Task<bool> TryUpdateAsync(
+        IObjectStore store, string name, Func<ViewDefinition, ViewDefinition> change, CancellationToken ct)
+    {
+        var path = PathOf(name);
+        while (await store.FindJsonAsync<ViewDefinition>(DatasetFolders.Container, path, JsonSerializerOptions.Web, ct) is var (view, etag))
+        {
+            try
+            {
+                var json = JsonSerializer.SerializeToUtf8Bytes(change(view), JsonSerializerOptions.Web);
+                await store.WriteAsync(DatasetFolders.Container, path, new MemoryStream(json), WriteCondition.IfMatch(etag), ct);
+                return true;
+            }
+            catch (ConditionFailedException)
+            {
+                // Another writer has come first.
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Checks that a table can have a name.</summary>

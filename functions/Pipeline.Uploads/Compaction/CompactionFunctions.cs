@@ -35,6 +35,8 @@ public sealed class CompactionFunctions(IEnumerable<IDatasetWriters> writers, Da
             // A plain folder stays one until somebody changes it.
             if (dataset.Fault is null && await listing.Log.FindAsync(dataset.Name, cancellationToken) is not null) await StartAsync(client, dataset.Name, cancellationToken);
         }
+
+        await TemporaryTables.ExpireAsync(datasets.Store, time.GetUtcNow(), cancellationToken);
     }
 
     /// <summary>Starts compacting a dataset now and returns 202.</summary>

@@ -54,7 +54,7 @@ public sealed class QueryFileTests : IDisposable
     [InlineData("select `region` from t", "double quotes, not backticks")]
     [InlineData("select region from `t`", "double quotes, not backticks")]
     [InlineData("selct 1", "Invalid SQL: syntax error at or near \"selct\" (line 1, column 1)")]
-    [InlineData("checkpoint", "Only SELECT is allowed")]
+    [InlineData("checkpoint", "CHECKPOINT is not supported")]
     [InlineData("select * from read_csv('/etc/passwd')", "read_csv")]
     public async Task ToSpec_WhatIsNoQueryOfTables_SaysWhy(string sql, string reason) =>
         Assert.Contains(reason, (await Assert.ThrowsAsync<CliException>(() => QueryFile.ToSpecAsync(sql, "query", [], _folder.Path, default))).Fault.Detail, StringComparison.Ordinal);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Pipeline.Batch;
 using Pipeline.Embedded.Cli.Prompting;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Embedded.Cli.Uploads;
@@ -11,9 +12,9 @@ internal sealed class QueryCommand : Verb
 {
     private readonly Argument<string?> _sql = new("SQL")
     {
-        Description = "A single SELECT over datasets (by name), files (by quoted path) or stream('HUB'), which returns a hub's events "
+        Description = "A SELECT over datasets (by name), files (by quoted path) or stream('HUB'), which returns a hub's events "
             + "from the last minute (up to LIMIT, or 20) and then new ones until LIMIT or Ctrl-C. MERGE, UPDATE, DELETE, INSERT and "
-            + "CREATE TABLE change a dataset",
+            + "CREATE TABLE change a dataset. Several statements run in order",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
@@ -68,12 +69,13 @@ internal sealed class QueryCommand : Verb
         if (_output.Read(context, parsed).File is not null)
             throw new CliException(CliFault.Usage("--save requires a single query: pass it as a quoted argument or with --file FILE."));
         await using var app = context.ConnectToData();
+        await using var state = new ScriptSession(context, app);
         var session = new QuerySession(context, app.Client, async (one, sql) =>
         {
-            // Not each of them has all parameters.
-            var own = new JsonObject(parameters.Where(p => sql.Contains($"${p.Key}", StringComparison.OrdinalIgnoreCase)).Select(p => KeyValuePair.Create(p.Key, p.Value?.DeepClone())));
+            if (state.TrySet(sql)) return;
+            var own = QuerySpec.UsedBy(sql, parameters);
             var spec = await QueryFile.ToSpecAsync(sql, "query", own, one.Environment.WorkingFolder, one.Interrupted, _table.Lines(parsed));
-            await QueryRunner.RunAsync(one, app, ReadOnly(spec, parsed), _output.Read(one, parsed));
+            await QueryRunner.RunAsync(one, app, ReadOnly(state.Apply(spec, sql), parsed), _output.Read(one, parsed));
         });
         await (context.Environment.PromptConsole is { } console ? session.PromptAsync(console()) : session.ReadAsync());
     }

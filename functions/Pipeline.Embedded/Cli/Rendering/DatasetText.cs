@@ -1,4 +1,5 @@
 using System.Globalization;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Embedded.Cli.Rendering;
@@ -41,8 +42,10 @@ internal static class DatasetText
         (writer, one) => CsvText.Write(writer, ["name", "type", "nullable"], one.Columns ?? [], c => [c.Name, c.Type, c.Nullable ? "true" : "false"]),
         one =>
         {
-            context.Out.Write(TextTable.Of([new("column"), new("type"), new("nulls")], one.Columns ?? [], c => [c.Name, c.Type, c.Nullable ? "allowed" : "never"]).Render(context.Out.Width, out _));
+            context.Out.Write(Columns(one.Columns ?? []).Render(context.Out.Width, out _));
             context.Out.WriteLine($"{Shown.Number(one.Rows ?? 0)} rows, {Shown.Count(one.Files, "file")}, {ByteSize.Format(one.Bytes)}{(one.Version is { } version ? $", version {Shown.Number(version)}" : "")}");
+            if (one.Comment is { } comment) context.Out.WriteLine(Shown.Text(comment));
+            foreach (var constraint in one.Constraints ?? []) context.Out.WriteLine($"Constraint {Shown.Text(constraint)}");
             if (one.ClusterColumns is { } keys) context.Out.WriteLine($"Clustered by {Shown.Text(string.Join(", ", keys))}");
         });
 
@@ -55,10 +58,26 @@ internal static class DatasetText
             v => [v.Version.ToString(CultureInfo.InvariantCulture), v.At.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture), v.Operation, Shown.Number(v.FilesAdded), Shown.Number(v.FilesRemoved), Shown.Number(v.RowsAdded)]),
         none: "The dataset has no versions yet: it is a plain folder until a job, a stream or an upload modifies it.");
 
-    private static TextTable Table(DatasetView[] datasets) => TextTable.Of(
-        [new("dataset"), new("files", true), new("size", true), new("partitioned by")],
-        datasets,
-        d => [d.Name, Shown.Number(d.Files), ByteSize.Format(d.Bytes), string.Join(", ", d.PartitionColumns)]);
+    private static TextTable Table(DatasetView[] datasets)
+    {
+        var hasSchemas = datasets.Any(dataset => dataset.Schema is not null);
+        return WithoutUnused(
+            [.. datasets.OrderBy(dataset => dataset.Schema, StringComparer.Ordinal)],
+            (new("schema"), d => hasSchemas ? d.Schema ?? SchemaNames.Public : null), (new("dataset"), d => d.Name),
+            (new("files", true), d => Shown.Number(d.Files)), (new("size", true), d => ByteSize.Format(d.Bytes)),
+            (new("partitioned by"), d => string.Join(", ", d.PartitionColumns)), (new("comment"), d => d.Comment));
+    }
+
+    private static TextTable Columns(IReadOnlyList<DatasetColumn> columns) => WithoutUnused(
+        columns, (new("column"), c => c.Name), (new("type"), c => c.Type), (new("nulls"), c => c.Nullable ? "allowed" : "never"),
+        (new("default"), c => c.Default), (new("comment"), c => c.Comment));
+
+    // A column that is null in every row is left out.
+    private static TextTable WithoutUnused<T>(IReadOnlyList<T> rows, params (TextTable.Column Head, Func<T, string?> Cell)[] columns)
+    {
+        var used = columns.Where(column => rows.Count == 0 || rows.Any(row => column.Cell(row) is not null)).ToList();
+        return TextTable.Of([.. used.Select(column => column.Head)], rows, row => [.. used.Select(column => column.Cell(row) ?? "")]);
+    }
 
     private static void WriteCsv(TextWriter writer, DatasetView[] datasets) => CsvText.Write(
         writer, ["name", "files", "bytes", "partitionColumns"], datasets,

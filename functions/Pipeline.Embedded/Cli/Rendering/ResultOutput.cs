@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using Pipeline.Embedded.Cli.Commands;
 using Pipeline.Jobs;
+using Pipeline.Sql;
 
 namespace Pipeline.Embedded.Cli.Rendering;
 
@@ -75,6 +76,13 @@ internal sealed class ResultOutput
 
             if (Format == OutputFormat.Json) return await WriteJsonAsync(rows, Context.Out.Writer);
             if (await rows.ReadAsync(Math.Min(Top ?? RowsForPeople, RowsAPage), null, Context.Interrupted) is not { } page) return false;
+            if (page is { Columns: [{ Name: ShowCreate.Column }], RowCount: 1, Rows: [var definition] })
+            {
+                // A cell would have one line of it.
+                foreach (var line in definition[0].ToString().Split('\n')) Context.Out.WriteLine(Shown.Text(line));
+                return true;
+            }
+
             Context.WriteTable(ResultText.Table(page));
             if (page.Rows.Count < page.RowCount)
                 Context.Out.WriteLine($"… {Shown.Number(page.Rows.Count)} of {Shown.Count(page.RowCount, "row")}; --top N shows more, --save FILE writes all.");

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Pipeline.Storage;
 using Pipeline.Streams;
 using Pipeline.Tests.Storage;
 using Pipeline.Tests.Streams.Changing;
@@ -64,6 +65,25 @@ public sealed class UpsertSinkTests : IDisposable
         const string Row = "concat_ws(' ', id, shop, qty)";
         Assert.Equal(table.Batch($"select {Row} from events").Select(row => row.Trim('[', '"', ']')).Order(StringComparer.Ordinal),
             (await DatasetFetcher.ReadAsync(table.Bed.Store, "copy", Row)).Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("""{ "dataset": "bars" }""", 11, ErrorCodes.UniqueViolation)]
+    [InlineData("""{ "dataset": "bars", "key": ["symbol"] }""", 20, ErrorCodes.CheckViolation)]
+    public async Task Publish_ToATableWithRules_WritesItsDefaultsAndKeepsToThem(string spec, int commit, string code)
+    {
+        var definition = new TableDefinition(
+            [new("source", "VARCHAR", IsNotNull: true, Default: "'hub'")],
+            new([new("one_each", ["symbol"], IsPrimary: false)], [new("cheap", ["vwap"], "vwap < 20")]));
+        var create = new TableChange("CREATE TABLE") { Columns = [.. Outputs.Columns, new("source", "VARCHAR")], Definition = definition };
+        await _bed.Tables.CommitAsync("bars", _ => create, default);
+        await using var sink = Sink(spec)!;
+        await sink.PublishAsync(_outputs.Rows(10, 2), new OpenFence(), default);
+
+        var error = await Record.ExceptionAsync(() => sink.PublishAsync(_outputs.Rows(commit, 1), new OpenFence(), default));
+
+        Assert.Equal(code, ErrorCodes.Of(error));
+        Assert.Equal(["hub10.0", "hub11.0"], (await _bed.RowsAsync("bars", "source || vwap")).Order(StringComparer.Ordinal));
     }
 
     [Fact]

@@ -1,0 +1,36 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Azure.Functions.Worker;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>The tables that queries can name, for tools that browse them.</summary>
+public sealed class CatalogFunctions(DatasetCatalog datasets, DirectQueries queries, JobService jobs)
+{
+    private readonly CatalogReader _catalog = new(datasets, queries, jobs);
+
+    /// <summary>Lists all datasets and views with their columns, constraints and comments.</summary>
+    [Function("GetCatalog")]
+    [RequiresRole(Role.Analyst)]
+    [Query(SqlSession.IdField, "Adds the temporary tables of this session.")]
+    [Answers(200, typeof(IReadOnlyList<CatalogTable>))]
+    public async Task<IActionResult> ListAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/catalog")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        var session = (string?)request.Query[SqlSession.IdField];
+        if (session is not null && !SqlSession.IsId(session))
+            throw new SpecException("", "'session' must be 32 hex digits.", ProblemTypes.InvalidRequest);
+        return Responses.Ok(await _catalog.ListAsync(new SqlSession(Id: session), cancellationToken));
+    }
+
+    /// <summary>Lists the SQL schemas.</summary>
+    [Function("GetCatalogSchemas")]
+    [RequiresRole(Role.Analyst)]
+    [Answers(200, typeof(IReadOnlyList<CatalogSchema>))]
+    public async Task<IActionResult> ListSchemasAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/catalog/schemas")] HttpRequest request,
+        CancellationToken cancellationToken) => Responses.Ok(await _catalog.SchemasAsync(cancellationToken));
+}

@@ -1,0 +1,98 @@
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Describes the schemas, tables and views that queries can name.</summary>
+internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queries, JobService jobs)
+{
+    public const string Table = "table";
+    public const string View = "view";
+    public const string MaterializedView = "materialized view";
+
+    private const int ParallelReads = 8;
+
+    // A view of information_schema is described without its rows, which describe that view.
+    private static readonly AsyncLocal<bool> s_isDescribing = new();
+
+    public async Task<List<CatalogSchema>> SchemasAsync(CancellationToken ct) =>
+        (await datasets.Schemas.ListAsync(ct)).ConvertAll(schema => new CatalogSchema(schema.Name, schema.Comment));
+
+    /// <summary>All tables and views, with the temporary ones of a session.</summary>
+    public async Task<IReadOnlyList<CatalogTable>> ListAsync(SqlSession session, CancellationToken ct)
+    {
+        if (s_isDescribing.Value) return [];
+        var schemaOf = await datasets.Schemas.ReadMembershipAsync(ct);
+        var views = await ViewFiles.ListAsync(datasets.Store, ct).ToListAsync(ct);
+        var temporary = session.TemporarySchema is { } own ? await new Relations(datasets).ListAsync($"{own}.", ct) : [];
+        var tables = (await datasets.ListAsync(ct)).Select(table => new CatalogTable(table.Name, Table, [], table.Bytes))
+            .Concat(views.Select(name => new CatalogTable(name, View, [], 0))).Select(table => In(schemaOf(table.Name), table))
+            .Concat(temporary.Select(one => In(SchemaNames.Temporary, new(one.Name, one.Table is null ? View : Table, [], 0))))
+            .OrderBy(table => table.Name, StringComparer.Ordinal).ToArray();
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };
+        await Parallel.ForAsync(0, tables.Length, options, async (i, token) => tables[i] = await DescribeAsync(tables[i], token));
+        return tables;
+
+        static CatalogTable In(string? schema, CatalogTable table) =>
+            schema is null ? table : table with { Schema = schema, Table = SchemaNames.WithoutPrefix(table.Name) };
+    }
+
+    /// <summary>The columns of a table or a view, whose name may be in any case; null if there is none.</summary>
+    /// <exception cref="SpecException">A view no longer fits its sources.</exception>
+    /// <exception cref="StorageException">A table cannot be read.</exception>
+    public async Task<IReadOnlyList<ColumnSchema>?> ColumnsAsync(string dataset, CancellationToken ct)
+    {
+        if (InformationSchema.Has(dataset)) return await DescribeViewAsync(dataset, ct);
+        if ((ConnectedName.Is(dataset) ? dataset : await datasets.Names.ResolveAsync(dataset, ct)) is not { } stored) return null;
+        try
+        {
+            return (await datasets.FindAsync(new DatasetVersion(stored), ct)).Table(stored).Columns;
+        }
+        catch (DatasetNotFoundException e)
+        {
+            return e.View is null ? null : await DescribeViewAsync(stored, ct);
+        }
+    }
+
+    private async Task<IReadOnlyList<ColumnSchema>> DescribeViewAsync(string name, CancellationToken ct)
+    {
+        Nesting.EnsureStack();
+        s_isDescribing.Value = true;
+        var json = await QuerySpec.MakeAsync($"FROM {SqlText.Name(name)}", "query", [], datasetOf: null, ct);
+        var (spec, _) = await jobs.ExpandAsync(jobs.Read(json), ct, isStep: true);
+        return [.. (await queries.DescribeAsync(spec, ct)).Select(column => new ColumnSchema(column.Name, column.Type))];
+    }
+
+    private async Task<CatalogTable> DescribeAsync(CatalogTable table, CancellationToken ct)
+    {
+        try
+        {
+            if (table.Kind == View && await ViewFiles.FindAsync(datasets.Store, table.Name, ct) is { } view)
+            {
+                table = table with { Query = view.Query, Comment = view.Comment };
+                return With(table, TableDefinition.Of(view, await DescribeViewAsync(table.Name, ct)));
+            }
+
+            if (await datasets.Log.FindAsync(table.Name, ct) is not { HasSchema: true } log)
+                return With(table, TableDefinition.Of((await datasets.FindAsync(table.Name, ct)).Table(table.Name).Columns));
+            table = With(table, TableDefinition.Of(log));
+            return ViewState.Of(log) is { } state ? table with { Kind = MaterializedView, Query = state.Query } : table;
+        }
+        catch (Exception e) when (e is SpecException or SqlException or StorageException { IsUnavailable: false })
+        {
+            // One table must not hide the others.
+            return table with { Fault = e.Message };
+        }
+    }
+
+    private static CatalogTable With(CatalogTable table, TableDefinition definition) => table with
+    {
+        Columns = [.. definition.Columns.Select(column => new ResultColumn(column.Name, column.Type))],
+        Comment = definition.Comment,
+        Details = [.. definition.Columns.Where(column => column is not { IsNotNull: false, Default: null, Comment: null })
+            .Select(column => new CatalogColumn(column.Name, column.IsNotNull, column.Default, column.Comment))],
+        Keys = [.. definition.Constraints.Keys.Select(key => new CatalogKey(key.Name, key.Columns, key.IsPrimary))],
+        Checks = [.. definition.Constraints.Checks.Select(check => new CatalogCheck(check.Name, check.Condition, check.Columns))],
+    };
+}

@@ -1,0 +1,55 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>A table or a view that a statement drops.</summary>
+/// <param name="Name">Its dataset.</param>
+/// <param name="TableId">The id that it had when the statement was planned; null without a log.</param>
+internal sealed record DroppedRelation(string Name, string? TableId)
+{
+    public static DroppedRelation Of(Relation relation) => new(relation.Name, relation.Table?.Metadata.Id);
+
+    /// <summary>Deletes it. A late attempt must not delete what has been created under that name since.</summary>
+    public Task DeleteAsync(TableCommitter tables, CancellationToken ct) =>
+        tables.DeleteAsync(Name, table => table?.IsDeleted == true || table?.Metadata.Id == TableId, ct);
+}
+
+/// <summary>Decides what happens to the views that read what a statement drops or renames. Views find their sources by name.</summary>
+internal static class DependentViews
+{
+    private const int MaxNamed = 20;
+
+    /// <summary>The statement with the views that it drops, or with a warning that names those that it breaks.</summary>
+    /// <exception cref="StorageException">It has RESTRICT, and there are some.</exception>
+    public static async Task<PlannedStatement> PlanAsync(PlannedStatement planned, DatasetCatalog datasets, CancellationToken ct)
+    {
+        var statement = planned.Command!.Statement;
+        var column = statement.Action is CatalogAction.DropColumn or CatalogAction.RenameColumn ? statement.Column : null;
+        if (!statement.Drops && !statement.Renames && column is null) return planned;
+        var views = Relations.DependentsOf([statement.Target], await new Relations(datasets).ListReadersAsync(statement.Target, ct));
+        if (column is not null) views.RemoveAll(view => !SqlTokens.Mentions(view.View!.Query, column));
+        if (views.Count == 0) return planned;
+        var names = Names(views);
+        var subject = column is null ? $"'{statement.Target}'" : $"'{statement.Target}' and name its column '{column}'";
+        if (statement.Behavior == DropBehavior.Warn)
+            return planned with { Notices = [$"These views read {subject}, and fail while nothing has that name: {names}."] };
+        if (statement.Behavior == DropBehavior.Cascade && column is null) return Cascade(planned, views);
+        var remedy = column is null ? "Drop them first, or write CASCADE to drop them too." : "Replace or drop them first.";
+        throw new StorageException($"Nothing was dropped, because these views read {subject}: {names}. {remedy}")
+        {
+            Code = ErrorCodes.DependentObjects,
+        };
+    }
+
+    /// <summary>A statement that drops views too. Readers go first, so that a statement that is run again finds the rest.</summary>
+    public static PlannedStatement Cascade(PlannedStatement planned, List<Relation> views) => views.Count == 0 ? planned : planned with
+    {
+        Cascaded = [.. views.Select(DroppedRelation.Of).Reverse()],
+        Notices = [.. planned.Notices ?? [], $"CASCADE has dropped these views: {Names(views)}."],
+    };
+
+    /// <summary>Their names, for a message.</summary>
+    public static string Names(List<Relation> relations) => string.Join(", ", relations.Take(MaxNamed).Select(one => $"'{one.Name}'"))
+        + (relations.Count > MaxNamed ? $" and {relations.Count - MaxNamed:N0} more" : "");
+}

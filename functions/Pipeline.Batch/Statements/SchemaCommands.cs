@@ -1,0 +1,79 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>A <see cref="SchemaStatement"/> as a plan records it.</summary>
+/// <param name="Statement">The statement, with the schema's stored name.</param>
+/// <param name="Members">The tables and views that are dropped with the schema.</param>
+internal sealed record SchemaCommand(SchemaStatement Statement, IReadOnlyList<DroppedRelation> Members);
+
+/// <summary>Checks and runs the statements that create, drop and comment on schemas.</summary>
+internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tables)
+{
+    private const int ParallelDrops = 16;
+
+    /// <summary>Plans a statement.</summary>
+    /// <param name="statement">The statement.</param>
+    /// <param name="forJob">Whether it is about to run. Only then are the schema's tables listed.</param>
+    /// <param name="ct">Cancels the work.</param>
+    /// <exception cref="StorageException">It does not fit the schemas that there are.</exception>
+    public async Task<PlannedStatement> PlanAsync(SchemaStatement statement, bool forJob, CancellationToken ct)
+    {
+        var planned = new PlannedStatement(statement.Operation);
+        if (await CheckAsync(statement, ct) is not { } name) return planned;
+        planned = planned with { Schema = new SchemaCommand(statement with { Schema = name }, []) };
+        if (!forJob || statement.Operation == SchemaStatement.CommentOn) return planned;
+
+        var all = await new Relations(datasets).ListReadersAsync(name, ct);
+        var members = all.FindAll(relation => NameScope.Same(SchemaNames.PrefixOf(relation.Name) ?? "", name));
+        if (members.Count == 0) return planned;
+        var names = DependentViews.Names(members);
+        if (statement.Operation == SchemaStatement.Create)
+            return planned with { Notices = [$"By their names, these datasets now belong to schema '{name}': {names}."] };
+        if (!statement.Cascades)
+            throw Error(ErrorCodes.DependentObjects, $"The schema '{name}' has {names}. Drop them first, or write CASCADE.");
+        planned = planned with
+        {
+            Schema = planned.Schema with { Members = members.ConvertAll(DroppedRelation.Of) },
+            Notices = SchemaNames.IsTemporary(name) ? null : [$"CASCADE has dropped {names}."],
+        };
+        return DependentViews.Cascade(planned, Relations.DependentsOf(members.Select(member => member.Name), all));
+    }
+
+    /// <summary>Runs a command, which may have run before.</summary>
+    public async Task RunAsync(SchemaCommand command, CancellationToken ct)
+    {
+        var statement = command.Statement;
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelDrops, CancellationToken = ct };
+        await Parallel.ForEachAsync(command.Members, options, async (member, token) => await member.DeleteAsync(tables, token));
+        await (statement.Operation switch
+        {
+            SchemaStatement.Create => datasets.Schemas.CreateAsync(statement.Schema, ct),
+            SchemaStatement.Drop => datasets.Schemas.DeleteAsync(statement.Schema, ct),
+            _ => datasets.Schemas.WriteAsync(new StoredSchema(statement.Schema, statement.Comment), WriteCondition.None, ct),
+        });
+    }
+
+    // The schema's name as it is stored; null if there is nothing to do.
+    private async Task<string?> CheckAsync(SchemaStatement statement, CancellationToken ct)
+    {
+        var name = statement.Schema;
+        var drops = statement.Operation == SchemaStatement.Drop;
+        if (!SchemaFiles.IsName(name))
+            throw Error(ErrorCodes.Syntax,
+                $"A schema is named as a dataset is, in up to {SchemaFiles.MaxNameLength} characters and no dot.");
+        if (drops && SchemaNames.IsTemporary(name)) return name;
+        if (name.StartsWith("pg_", StringComparison.OrdinalIgnoreCase) || NameScope.Same(name, SchemaNames.Information))
+            throw Error(ErrorCodes.NotSupported, $"The name '{name}' is reserved for the system's schemas. Choose another.");
+        if (drops && SchemaNames.IsPublic(name))
+            throw Error(ErrorCodes.NotSupported, "The schema 'public' cannot be dropped. Drop its tables instead.");
+        var stored = SchemaNames.IsPublic(name) ? SchemaNames.Public : (await datasets.Schemas.FindAsync(name, ct))?.Name;
+        if (statement.Operation == SchemaStatement.Create ? stored is null : stored is not null) return stored ?? name;
+        if (statement.IsConditional) return null;
+        throw stored is null ? Error(ErrorCodes.UnknownSchema, $"There is no schema '{name}'.")
+            : Error(ErrorCodes.DuplicateSchema, $"The schema '{stored}' already exists. Write CREATE SCHEMA IF NOT EXISTS.");
+    }
+
+    private static StorageException Error(string code, string message) => new(message) { Code = code };
+}

@@ -1,0 +1,76 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Checks and runs the commands that create, rename and comment on a plain view. Each may run twice.</summary>
+internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter tables)
+{
+    /// <summary>Checks a command against the view that its target is. Returns null if there is nothing to do.</summary>
+    /// <exception cref="StorageException">It does not fit.</exception>
+    public async Task<CatalogCommand?> PlanAsync(CatalogCommand command, ViewDefinition stored, CancellationToken ct)
+    {
+        switch (command.Statement)
+        {
+            case { Action: CatalogAction.CreateView } create:
+                return create.IsConditional ? null : throw Exists(create.Target);
+            case { Action: CatalogAction.ReplaceView }:
+                return command with { View = command.View! with { Comment = stored.Comment, ColumnComments = stored.ColumnComments } };
+            case { Renames: true, NewName: { } name }:
+                if (await datasets.Names.ResolveAsync(name, ct) is { } taken) throw TableRename.Taken(taken);
+                await PlainViews.EnsureNoCycleAsync(name, stored.Tables.Values, datasets, [], ct);
+                return command with { View = stored };
+            default:
+                return command with { View = stored };
+        }
+    }
+
+    /// <summary>Runs a command that drops nothing.</summary>
+    /// <exception cref="StorageException">Another statement has come between.</exception>
+    public async Task RunAsync(CatalogStatement statement, ViewDefinition view, CancellationToken ct)
+    {
+        var name = statement.Target;
+        if (statement.Renames)
+        {
+            await RenameAsync(name, statement.NewName!, view, ct);
+        }
+        else if (statement.Edits is [SetComment comment])
+        {
+            if (!await ViewFiles.TryUpdateAsync(datasets.Store, name, stored => With(stored, comment), ct))
+                throw new WriteConflictException(name);
+        }
+        else if (!await ViewFiles.TryWriteAsync(datasets.Store, name, view, statement.Action == CatalogAction.ReplaceView, ct)
+            && !statement.IsConditional)
+        {
+            throw Exists(name);
+        }
+    }
+
+    private async Task RenameAsync(string name, string newName, ViewDefinition view, CancellationToken ct)
+    {
+        if (await ViewFiles.HasAsync(datasets.Store, name, view, ct))
+        {
+            if (await datasets.Log.FindAsync(newName, ct) is not null
+                || !await ViewFiles.TryWriteAsync(datasets.Store, newName, view, replaces: false, ct))
+                throw TableRename.Taken(newName);
+            await new DroppedRelation(name, null).DeleteAsync(tables, ct);
+            return;
+        }
+
+        // An earlier attempt has come further, or the view has been changed.
+        if (!await ViewFiles.HasAsync(datasets.Store, newName, view, ct)) throw new WriteConflictException(name);
+        await tables.DeleteAsync(name, old => old?.IsDeleted == true, ct);
+    }
+
+    private static ViewDefinition With(ViewDefinition view, SetComment comment)
+    {
+        if (comment.Column is null) return view with { Comment = comment.Text };
+        var comments = view.ColumnComments?.ToDictionary() ?? [];
+        if (comment.Text is null) comments.Remove(comment.Column);
+        else comments[comment.Column] = comment.Text;
+        return view with { ColumnComments = comments };
+    }
+
+    private static StorageException Exists(string name) =>
+        new($"The view '{name}' already exists. Write CREATE OR REPLACE VIEW.") { Code = ErrorCodes.DuplicateTable };
+}

@@ -1,0 +1,127 @@
+namespace Pipeline.Sql;
+
+/// <summary>Parses column definitions and constraints, in CREATE TABLE and ALTER TABLE alike.</summary>
+internal sealed class ColumnParser(SqlTokens tokens)
+{
+    public const string InsteadOfSequence = "Supply the numbers yourself, as with row_number(), or write UUID DEFAULT gen_random_uuid().";
+
+    private static readonly string[] s_tableConstraints = ["CONSTRAINT", "PRIMARY KEY", "UNIQUE", "CHECK", "FOREIGN KEY", "EXCLUDE USING"];
+    private static readonly string[] s_serials = ["SERIAL", "SMALLSERIAL", "BIGSERIAL", "SERIAL2", "SERIAL4", "SERIAL8"];
+    private static readonly string[] s_identities = ["IDENTITY", "AUTO_INCREMENT", "AUTOINCREMENT"];
+
+    private static readonly string[] s_unsupportedOptions =
+        ["DEFERRABLE", "INITIALLY DEFERRED", "NOT VALID", "NOT ENFORCED", "NULLS NOT DISTINCT", "USING INDEX"];
+
+    private static readonly string[] s_options =
+    [
+        ",", "NOT NULL", "DEFAULT", "REFERENCES", "COMMENT", "GENERATED", "AS", "COLLATE", "USING", .. s_tableConstraints, .. s_identities,
+    ];
+
+    private readonly Dictionary<string, string> _columns = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>The constraints, defaults and comments that were read.</summary>
+    public List<TableEdit> Edits { get; } = [];
+
+    /// <summary>A query without rows that has the columns that were read.</summary>
+    public string Query => _columns.Count == 0 ? throw tokens.Error("A table needs at least one column.")
+        : $"SELECT {string.Join(", ", _columns.Select(c => $"CAST(NULL AS {c.Value}) AS {SqlText.Name(c.Key)}"))} WHERE false";
+
+    /// <summary>Whether a constraint of the table comes next, and not a column.</summary>
+    public bool IsAtConstraint => s_tableConstraints.Any(tokens.At);
+
+    /// <summary>Reads the parentheses of CREATE TABLE.</summary>
+    public void ReadElements()
+    {
+        tokens.Expect("(");
+        do
+        {
+            if (tokens.At("LIKE")) throw tokens.Unsupported("CREATE TABLE … LIKE", "Copy the definition that SHOW CREATE TABLE returns.");
+            if (IsAtConstraint) ReadConstraint();
+            else ReadColumn();
+        }
+        while (tokens.Accept(",") && !tokens.At(")"));
+        tokens.Expect(")");
+    }
+
+    /// <summary>Reads the definition of a column, and returns its name.</summary>
+    public string ReadColumn()
+    {
+        var column = tokens.ColumnName();
+        ReadType(column);
+        while (!tokens.AtEnd && tokens.Peek() is not ("," or ")" or ";")) ReadOption(column);
+        return column;
+    }
+
+    public void ReadType(string column)
+    {
+        if (s_serials.Any(tokens.At)) throw tokens.Unsupported(tokens.Peek(), InsteadOfSequence);
+        RejectGenerated();
+        if (_columns.ContainsKey(column)) throw tokens.Error($"The column '{column}' is defined twice.", ErrorCodes.DuplicateColumn);
+        _columns[column] = tokens.Until("a type", ["NULL", .. s_options]).ToString();
+    }
+
+    public void ReadDefault(string column)
+    {
+        if (tokens.At("NEXTVAL")) throw tokens.Unsupported("nextval()", InsteadOfSequence);
+        var value = tokens.Until("a default value", tokens.At("NULL") ? s_options : ["NULL", .. s_options]).Text;
+        Edits.Add(new SetDefault(column, NameScope.Same(value, "NULL") ? null : value));
+    }
+
+    /// <summary>Reads a constraint of the table.</summary>
+    public void ReadConstraint() => ReadConstraint(ConstraintName(), column: null);
+
+    private void ReadOption(string column)
+    {
+        var name = ConstraintName();
+        RejectGenerated();
+        if (tokens.At("COLLATE")) throw tokens.Unsupported("COLLATE for a column", "Remove it, and write COLLATE in queries.");
+        if (tokens.Accept("NOT NULL")) Edits.Add(new SetNotNull(column, IsNotNull: true));
+        else if (tokens.Accept("DEFAULT")) ReadDefault(column);
+        else if (tokens.Accept("COMMENT")) Edits.Add(new SetComment(column, CommentParser.Text(tokens)));
+        else if (!tokens.Accept("NULL")) ReadConstraint(name, column);
+    }
+
+    private void ReadConstraint(string? name, string? column)
+    {
+        if (tokens.At("REFERENCES") || tokens.At("FOREIGN KEY"))
+        {
+            throw tokens.Unsupported("A foreign key", "A commit covers one table, so nothing could enforce it. Remove it, and give the "
+                + "job that writes the table a check such as 'customer_id references customers (id)'.");
+        }
+
+        if (tokens.At("EXCLUDE")) throw tokens.Unsupported("An exclusion constraint", "Use UNIQUE, or a check step in a workflow.");
+        if (tokens.Accept("CHECK"))
+        {
+            tokens.Expect("(");
+            Edits.Add(new AddCheck(name, tokens.Until("a condition").Text));
+            tokens.Expect(")");
+        }
+        else
+        {
+            var isPrimary = tokens.Accept("PRIMARY KEY");
+            if (!isPrimary && !tokens.Accept("UNIQUE")) throw tokens.Unexpected("NOT NULL, DEFAULT, CHECK, PRIMARY KEY or UNIQUE");
+            tokens.Accept("NULLS DISTINCT");
+            RejectOptions();
+            Edits.Add(new AddKey(name, column is null ? tokens.List(tokens.ColumnName) : [column], isPrimary));
+        }
+
+        tokens.Accept("NOT DEFERRABLE");
+        tokens.Accept("INITIALLY IMMEDIATE");
+        RejectOptions();
+    }
+
+    private string? ConstraintName() => tokens.Accept("CONSTRAINT") ? tokens.Name("the constraint's name") : null;
+
+    private void RejectOptions()
+    {
+        if (Array.Find(s_unsupportedOptions, tokens.At) is { } option)
+            throw tokens.Unsupported(option, "A constraint holds for all rows after each statement, and nulls pass it. Remove the option.");
+    }
+
+    private void RejectGenerated()
+    {
+        if (tokens.At("GENERATED ALWAYS AS (") || tokens.At("AS"))
+            throw tokens.Unsupported("A generated column", "Compute it in a view, or when you insert the rows.");
+        if (tokens.At("GENERATED") || s_identities.Any(tokens.At)) throw tokens.Unsupported("An identity column", InsteadOfSequence);
+    }
+}

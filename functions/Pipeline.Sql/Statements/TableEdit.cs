@@ -1,0 +1,38 @@
+using System.Text.Json.Serialization;
+
+namespace Pipeline.Sql;
+
+/// <summary>A change to the constraints, defaults or comments of a table, as CREATE TABLE, ALTER TABLE or COMMENT ON writes it.</summary>
+[JsonDerivedType(typeof(AddKey), "addKey")]
+[JsonDerivedType(typeof(AddCheck), "addCheck")]
+[JsonDerivedType(typeof(DropConstraint), "dropConstraint")]
+[JsonDerivedType(typeof(SetNotNull), "setNotNull")]
+[JsonDerivedType(typeof(SetDefault), "setDefault")]
+[JsonDerivedType(typeof(SetComment), "setComment")]
+internal abstract record TableEdit;
+
+/// <summary>PRIMARY KEY, UNIQUE or a unique index.</summary>
+/// <param name="Name">The constraint's name; null for a generated one.</param>
+/// <param name="Columns">Its columns.</param>
+/// <param name="IsPrimary">Whether it is the primary key.</param>
+/// <param name="IfNotExists">Whether it does nothing if the name is taken.</param>
+internal sealed record AddKey(string? Name, IReadOnlyList<string> Columns, bool IsPrimary, bool IfNotExists = false) : TableEdit;
+
+/// <summary>CHECK.</summary>
+/// <param name="Name">The constraint's name; null for a generated one.</param>
+/// <param name="Condition">What must not be false for any row.</param>
+internal sealed record AddCheck(string? Name, string Condition) : TableEdit;
+
+/// <summary>DROP CONSTRAINT.</summary>
+internal sealed record DropConstraint(string Name, bool IfExists) : TableEdit;
+
+/// <summary>SET or DROP NOT NULL.</summary>
+internal sealed record SetNotNull(string Column, bool IsNotNull) : TableEdit;
+
+/// <summary>SET DEFAULT, or DROP DEFAULT if the value is null.</summary>
+internal sealed record SetDefault(string Column, string? Value) : TableEdit;
+
+/// <summary>COMMENT ON.</summary>
+/// <param name="Column">The column; null for the table.</param>
+/// <param name="Text">The comment; null removes it.</param>
+internal sealed record SetComment(string? Column, string? Text) : TableEdit;

@@ -1,0 +1,133 @@
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>
+/// Checks the keys and checks of a table for one attempt to commit. The commit succeeds only on top of the version that was checked, so
+/// of two concurrent writers of one key, the second sees the first.
+/// </summary>
+/// <param name="catalog">Reads files.</param>
+/// <param name="before">The version.</param>
+/// <param name="after">The table's columns after the commit.</param>
+internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot before, TableSchema after)
+{
+    private const string NewRows = "new_rows";
+    private const string OldRows = "old_rows";
+    private const int ParallelFetches = 8;
+
+    // Files are fetched in groups of about this size, so that a large table fits an instance's disk.
+    private const long GroupBytes = 256L << 20;
+
+    /// <summary>Checks that some files pass constraints, beside files that are known to pass them.</summary>
+    /// <exception cref="IncompatibleColumnsException">They do not.</exception>
+    public async Task CheckAsync(
+        TableConstraints constraints, IReadOnlyList<DeltaAdd> files, IReadOnlyList<DeltaAdd> passed, CancellationToken ct)
+    {
+        if (files.Count == 0) return;
+        if (constraints.Checks.Count > 0)
+        {
+            foreach (var group in Groups(files)) await CheckAsync(constraints.Checks, group, ct);
+        }
+
+        foreach (var key in constraints.Keys)
+        {
+            if (await FindDuplicateAsync(key, files, passed, ct) is not { } duplicate) continue;
+            throw Violation(key, $"more than one row has {duplicate}. Remove the duplicates, or use MERGE to update rows by their key.");
+        }
+    }
+
+    private async Task CheckAsync(IReadOnlyList<CheckConstraint> checks, List<DeltaAdd> files, CancellationToken ct)
+    {
+        var table = TableOf(NewRows, checks.SelectMany(check => check.Columns).DefaultIfEmpty(after.Columns[0].Name));
+        using var folder = TaskFolder.Create();
+        using var session = Open(folder);
+        session.AddTable(table, await FetchAsync(table, files, folder, ct));
+        session.Confine();
+        foreach (var check in checks)
+        {
+            try
+            {
+                await StoredExpression.ParseAsync(check.Condition, ct);
+                if (await FindAsync(session, check, $"{NewRows} WHERE NOT ({check.Condition})", ct) is { } row)
+                    throw Violation(check, $"a row has {row}. Correct or filter such rows.");
+            }
+            catch (Exception e) when (e is SqlException or SqlExecutionException { MayHeal: false })
+            {
+                throw Violation(check, $"it cannot be evaluated. {e.Message}");
+            }
+        }
+    }
+
+    private async Task<string?> FindDuplicateAsync(
+        KeyConstraint key, IReadOnlyList<DeltaAdd> files, IReadOnlyList<DeltaAdd> passed, CancellationToken ct)
+    {
+        var table = TableOf(NewRows, key.Columns);
+        var names = string.Join(", ", key.Columns.Select(SqlText.Name));
+        var keyed = $"(FROM {NewRows} WHERE COLUMNS(*) IS NOT NULL)";
+        using var folder = TaskFolder.Create();
+        var local = await FetchAsync(table, files, folder, ct);
+        IReadOnlyList<bool> mayMatch;
+        using (var session = Open(folder))
+        {
+            session.AddTable(table, local);
+            session.Confine();
+            if (await FindAsync(session, key, $"{keyed} GROUP BY {names} HAVING count(*) > 1", ct) is { } repeated) return repeated;
+            if (passed.Count == 0) return null;
+            var unchanged = table.Columns.Intersect(before.Columns.Select(column => new ColumnSchema(column.Name, column.SqlType)));
+            mayMatch = await KeyFilter.MayMatchAsync(session, keyed, [.. unchanged], passed, ct);
+        }
+
+        foreach (var group in Groups(passed.Where((_, index) => mayMatch[index])))
+        {
+            using var groupFolder = TaskFolder.Create();
+            using var session = Open(groupFolder);
+            session.AddTable(table, local);
+            session.AddTable(table with { Name = OldRows }, await FetchAsync(table, group, groupFolder, ct));
+            session.Confine();
+            if (await FindAsync(session, key, $"{OldRows} SEMI JOIN {NewRows} USING ({names})", ct) is { } taken) return taken;
+        }
+
+        return null;
+    }
+
+    // The constraint's values in the first of some rows; null if there is none.
+    private static Task<string?> FindAsync(DuckDbSession session, TableConstraint constraint, string rows, CancellationToken ct)
+    {
+        var values = constraint.Columns.Select(name =>
+            $"{SqlText.Literal($"{name} = ")} || coalesce(left(CAST({SqlText.Name(name)} AS VARCHAR), 40), 'NULL')");
+        var sql = $"SELECT concat_ws(', ', {string.Join(", ", values.DefaultIfEmpty("'failed it'"))}) FROM {rows} LIMIT 1";
+        return session.RunAsync(sql, reader => reader.Read() ? reader.GetString(0) : null, ct);
+    }
+
+    private TableSchema TableOf(string name, IEnumerable<string> columns)
+    {
+        var wanted = columns.ToHashSet(StringComparer.OrdinalIgnoreCase);
+        return new TableSchema(name, [.. after.Columns.Where(column => wanted.Contains(column.Name))])
+        {
+            PartitionColumns = [.. after.PartitionColumns.Where(wanted.Contains)],
+        };
+    }
+
+    private async Task<ParquetFile[]> FetchAsync(TableSchema table, IReadOnlyList<DeltaAdd> files, TaskFolder folder, CancellationToken ct)
+    {
+        var local = new ParquetFile[files.Count];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelFetches, CancellationToken = ct };
+        await Parallel.ForAsync(0, files.Count, options, async (i, token) =>
+            local[i] = await TableValidator.FetchAsync(catalog.Store, catalog, before.Dataset, files[i], table, folder, token));
+        return local;
+    }
+
+    private static IEnumerable<List<DeltaAdd>> Groups(IEnumerable<DeltaAdd> files)
+    {
+        var bytes = 0L;
+        return files.GroupBy(file => (bytes += file.Size) / GroupBytes).Select(group => group.ToList());
+    }
+
+    private static DuckDbSession Open(TaskFolder folder) => DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+
+    private IncompatibleColumnsException Violation(TableConstraint constraint, string problem) =>
+        new($"Dataset '{before.Dataset}' was not changed, because of the constraint '{constraint.Name}', {constraint.ToSql()}: {problem}")
+        {
+            Code = constraint is KeyConstraint ? ErrorCodes.UniqueViolation : ErrorCodes.CheckViolation,
+        };
+}

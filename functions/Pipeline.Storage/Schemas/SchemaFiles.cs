@@ -1,0 +1,69 @@
+using System.Text.Json;
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>A schema that CREATE SCHEMA has made.</summary>
+/// <param name="Name">Its name, as it was written then.</param>
+/// <param name="Comment">Its comment; null for none.</param>
+internal sealed record StoredSchema(string Name, string? Comment = null);
+
+/// <summary>Stores schemas, each as one small file. Their tables are the datasets whose names start with theirs and a dot.</summary>
+internal sealed class SchemaFiles(IObjectStore store)
+{
+    /// <summary>PostgreSQL's limit.</summary>
+    public const int MaxNameLength = 63;
+
+    // Without a slash, the file belongs to no dataset.
+    private const string Prefix = ".schema-";
+
+    /// <summary>Whether a name can be the prefix of datasets.</summary>
+    public static bool IsName(string name) => name.Length <= MaxNameLength && !name.Contains('.', StringComparison.Ordinal)
+        && ObjectName.IsSegment(name) && ObjectName.IsSegment(PathOf(name));
+
+    /// <summary>The schema of a name, in any case; null if there is none.</summary>
+    public async Task<StoredSchema?> FindAsync(string name, CancellationToken ct) => !IsName(name) ? null
+        : (await store.FindJsonAsync<StoredSchema>(DatasetFolders.Container, PathOf(name), JsonSerializerOptions.Web, ct))?.Value;
+
+    /// <summary>All schemas, <c>public</c> first. That has a file only for its comment.</summary>
+    public async Task<List<StoredSchema>> ListAsync(CancellationToken ct)
+    {
+        List<StoredSchema> schemas = [new(SchemaNames.Public)];
+        await foreach (var file in store.ListAsync(DatasetFolders.Container, Prefix, ct))
+        {
+            if (await FindAsync(file.Path[Prefix.Length..], ct) is not { } schema) continue;
+            if (schema.Name == SchemaNames.Public) schemas[0] = schema;
+            else schemas.Add(schema);
+        }
+
+        return schemas;
+    }
+
+    /// <summary>Gives the schema of a dataset; null for <c>public</c>. A name with a dot is there until its prefix is a schema.</summary>
+    public async Task<Func<string, string?>> ReadMembershipAsync(CancellationToken ct)
+    {
+        var names = (await ListAsync(ct)).Skip(1).Select(schema => schema.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        return dataset => SchemaNames.PrefixOf(dataset) is { } prefix && names.TryGetValue(prefix, out var schema) ? schema : null;
+    }
+
+    /// <summary>Creates a schema, unless it exists.</summary>
+    public async Task CreateAsync(string name, CancellationToken ct)
+    {
+        try
+        {
+            await WriteAsync(new StoredSchema(name), WriteCondition.IfAbsent, ct);
+        }
+        catch (ConditionFailedException)
+        {
+            // An earlier attempt has created it.
+        }
+    }
+
+    public Task WriteAsync(StoredSchema schema, WriteCondition condition, CancellationToken ct) => store.WriteAsync(
+        DatasetFolders.Container, PathOf(schema.Name),
+        new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(schema, JsonSerializerOptions.Web)), condition, ct);
+
+    public Task DeleteAsync(string name, CancellationToken ct) => store.DeleteAsync(DatasetFolders.Container, PathOf(name), ct);
+
+    private static string PathOf(string name) => Prefix + name.ToLowerInvariant();
+}

@@ -1,0 +1,36 @@
+using System.Text.Json;
+using Microsoft.Playwright;
+
+namespace Pipeline.EndToEnd.Dashboard;
+
+/// <summary>Schemas, comments and constraints on the pages of datasets.</summary>
+[Collection(DashboardTests.Name)]
+[Trait("Tier", "Long")]
+public sealed class SchemaViewTests(DashboardSite site)
+{
+    [SkippableFact]
+    public async Task Datasets_AreGroupedBySchema_AndShowTheirDefinition()
+    {
+        await using var tab = await site.OpenAsync("/datasets");
+        await RunAsync("""
+            create schema hr;
+            create table hr.staff (id int primary key, pay decimal(8,2) default 0 check (pay >= 0) comment 'Gross, per month');
+            comment on table hr.staff is 'One row per <b>contract</b>';
+            insert into hr.staff values (1, 4200.5)
+            """);
+
+        await tab.SeesAsync("schema with 1 dataset");
+        await tab.SeesAsync("One row per <b>contract</b>");
+        await tab.LooksRightAsync("schemas");
+        await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "hr.staff" }).ClickAsync();
+        await tab.SeesAsync("Gross, per month");
+        await tab.SeesAsync("staff_pay_check: CHECK (pay >= 0)");
+        await tab.LooksRightAsync("constraints");
+        await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Query dataset" }).ClickAsync();
+        await tab.SeesAsync("200.50");
+        await RunAsync("drop schema hr cascade");
+    }
+
+    private async Task RunAsync(string query) =>
+        await (await site.AppAsync()).RunAsync(JsonSerializer.Serialize(new { kind = "batch", name = "staff", query }));
+}
