@@ -32,19 +32,52 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         CancellationToken cancellationToken)
     {
         var body = await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken);
+        if (QuerySpec.IsWhole(body, out var json)) return await RunSpecAsync(request, client, json, [], cancellationToken);
+        var input = QueryInput.Read(body);
+        var dialect = new DialectTranslation(
+            input, new NameResolver(datasets), new CatalogReader(datasets, queries, jobs),
+            sql => DescribeAsync(input with { Sql = sql, Parameters = [] }, cancellationToken));
+        if (input.ParameterTypes is not null && !IsDescribe(request)) throw new SpecException("/parameterTypes", "It needs ?describe=1.");
+        var translation = await dialect.ApplyAsync(cancellationToken);
+        if (input.ParameterTypes is not null)
+            return Responses.Ok(new JobResult([], [], 0, []) { ParameterTypes = translation.ParameterTypes });
+        try
+        {
+            return await RunSqlAsync(request, client, input with { Sql = translation.Sql }, translation.Notices, cancellationToken);
+        }
+        catch (SpecException e) when (input.Dialect == QueryInput.Postgres)
+        {
+            throw DialectTranslation.WithoutPositions(e);
+        }
+    }
+
+    private static bool IsDescribe(HttpRequest request) => Responses.Number(request.Query, "describe", 0, 1) == 1;
+
+    private async Task<IActionResult> RunSqlAsync(
+        HttpRequest request, DurableTaskClient client, QueryInput input, IReadOnlyList<string> notices, CancellationToken ct)
+    {
+        var known = QuerySpec.IsShowTables(input.Sql) ? await TablesAsync(ct) : null;
+        if (QuerySpec.Explained(input.Sql) is { } explained)
+            known = Lines(await jobs.PlanAsync(await SpecAsync(input with { Sql = explained }, ct), ct));
+        if (known is not null && ResultFile.FormatOf(request) is null) return Responses.Ok(known);
+        var json = await SpecAsync(known is null ? input : new QueryInput(AsQuery(known), []), ct);
+        return await RunSpecAsync(request, client, json, notices, ct);
+    }
+
+    private async Task<IReadOnlyList<ColumnSchema>> DescribeAsync(QueryInput input, CancellationToken ct)
+    {
+        var (spec, json) = await jobs.ExpandAsync(jobs.Read(await SpecAsync(input, ct)), ct, isStep: true);
+        var use = jobs.Use(json, "query");
+        if (await policy.EnsureAsync(use, ct)) DataFlow.Enter(use with { IsConfidential = true });
+        return [.. (await queries.DescribeAsync(spec, ct)).Select(column => new ColumnSchema(column.Name, column.Type))];
+    }
+
+    private async Task<IActionResult> RunSpecAsync(
+        HttpRequest request, DurableTaskClient client, ReadOnlyMemory<byte> json, IReadOnlyList<string> notices,
+        CancellationToken cancellationToken)
+    {
         var format = ResultFile.FormatOf(request);
         var top = format is null ? Responses.Top(request.Query, 1_000, 100_000) : Responses.Number(request.Query, "top", 1);
-        if (!QuerySpec.IsWhole(body, out var json))
-        {
-            var input = QueryInput.Read(body);
-            var known = QuerySpec.IsShowTables(input.Sql) ? await TablesAsync(cancellationToken)
-                : QuerySpec.Explained(input.Sql) is { } explained
-                    ? Lines(await jobs.PlanAsync(await SpecAsync(input with { Sql = explained }, cancellationToken), cancellationToken))
-                    : null;
-            if (known is not null && format is null) return Responses.Ok(known);
-            json = await SpecAsync(known is null ? input : new QueryInput(AsQuery(known), []), cancellationToken);
-        }
-
         // What runs now means the dates of now, whether or not it becomes a job.
         (var spec, json) = jobs.Read(json);
         var sent = json;
@@ -54,9 +87,10 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
             && (spec.Kind != "batch" || use.Outputs.Count + use.LeavesBy.Count > 0 || BatchSpec.Read(spec).Statement is not null))
             throw AnalystJobs.Forbidden("/query", "Changing or exporting data");
         if (await policy.EnsureAsync(use, cancellationToken)) DataFlow.Enter(use with { IsConfidential = true });
-        if (Responses.Number(request.Query, "describe", 0, 1) == 1)
+        if (IsDescribe(request))
             return Responses.Ok(new JobResult(await queries.DescribeAsync(spec, cancellationToken), [], 0, []));
         var warnings = ReadWarnings.Collect();
+        ReadWarnings.Add(notices);
         if (format == ResultFormat.Arrow && top is null)
         {
             return await queries.TryWriteArrowAsync(spec, cancellationToken) is { } arrow
@@ -73,9 +107,14 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
 
         IActionResult AsFile(Stream content, ResultFormat type)
         {
-            foreach (var warning in warnings.All ?? [])
-                request.HttpContext.Response.Headers.Append(JobResult.WarningHeader, Uri.EscapeDataString(warning));
+            AddHeaders(warnings.All ?? []);
             return ResultFile.Answer(content, type, "query");
+        }
+
+        void AddHeaders(IEnumerable<string> messages)
+        {
+            foreach (var message in messages)
+                request.HttpContext.Response.Headers.Append(JobResult.WarningHeader, Uri.EscapeDataString(message));
         }
 
         async Task<IActionResult> SubmitAsync()
@@ -84,6 +123,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
             if (client is null)
                 return Responses.Ok(new JobAccepted("", "batch", null, null, null, null, null, null), StatusCodes.Status202Accepted);
             var (id, kind) = await jobs.SubmitAsync(client, sent, jobs.NewQueryId(), cancellationToken);
+            AddHeaders(notices);
             return JobsFunctions.Accepted(request, client, id, kind);
         }
     }

@@ -1,0 +1,91 @@
+using System.Text.RegularExpressions;
+using Pipeline.Sql;
+using Pipeline.Sql.Postgres;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Applies the dialect of a request to its SQL. All that follows, from policies to stored views, sees DuckDB's dialect.</summary>
+/// <param name="input">The request.</param>
+/// <param name="names">Finds the dataset behind a table name.</param>
+/// <param name="catalog">Reads the columns of a dataset.</param>
+/// <param name="describe">Gives the columns of a query as a request for them would, with its checks and errors.</param>
+internal sealed partial class DialectTranslation(
+    QueryInput input, NameResolver names, CatalogReader catalog, Func<string, Task<IReadOnlyList<ColumnSchema>>> describe) : ISqlCatalog
+{
+    private const string WarningPrefix = "PostgreSQL may answer otherwise";
+
+    /// <summary>The statement to run, the types of its parameters, and as its notices all that the client is to be told.</summary>
+    /// <exception cref="SpecException">It cannot be translated.</exception>
+    public async Task<Translation> ApplyAsync(CancellationToken ct)
+    {
+        if (input is { Dialect: QueryInput.DuckDb, ParameterTypes: null }) return new Translation(input.Sql, [], [], []);
+        try
+        {
+            return input.Dialect == QueryInput.Postgres ? await TranslateAsync(ct) : await InspectAsync(ct);
+        }
+        catch (SqlException e)
+        {
+            throw new SpecException("/query", e);
+        }
+    }
+
+    /// <summary>An error without its line and column, which are those of the translated text.</summary>
+    public static SpecException WithoutPositions(SpecException error) =>
+        new([.. error.Faults.Select(fault => fault with { Detail = Position().Replace(fault.Detail, "") })], error.Type);
+
+    public async Task<IReadOnlyList<ColumnSchema>?> ColumnsAsync(TableName table, CancellationToken ct)
+    {
+        var columns = table.Version.Length == 0 ? await FindAsync(await names.FindAsync(table.Parts, input.Session, ct), ct) : null;
+        // A statement must never run with a translation that lacked the types of a table.
+        return columns is null && input.Dialect == QueryInput.Postgres ? await describe($"FROM {table.Sql}") : columns;
+    }
+
+    public string? TypeOf(string expression)
+    {
+        using var binder = new QueryBinder([]);
+        return binder.TryDescribeConstant($"SELECT {expression}") is [var only] ? only.Type : null;
+    }
+
+    private async Task<IReadOnlyList<ColumnSchema>?> FindAsync(string dataset, CancellationToken ct)
+    {
+        try
+        {
+            return await catalog.ColumnsAsync(dataset, ct);
+        }
+        catch (Exception e) when (e is SpecException or StorageException { IsUnavailable: false })
+        {
+            return null; // Running or describing the query reports it.
+        }
+    }
+
+    private Task<Translation> TranslateAsync(CancellationToken ct) =>
+        new PostgresTranslator(this, new TranslationOptions { TimeZone = input.TimeZone, ParameterTypes = input.ParameterTypes })
+            .TranslateAsync(input.Sql, ct);
+
+    // In DuckDB's dialect, the translation only finds the differences and the types of parameters.
+    private async Task<Translation> InspectAsync(CancellationToken ct)
+    {
+        try
+        {
+            var translation = await TranslateAsync(ct);
+            return AsWritten(translation.ParameterTypes, translation.Differences);
+        }
+        catch (SqlException e)
+        {
+            string[] differences = e.Code == ErrorCodes.NotSupported ? ["The statement uses what --postgres-port would reject"] : [];
+            return AsWritten(input.ParameterTypes ?? [], differences);
+        }
+    }
+
+    private Translation AsWritten(IReadOnlyList<string> parameterTypes, IReadOnlyList<string> differences)
+    {
+        var warnings = input.Dialect == QueryInput.DuckDbWarn ? differences.Take(ReadWarnings.Max / 2).Select(Warning).ToList() : [];
+        return new Translation(input.Sql, parameterTypes, differences, warnings);
+    }
+
+    private static string Warning(string difference) => $"{WarningPrefix}, as --sql-port has DuckDB's dialect. {difference}.";
+
+    [GeneratedRegex(@" \(line \d+, column \d+\)")]
+    private static partial Regex Position();
+}

@@ -1,0 +1,91 @@
+namespace Pipeline.Sql.Postgres;
+
+/// <summary>Translates one SELECT. Stars are spelled out, and each column gets PostgreSQL's name as its alias.</summary>
+internal sealed class SelectTranslator
+{
+    private readonly TranslationContext _context;
+    private readonly SelectQuery _select;
+    private readonly Scope _scope;
+    private readonly ExpressionTranslator _expressions;
+    private readonly List<string> _items = [];
+    private bool _isOpen;
+
+    public SelectTranslator(TranslationContext context, SelectQuery select, Scope outer)
+    {
+        _context = context;
+        _select = select;
+        _scope = new Scope(outer, new FromTranslator(context, outer).Translate(select.From));
+        _expressions = new ExpressionTranslator(context, _scope);
+    }
+
+    public BoundQuery Translate()
+    {
+        foreach (var (name, window) in _select.Windows) _scope.Windows[name] = WindowTranslator.Complete(window, _scope);
+        var computedKeys = _select.GroupBy.Select(key => key is Operation or CastExpr ? _expressions.Translate(key) : null).ToList();
+        _scope.GroupKeys.UnionWith(computedKeys.OfType<Value>().Select(key => key.Sql));
+        foreach (var item in _select.Items) Add(item);
+        var keys = new OutputKeys(_expressions, _isOpen);
+        var from = _select.From.Count == 0 ? "" : $" FROM {_scope.Source.Sql}";
+        var where = Clause("WHERE", _select.Where);
+        var groupKeys = _select.GroupBy.Zip(computedKeys, (key, value) => value is null ? keys.GroupKey(key) : OutputKeys.Key(value));
+        var groupBy = _select.GroupBy.Count == 0 ? "" : $" GROUP BY {string.Join(", ", groupKeys)}";
+        var sql = $"SELECT {Distinct(keys)}{string.Join(", ", _items.DefaultIfEmpty("1"))}{from}{where}{groupBy}"
+            + Clause("HAVING", _select.Having) + Clause("QUALIFY", _select.Qualify) + _select.Sample + keys.OrderBy(_select.OrderBy);
+        return new BoundQuery(sql, _scope.Outputs, _isOpen);
+    }
+
+    private string Clause(string keyword, Expr? condition) => condition is null ? "" : $" {keyword} {_expressions.Condition(condition)}";
+
+    private string Distinct(OutputKeys keys)
+    {
+        if (!_select.IsDistinct) return "";
+        if (_select.DistinctOn.Count > 0) return $"DISTINCT ON ({string.Join(", ", _select.DistinctOn.Select(keys.DistinctKey))}) ";
+        if (!_isOpen) _scope.Outputs.ForEach(column => Comparisons.EnsureComparable(column.Value.Type));
+        return "DISTINCT ";
+    }
+
+    private void Add(SelectItem item)
+    {
+        if (item.Value is Star star)
+        {
+            Add(star);
+            return;
+        }
+
+        var value = _expressions.Translate(item.Value);
+        if (value.Kind == Kind.Unresolved && CallTranslator.MayExpand(value))
+        {
+            _isOpen = true;
+            _items.Add(PivotParser.Print([item], [value.Sql]));
+            return;
+        }
+
+        if (item is { Alias: null, Value: not ColumnRef } && _expressions.NameOf(item.Value) != "?column?")
+            _context.Differs("A column without an alias is named after its function or type");
+        Add(new Column(item.Alias ?? _expressions.NameOf(item.Value), value));
+    }
+
+    private void Add(Column column)
+    {
+        _scope.Outputs.Add(column);
+        var value = column.Value is { Kind: Kind.Unknown, IsNull: true } ? Value.Null(SqlType.Text) : column.Value;
+        _items.Add($"{value} AS {SqlText.Name(column.Name)}");
+        _context.Count(_items[^1]);
+    }
+
+    private void Add(Star star)
+    {
+        var relation = star.Relation is null ? new Relation("", _scope.Source.Columns, _scope.Source.IsOpen) : _scope.FindRelation(star.Relation);
+        if (relation is { IsOpen: false, Columns.Count: > 0 } && star.Modifiers is null)
+        {
+            foreach (var column in relation.Columns) Add(column);
+            return;
+        }
+
+        _isOpen = true;
+        var prefix = star.Relation is null ? "" : $"{SqlText.Name(star.Relation)}.";
+        var modifiers = star.Modifiers is null ? "" : _expressions.Print(star.Modifiers);
+        _items.Add($"{prefix}*{modifiers}");
+        _scope.Outputs.AddRange((relation?.Columns ?? []).Where(column => !SqlTokens.Mentions(modifiers, column.Name)));
+    }
+}

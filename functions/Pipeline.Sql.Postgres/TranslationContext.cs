@@ -1,0 +1,66 @@
+namespace Pipeline.Sql.Postgres;
+
+/// <summary>The state of one statement's translation.</summary>
+internal sealed class TranslationContext(
+    ISqlCatalog catalog, TranslationOptions options, IReadOnlyDictionary<string, IReadOnlyList<ColumnSchema>?> tables, CancellationToken ct)
+{
+    // Each level of a statement copies the SQL below it, so length times depth is what costs time.
+    private const long MaxCopiedCharacters = 400_000_000;
+    private const int MaxListedColumns = 8;
+
+    private readonly List<(string Column, string Type)> _changedTypes = [];
+    private long _copiedCharacters;
+
+    public ISqlCatalog Catalog => catalog;
+
+    public Zone Zone { get; } = Zone.OfSession(options.TimeZone ?? "UTC");
+
+    public ParameterList Parameters { get; } = new(options.ParameterTypes);
+
+    public Casts Casts => field ??= new Casts(this);
+
+    /// <summary>Whether expressions become a table's checks and defaults, which name columns without their table.</summary>
+    public bool DefinesColumns { get; init; }
+
+    public SortedSet<string> Differences { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>One message for each type that columns have in place of the declared one.</summary>
+    public List<string> Notices =>
+    [
+        .. _changedTypes.GroupBy(change => change.Type, change => SqlText.Name(Errors.Shorten(change.Column))).Select(columns =>
+        {
+            var more = columns.Count() > MaxListedColumns ? $" and {columns.Count() - MaxListedColumns} more" : "";
+            return $"The type of {string.Join(", ", columns.Take(MaxListedColumns))}{more} is {columns.Key}.";
+        }),
+    ];
+
+    public void ChangesType(string column, string type) => _changedTypes.Add((column, type));
+
+    public IReadOnlyList<ColumnSchema>? ColumnsOf(TableName table) => tables.GetValueOrDefault(table.Sql);
+
+    /// <summary>Records what PostgreSQL does here and DuckDB does not.</summary>
+    public void Differs(string difference) => Differences.Add(difference);
+
+    /// <summary>Accounts for SQL that was generated.</summary>
+    public void Count(string sql)
+    {
+        ct.ThrowIfCancellationRequested();
+        _copiedCharacters += sql.Length;
+        if (_copiedCharacters > MaxCopiedCharacters) throw SqlNesting.TooDeep();
+    }
+
+    /// <summary>An expression that keeps DuckDB's meaning, with the type that DuckDB gives it.</summary>
+    /// <param name="print">Gives its SQL from that of its operands.</param>
+    /// <param name="operands">Its operands.</param>
+    public Value InDuckDb(Func<IReadOnlyList<string>, string> print, params IReadOnlyList<Value> operands) =>
+        new(print([.. operands.Select(operand => operand.Sql)]), TypeInDuckDb(print, operands));
+
+    public SqlType TypeInDuckDb(Func<IReadOnlyList<string>, string> print, IReadOnlyList<Value> operands)
+    {
+        if (operands.Any(operand => operand.Kind == Kind.Unresolved)) return SqlType.Unresolved;
+        var columns = operands.Select((operand, i) => $"CAST(NULL AS {operand.Type.DuckDb}) AS a{i}").Append("1");
+        var stubs = operands.Select((operand, i) => operand.IsConstant || operand.Kind == Kind.Unknown ? operand.Sql : $"a{i}");
+        var type = catalog.TypeOf($"(SELECT {print([.. stubs])} FROM (SELECT {string.Join(", ", columns)}))");
+        return type is null ? SqlType.Unresolved : SqlType.FromDuckDb(type);
+    }
+}

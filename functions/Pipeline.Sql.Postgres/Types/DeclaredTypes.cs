@@ -1,0 +1,108 @@
+using static Pipeline.Sql.Postgres.Lambdas;
+
+namespace Pipeline.Sql.Postgres;
+
+/// <summary>The types that casts and column definitions name, with their lengths and precisions.</summary>
+internal static class DeclaredTypes
+{
+    private const int MaxTimePrecision = 6;
+
+    // Microseconds from 1970 to 2000, from where PostgreSQL rounds timestamps away.
+    private const long PostgresEpoch = 946_684_800 * IntervalLiteral.Second;
+
+    public static string ToDuckDb(TypeName name) => Find(name)?.DuckDb ?? DuckDbText(name);
+
+    /// <summary>An explicit cast.</summary>
+    public static Value Cast(Value value, TypeName name, TranslationContext context)
+    {
+        if (name.Name.StartsWith("reg", StringComparison.Ordinal) && context.Catalog.Rename(name.Name) is { } lookup)
+            return context.InDuckDb(sql => $"{lookup}({sql[0]})", value);
+        NoteDifferences(name, context);
+        if (Find(name) is not { } type) return DuckDbCast(value, name, context);
+        if (value.Kind == Kind.Unresolved) return value.As(type == SqlType.AnyNumeric ? SqlType.Approximate : type);
+        if (!value.Type.IsExact && type.IsExact) context.Differs("A cast to an integer or numeric rounds and checks differently");
+        if (name.Name == "char" && value.Type.IsNumber) throw Errors.Unsupported("A cast from a number to \"char\"", "Use chr().");
+        var cast = context.Casts.To(value, type);
+        if (name.Dimensions == 0) return Constrain(cast, name);
+        return name.Modifiers.Count == 0 && name.Name != "bpchar" ? cast : Map(cast, element => Constrain(element, name));
+    }
+
+    /// <summary>The type of a new column. Where it stores other values than PostgreSQL's would, a notice says so.</summary>
+    public static SqlType OfColumn(string column, TypeName name, TranslationContext context)
+    {
+        NoteDifferences(name, context);
+        var notice = (name.Name, name.Modifiers) switch
+        {
+            ("numeric", []) => "numeric(38,10); a value with more digits is rejected. Declare a precision and scale to choose another",
+            ("varchar", [_]) => "text, of any length. To limit the length, add a CHECK",
+            ("bpchar", _) => "text, of any length and without padding",
+            ("jsonb", _) => "json, which keeps each document as it was written",
+            ("timestamp" or "timestamptz" or "time" or "interval", [< MaxTimePrecision]) => $"{name.Name}, which keeps microseconds",
+            _ => null,
+        };
+        if (notice is not null) context.ChangesType(column, notice);
+        var type = Find(name);
+        if (type is null) return SqlType.Unresolved with { DuckDb = DuckDbText(name) };
+        return SqlType.FromDuckDb(type.DuckDb);
+    }
+
+    // Null for a type that only DuckDB has.
+    private static SqlType? Find(TypeName name)
+    {
+        var scalar = name.Name switch
+        {
+            "numeric" when name.Modifiers.Count > 0 => Decimal(name.Modifiers[0], name.Modifiers.ElementAtOrDefault(1)),
+            "varchar" or "bpchar" or "name" or "char" => SqlType.Text,
+            "oid" => SqlType.Int8,
+            "double" => SqlType.Float8,
+            "bit" or "varbit" or "timetz" or "inet" or "cidr" or "macaddr" or "money" or "xml" or "point" or "tsvector" or "tsquery" =>
+                throw Errors.Unsupported($"The type {name.Name}", "Use text or a number."),
+            _ => SqlType.Named(name.Name),
+        };
+        if (scalar is null || name.Dimensions == 0) return scalar;
+        return name.Dimensions == 1 ? SqlType.ArrayOf(scalar) : null;
+    }
+
+    private static SqlType Decimal(int precision, int scale) =>
+        precision is > 0 and <= SqlType.MaxPrecision && scale <= precision ? SqlType.Decimal(precision, scale)
+            : throw Errors.Unsupported($"numeric({precision},{scale})", $"Use a precision from the scale up to {SqlType.MaxPrecision}.");
+
+    private static string DuckDbText(TypeName name) => name.Sql + string.Concat(Enumerable.Repeat("[]", name.Dimensions));
+
+    private static Value DuckDbCast(Value value, TypeName name, TranslationContext context)
+    {
+        if (name.Dimensions > 1 && value.Type.Element?.Kind != Kind.Array) throw ArrayFunctions.Multidimensional();
+        var type = context.TypeInDuckDb(_ => $"CAST(NULL AS {DuckDbText(name)})", []);
+        if (value.Parameter > 0) context.Parameters.Infer(value.Parameter, type);
+        return new Value($"CAST({value} AS {DuckDbText(name)})", type);
+    }
+
+    private static void NoteDifferences(TypeName name, TranslationContext context)
+    {
+        if (name is { Name: "numeric", Modifiers: [] }) context.Differs("numeric without a scale keeps more than three decimal places");
+        if (name.Sql == "float") context.Differs("float has eight bytes");
+        if (name is { Name: not "numeric", Modifiers: [_] }) context.Differs($"{name.Sql} limits the length of its values");
+    }
+
+    private static Value Constrain(Value value, TypeName name) => (name.Name, name.Modifiers) switch
+    {
+        ("varchar", [var length]) => Value.Text($"left({value}, {length})"),
+        ("char", _) => Value.Text($"left({value}, 1)"),
+        ("bpchar", [var length]) => WithoutPadding(Value.Text($"left({value}, {length})"), length),
+        ("bpchar", _) => WithoutPadding(value, 0),
+        ("timestamp" or "timestamptz", [< MaxTimePrecision and var places]) => RoundTimestamp(value, places),
+        ("time" or "interval", [< MaxTimePrecision]) => throw Errors.Unsupported($"A cast to {name.Sql}", "Remove the precision."),
+        _ => value,
+    };
+
+    // Trailing spaces are printed, but ignored in comparisons. A string without them behaves as text.
+    private static Value WithoutPadding(Value text, int length) => Value.Text(Let(text, x => Errors.FailIf(
+        $"length({x}) < {length} OR ends_with({x}, ' ')", "char(n) with trailing spaces is not supported. Use varchar(n) or rpad().", x.Sql)));
+
+    /// <summary>Rounds a timestamp to some decimal places of its seconds.</summary>
+    public static Value RoundTimestamp(Value time, int places) => Value.Cast(Let(time.As(SqlType.Timestamp), x =>
+    {
+        var rounded = $"round(CAST(epoch_us({x}) - {PostgresEpoch} AS DECIMAL(38,0)), {places - MaxTimePrecision})";
+        return $"coalesce(make_timestamp(CAST({rounded} AS BIGINT) + {PostgresEpoch}), {x})";
+    }), time.Type.Base);
+}

@@ -1,0 +1,103 @@
+using System.Globalization;
+using static Pipeline.Sql.Postgres.Lambdas;
+
+namespace Pipeline.Sql.Postgres;
+
+/// <summary>
+/// PostgreSQL's <c>numeric</c>, which has any number of digits. Where the scale of a result is known, it is a DECIMAL, exact up to 38
+/// digits and an error beyond. Where PostgreSQL chooses a scale for each value, as for a quotient, it is a DOUBLE. Rounding that DOUBLE
+/// would turn 1.005 into 1.00, so it is rounded from the operands in decimal arithmetic, or else from its 15 reliable digits.
+/// </summary>
+internal static class Numerics
+{
+    private const int ReliableDigits = 15;
+    private const int QuotientScale = 16;
+
+    // Beyond this, scaling an operand to an integer could overflow.
+    private const int MaxOperandScale = 6;
+
+    // Rounding to more places than this would show the errors that sums and products of quotients collect.
+    private const int MaxExactPlaces = 10;
+
+    private static readonly SqlType s_quotient = SqlType.Decimal(SqlType.MaxPrecision, QuotientScale);
+
+    /// <summary>Casts a number to another type of number.</summary>
+    public static Value Convert(Value value, SqlType type)
+    {
+        if (type == SqlType.AnyNumeric) return ToAnyNumeric(value);
+        if (value.Kind == type.Kind && value.Type.DuckDb == type.DuckDb) return value with { Type = type };
+        if (value is { Type.IsExact: true, Constant: { } constant })
+        {
+            if (!type.IsExact) return Value.Literal(constant, type);
+            if (value.Type.Scale == type.Scale) return value.As(type) with { Constant = constant };
+        }
+
+        if (value.Type.IsFloat && type.Kind == Kind.Numeric) return FromDigits(value, type).As(type);
+        if (value.Kind == Kind.Approximate && type.IsExact) return ToDecimal(value, type.Scale).As(type);
+        // DuckDB's cast from DECIMAL can miss the nearest float.
+        var needsText = value.Kind == Kind.Numeric && (type.Kind == Kind.Float4 || (!type.IsExact && value.Type.Scale > MaxOperandScale));
+        return (needsText ? value.As(SqlType.Text) : value).As(type) with { Exact = null };
+    }
+
+    /// <summary>A numeric as a DECIMAL that can be rounded to some decimal places.</summary>
+    public static Value ToDecimal(Value value, int places)
+    {
+        if (value.Kind != Kind.Approximate) return value;
+        if (value.Exact is { } exact && places <= MaxExactPlaces) return exact();
+        var guarded = Let(value, x => Errors.FailIf($"abs({x}) >= 1e{ReliableDigits - 1 - places}",
+            $"Rounding a computed numeric to {ReliableDigits} digits or more is not supported. Keep fewer, or use double precision.", x.Sql));
+        return WithoutUnderflow(new Value(guarded, SqlType.Float8), SqlType.Decimal(SqlType.MaxPrecision, Math.Max(0, places) + QuotientScale));
+    }
+
+    /// <summary>A DOUBLE with only the reliable digits of a number, so that equal numerics compare as equal.</summary>
+    public static Value Normalize(Value value) =>
+        Value.Cast(Digits(value.Type.IsFloat ? value : Convert(value, SqlType.Float8)), SqlType.Approximate);
+
+    /// <summary>The quotient of two exact numbers. The divisor has been checked for zero.</summary>
+    public static Value Quotient(Value dividend, Value divisor)
+    {
+        // The quotient of two integers is correctly rounded, so equal fractions give equal doubles.
+        var scale = Math.Max(dividend.Type.Scale, divisor.Type.Scale);
+        var quotient = new Value($"({Scaled(dividend)} / {Scaled(divisor)})", SqlType.Approximate);
+        if (divisor.Type.Scale > MaxOperandScale || dividend.Type.Scale > QuotientScale) return quotient;
+        return quotient with { Exact = Exact };
+
+        string Scaled(Value value) => scale is 0 or > MaxOperandScale ? Convert(value, SqlType.Float8).Sql
+            : $"round({value.As(SqlType.Float8)} * {PowerOfTen(scale)})";
+
+        Value Exact()
+        {
+            var shift = PowerOfTen(QuotientScale + 1 + divisor.Type.Scale - dividend.Type.Scale);
+            var digits = $"CAST({Unscaled(dividend)} * {shift} // {Unscaled(divisor)} AS DECIMAL(38,0))";
+            return Value.Cast($"{digits} * {PowerOfTen(-QuotientScale - 1)}", s_quotient);
+        }
+    }
+
+    /// <summary>A literal such as 1000 or 0.001.</summary>
+    public static string PowerOfTen(int exponent) => exponent >= 0 ? $"1{new string('0', exponent)}" : $"0.{new string('0', -exponent - 1)}1";
+
+    public static bool IsNonZeroConstant(Value value) =>
+        double.TryParse(value.Constant, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && number != 0;
+
+    private static Value ToAnyNumeric(Value value)
+    {
+        if (value.Type.IsFloat) return Normalize(value) with { Exact = () => WithoutUnderflow(value, s_quotient) };
+        if (value.Kind == Kind.Approximate || value.Type.DuckDb.StartsWith("DECIMAL", StringComparison.Ordinal)) return value;
+        var digits = value.Constant?.TrimStart('-').Length ?? value.Type.Precision;
+        return value.As(SqlType.Decimal(digits, 0)) with { Constant = value.Constant };
+    }
+
+    private static string Unscaled(Value value) =>
+        value.Type.Scale == 0 ? $"CAST({value} AS HUGEINT)" : $"CAST(replace(CAST({value} AS VARCHAR), '.', '') AS HUGEINT)";
+
+    // The digits that PostgreSQL keeps when it casts a float to numeric.
+    private static string Digits(Value value) => $"printf('%.{(value.Kind == Kind.Float4 ? 6 : ReliableDigits)}g', {value.As(SqlType.Float8)})";
+
+    // DuckDB rounds '9e-5' up to 0.01, so it gets no text whose digits all lie beyond the scale.
+    private static Value FromDigits(Value value, SqlType type) =>
+        Value.Cast(Let(value, x => $"CASE WHEN abs({x}) < 2e-{type.Scale + 1} THEN '0' ELSE {Digits(x)} END"), type);
+
+    // A tiny number keeps its sign, which ceil() and floor() depend on.
+    private static Value WithoutUnderflow(Value value, SqlType type) => Value.Cast(
+        Let(value, x => $"CASE WHEN abs({x}) < 1e-{type.Scale} THEN sign({x}) || 'e-{type.Scale}' ELSE {Digits(x)} END"), type);
+}
