@@ -24,7 +24,8 @@ public sealed record BatchSpec(
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, DatasetVersion>>> Tables = Table.Datasets("tables",
             "Maps table names in the query to datasets, optionally at a specific version. Other names are those of datasets.");
         public static readonly SpecField<string?> Query = Table.Lines("query",
-            "A SELECT, a statement that changes a table or a view, or several of them, as a string or an array of lines.", required: true);
+            "A SELECT, a statement that changes a table or a view, or several of them, as a string or an array of lines.", required: true,
+            maxLength: SqlParser.MaxBytes);
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> Parameters = Table.Values("parameters",
             "Values for the query's parameters: 'day' sets $day. Strings such as 2026-12-01 are treated as dates.");
         public static readonly SpecField<SpecReader?> Score = ScoreSpec.Declare(Table, "A model that scores each row of the result.");

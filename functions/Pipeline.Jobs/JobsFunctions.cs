@@ -28,7 +28,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
-        var json = await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken);
+        var json = await Responses.ReadBodyAsync(request, SpecJson.MaxBytesWithQuery, cancellationToken);
         var chosen = NullIfEmpty(request.Query["id"]);
         if (await schedules.PutAsync(client, json, chosen, cancellationToken) is var (schedule, isNew))
         {
@@ -83,7 +83,8 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     public async Task<IActionResult> PlanAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/jobs/plan")] HttpRequest request,
         CancellationToken cancellationToken) =>
-            Responses.Ok(await jobs.PlanAsync(await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), cancellationToken));
+            Responses.Ok(await jobs.PlanAsync(
+                await Responses.ReadBodyAsync(request, SpecJson.MaxBytesWithQuery, cancellationToken), cancellationToken));
 
     /// <summary>Lists jobs, newest first.</summary>
     [Function("ListJobs")]

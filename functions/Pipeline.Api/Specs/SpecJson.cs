@@ -11,6 +11,9 @@ public static class SpecJson
     /// <summary>The largest spec that is read, in bytes.</summary>
     public const int MaxBytes = 1024 * 1024;
 
+    /// <summary>The largest spec with a long <c>query</c>, which does not count towards <see cref="MaxBytes"/>.</summary>
+    internal const int MaxBytesWithQuery = 2 * Sql.SqlParser.MaxBytes;
+
     private static readonly JsonDocumentOptions Strictly = new()
     {
         MaxDepth = 64,
@@ -25,7 +28,7 @@ public static class SpecJson
     /// <exception cref="SpecException">It is too large or not well-formed.</exception>
     public static JsonElement Parse(ReadOnlyMemory<byte> json, int limit = MaxBytes)
     {
-        if (json.Length > limit)
+        if (json.Length > limit && !(limit == MaxBytes && FitsWithoutQuery(json.Span)))
             throw new SpecException("",
                 $"The document is {ByteSize.Format(json.Length)}; the limit is {ByteSize.Format(limit)}. "
                 + "Put the data in a dataset and reference it.", ProblemTypes.TooLarge);
@@ -58,6 +61,26 @@ public static class SpecJson
         [0, not 0, ..] => Encoding.Convert(Encoding.BigEndianUnicode, Encoding.UTF8, json.ToArray()),
         _ => json,
     };
+
+    private static bool FitsWithoutQuery(ReadOnlySpan<byte> json)
+    {
+        if (json.Length > MaxBytesWithQuery) return false;
+        var reader = new Utf8JsonReader(json, new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip });
+        try
+        {
+            while (reader.Read())
+            {
+                if (reader is { TokenType: JsonTokenType.PropertyName, CurrentDepth: 1 } && reader.ValueSpan.SequenceEqual("query"u8))
+                    return reader.Read() && reader.TokenType == JsonTokenType.String && json.Length - reader.ValueSpan.Length <= MaxBytes;
+            }
+        }
+        catch (JsonException)
+        {
+            // Then it has no query.
+        }
+
+        return false;
+    }
 
     private static string WrongByte(ReadOnlySpan<byte> json)
     {

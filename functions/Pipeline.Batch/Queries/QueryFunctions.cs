@@ -31,7 +31,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
-        var body = await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken);
+        var body = await Responses.ReadBodyAsync(request, SpecJson.MaxBytesWithQuery, cancellationToken);
         if (QuerySpec.IsWhole(body, out var json)) return await RunSpecAsync(request, client, json, [], cancellationToken);
         var input = QueryInput.Read(body);
         var dialect = new DialectTranslation(

@@ -56,7 +56,8 @@ internal sealed record QueryInput(string Sql, JsonObject Parameters)
     {
         public static readonly SpecTable Table = new("A query. Table names refer to datasets.");
         public static readonly SpecField<string?> Query = Table.Lines("query",
-            "One SELECT, or one statement that changes a table or a view, as a string or an array of lines.", required: true);
+            "One SELECT, or one statement that changes a table or a view, as a string or an array of lines.", required: true,
+            maxLength: SpecJson.MaxBytesWithQuery);
         public static readonly SpecField<IReadOnlyList<KeyValuePair<string, JsonElement>>> Parameters = Table.Values("parameters",
             "Values for the query's parameters: 'day' sets $day.");
         public static readonly SpecField<string> Dialect = Table.Choice("dialect",

@@ -40,7 +40,7 @@ internal static partial class QuerySpec
         var tables = new JsonObject();
         foreach (var statement in SqlScript.Parse(sql).Where(statement => !IsShowTables(statement.Text)))
         {
-            var text = Explained(statement.Text) ?? statement.InPlace;
+            var text = Explained(statement.Text) ?? LongLists.Pack(statement.InPlace);
             await AddTablesAsync(tables, text, UsedBy(text, parameters), datasetOf, cancellationToken);
         }
 

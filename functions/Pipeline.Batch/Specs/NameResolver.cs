@@ -46,6 +46,7 @@ internal sealed class NameResolver(DatasetCatalog datasets)
     /// <exception cref="SqlException">It is invalid, or names a schema or a database that there is not.</exception>
     public async Task<string> ResolveAsync(string sql, SqlSession session, CancellationToken ct, Func<string, bool>? isMapped = null)
     {
+        sql = LongLists.Pack(sql);
         var references = new TableReferences(sql);
         var statement = references.Statement;
         if (statement is SchemaStatement { Operation: SchemaStatement.Drop } drop)

@@ -47,6 +47,7 @@ internal static class QueryFile
             return new SpecFile(list, SpecJson.Parse(list), folder) { IsQuery = true };
         }
 
+        sql = LongLists.Pack(sql);
         var explained = QuerySpec.Explained(sql);
         var files = new List<(string Dataset, LocalDataset Local)>();
         try

@@ -64,7 +64,8 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
         {
             var isProject = !standardInput && !isQuery && SqlProject.Is(path);
             await using var stream = isProject ? null : standardInput ? environment.OpenInput() : Open(argument, path);
-            var json = await (stream is null ? SqlProject.ReadAsync(path, cancellationToken) : ReadBoundedAsync(stream, cancellationToken));
+            var json = await (stream is null ? SqlProject.ReadAsync(path, cancellationToken)
+                : ReadBoundedAsync(stream, cancellationToken, isQuery ? Sql.SqlParser.MaxBytes : SpecJson.MaxBytes));
             var folder = isProject ? path : standardInput ? environment.WorkingFolder : Path.GetDirectoryName(path)!;
             if (isQuery)
                 return await QueryFile.ToSpecAsync(Encoding.UTF8.GetString(SpecJson.ToUtf8(json).Span),
@@ -205,7 +206,8 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     }
 
     // One byte more than allowed is enough to know that it is too large; the rest, however long, stays unread.
-    internal static async Task<ReadOnlyMemory<byte>> ReadBoundedAsync(Stream stream, CancellationToken cancellationToken)
+    internal static async Task<ReadOnlyMemory<byte>> ReadBoundedAsync(
+        Stream stream, CancellationToken cancellationToken, int limit = SpecJson.MaxBytes)
     {
         var buffer = new byte[16 * 1024];
         var length = 0;
@@ -213,8 +215,9 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
         while ((read = await stream.ReadAsync(buffer.AsMemory(length), cancellationToken)) > 0)
         {
             length += read;
-            if (length > SpecJson.MaxBytes)
-                throw new SpecException("", $"Exceeds the limit of {ByteSize.Format(SpecJson.MaxBytes)}. Put data in a dataset and reference it.", ProblemTypes.TooLarge);
+            if (length > limit)
+                throw new SpecException(
+                    "", $"Exceeds the limit of {ByteSize.Format(limit)}. Put data in a dataset and reference it.", ProblemTypes.TooLarge);
             if (length == buffer.Length)
                 Array.Resize(ref buffer, buffer.Length * 2);
         }

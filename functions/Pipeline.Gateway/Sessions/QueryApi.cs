@@ -90,7 +90,6 @@ internal sealed class QueryApi : IDisposable
             response = await SendAsync($"api/jobs/{Uri.EscapeDataString(id)}/result?format=arrow", null, ct);
         }
 
-        foreach (var warning in PipelineClient.WarningsOf(response)) Warnings.Enqueue(warning);
         return new SpooledResponse(response);
     }
 
@@ -193,6 +192,7 @@ internal sealed class QueryApi : IDisposable
             Content = body is null ? null : JsonContent.Create(body, options: StoredJson.Options),
         };
         var response = await GuardAsync(_http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct));
+        foreach (var warning in PipelineClient.WarningsOf(response)) Warnings.Enqueue(warning);
         if (response.IsSuccessStatusCode) return response;
         using (response) throw Translate((PipelineException)await PipelineFaults.Instance.ReadAsync(response, _client.Address, ct));
     }

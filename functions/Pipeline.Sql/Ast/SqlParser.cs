@@ -10,13 +10,17 @@ namespace Pipeline.Sql;
 internal sealed class SqlParser(DuckDbSession session)
 {
     /// <summary>The longest query, in bytes of UTF-8.</summary>
-    public const int MaxBytes = 128 * 1024;
+    public const int MaxBytes = 8 << 20;
+
+    /// <summary>The most tokens of a query, after <see cref="LongLists"/> has packed its literals. They bound its tree.</summary>
+    public const int MaxTokens = 128 * 1024;
 
     /// <summary>The deepest tree, in levels of JSON: about two a level of SQL.</summary>
     public const int MaxDepth = 800;
 
     // The stages of a plan spell out what a star stands for, and name each column several times.
-    private const int MaxGeneratedBytes = 16 * MaxBytes;
+    private const int MaxGeneratedBytes = 4 * MaxBytes;
+    private const int MaxGeneratedTokens = 16 * MaxTokens;
 
     private static readonly JsonDocumentOptions ReadOptions = new() { MaxDepth = MaxDepth };
     private static readonly JsonSerializerOptions WriteOptions = new() { MaxDepth = 2 * MaxDepth, Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -71,6 +75,13 @@ internal sealed class SqlParser(DuckDbSession session)
         {
             throw new SqlException(SqlErrorKind.TooLarge,
                 $"The query is {bytes:N0} bytes long; the maximum is {maxBytes:N0}. Move long value lists into a table.");
+        }
+
+        var maxTokens = maxBytes == MaxBytes ? MaxTokens : MaxGeneratedTokens;
+        if (sql.Length > maxTokens && SqlTokens.Spans(sql).Count is var tokens && tokens > maxTokens)
+        {
+            throw new SqlException(SqlErrorKind.TooLarge, $"The query has {tokens:N0} tokens; the maximum is {maxTokens:N0}. Long lists of "
+                + "plain literals do not count. Split the statement, or move its values into a table.");
         }
 
         if (sql.Contains('\0', StringComparison.Ordinal))

@@ -13,8 +13,12 @@ internal sealed record InsertedRows(string Query, IReadOnlyList<InsertedColumn> 
     {
         if (await ValuesList.BindAsync(statement, describe) is { } values) return values;
         var columns = await describe(ChangeQuery.Outline(statement));
-        return new InsertedRows(statement.Query.ToString(), [.. columns.Select(column => new InsertedColumn(column.Name, [column.Type]))]);
+        return new InsertedRows(statement.Query.ToString(), [.. columns.Select(ColumnOf)]);
     }
+
+    private static InsertedColumn ColumnOf(ColumnSchema column) => column.Name.StartsWith(LongLists.MixedColumn, StringComparison.Ordinal)
+        ? new InsertedColumn(column.Name, [.. DuckDbType.Parse(column.Type).Children.Select(field => field.Type.Text)])
+        : new InsertedColumn(column.Name, [column.Type]);
 }
 
 /// <summary>A column of <see cref="InsertedRows"/>.</summary>

@@ -16,9 +16,9 @@ internal sealed partial class SqlTokens
     {
         _sql = sql;
         var depth = 0;
-        for (var at = SkipBlanks(0); at < sql.Length; at = SkipBlanks(_tokens[^1].End))
+        for (var at = SkipBlanks(sql, 0); at < sql.Length; at = SkipBlanks(sql, _tokens[^1].End))
         {
-            var text = sql.Substring(at, LengthAt(at));
+            var text = sql.Substring(at, LengthAt(sql, at));
             var isName = _tokens is [.., { Keyword: "." }];
             var keyword = isName && text != "*" ? "" : text.ToUpperInvariant();
             var isAlias = _tokens is [.., { Keyword: "AS" }];
@@ -51,7 +51,13 @@ internal sealed partial class SqlTokens
     public List<TableReference> Tables { get; } = [];
 
     /// <summary>Where the tokens of SQL are.</summary>
-    public static List<(int Start, int End)> Spans(string sql) => new SqlTokens(sql)._tokens.ConvertAll(token => (token.Start, token.End));
+    public static List<(int Start, int End)> Spans(string sql)
+    {
+        var spans = new List<(int Start, int End)>();
+        for (var at = SkipBlanks(sql, 0); at < sql.Length; at = SkipBlanks(sql, spans[^1].End)) spans.Add((at, at + LengthAt(sql, at)));
+        while (spans.Count > 0 && sql[spans[^1].Start] == ';') spans.RemoveAt(spans.Count - 1);
+        return spans;
+    }
 
     /// <summary>Whether SQL has a keyword or parameter among its tokens.</summary>
     public static bool Contains(string sql, string token) => new SqlTokens(sql)._tokens.Exists(own => NameScope.Same(own.Keyword, token));
@@ -186,11 +192,11 @@ internal sealed partial class SqlTokens
 
     private string Shorten(Token token) => _sql.Substring(token.Start, Math.Min(40, token.End - token.Start));
 
-    private int SkipBlanks(int at)
+    private static int SkipBlanks(string sql, int at)
     {
-        while (at < _sql.Length)
+        while (at < sql.Length)
         {
-            var rest = _sql.AsSpan(at);
+            var rest = sql.AsSpan(at);
             if (char.IsWhiteSpace(rest[0]) || rest[0] == '\uFEFF') at++;
             else if (rest.StartsWith("--")) at += rest.IndexOfAny('\n', '\r') is >= 0 and var end ? end : rest.Length;
             else if (rest.StartsWith("/*")) at += CommentLength(rest);
@@ -214,11 +220,17 @@ internal sealed partial class SqlTokens
     }
 
     // An unterminated string runs to the end.
-    private int LengthAt(int at)
+    private static int LengthAt(string sql, int at)
     {
-        if (DollarQuote().Match(_sql, at) is not { Success: true } tag) return Lexeme().Match(_sql, at).Length;
-        return _sql.IndexOf(tag.Value, at + tag.Length, StringComparison.Ordinal) is >= 0 and var end
-            ? end + tag.Length - at : _sql.Length - at;
+        if (sql[at] == '$' && DollarQuote().Match(sql, at) is { Success: true } tag)
+        {
+            var end = sql.IndexOf(tag.Value, at + tag.Length, StringComparison.Ordinal);
+            return end >= 0 ? end + tag.Length - at : sql.Length - at;
+        }
+
+        var lexemes = Lexeme().EnumerateMatches(sql, at);
+        lexemes.MoveNext();
+        return lexemes.Current.Length;
     }
 
     [GeneratedRegex(@"\G\$(?:[^\W\d]\w*)?\$")]

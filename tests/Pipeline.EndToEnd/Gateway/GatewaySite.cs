@@ -76,6 +76,13 @@ public sealed class GatewayTests : ICollectionFixture<GatewaySite>
     public const string Name = "gateway";
 }
 
+/// <summary>The tests that share another endpoint, to which they may add schemas and views.</summary>
+[CollectionDefinition(Name)]
+public sealed class PostgresPortTests : ICollectionFixture<GatewaySite>
+{
+    public const string Name = "postgres port";
+}
+
 /// <summary>Short ways to run a statement.</summary>
 internal static class NpgsqlStatements
 {
@@ -97,6 +104,23 @@ internal static class NpgsqlStatements
     {
         await using var command = connection.Command(sql, values);
         return await command.ExecuteScalarAsync();
+    }
+
+    /// <summary>The rows of all statements as the server prints them, with bars between values and semicolons between rows.</summary>
+    public static async Task<string> TextAsync(this NpgsqlConnection connection, string sql, bool withNames = false)
+    {
+        await using var command = connection.Command(sql);
+        command.AllResultTypesAreUnknown = true;
+        await using var reader = await command.ExecuteReaderAsync();
+        var rows = new List<string>();
+        do
+        {
+            var columns = Enumerable.Range(0, reader.FieldCount).ToList();
+            if (withNames) rows.Add(string.Join('|', columns.Select(reader.GetName)));
+            while (await reader.ReadAsync()) rows.Add(string.Join('|', columns.Select(reader.GetValue)));
+        }
+        while (await reader.NextResultAsync());
+        return string.Join("; ", rows);
     }
 
     public static Task<PostgresException> FailsAsync(this NpgsqlConnection connection, string sql) =>

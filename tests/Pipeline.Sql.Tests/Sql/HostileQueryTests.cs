@@ -162,7 +162,7 @@ public class HostileQueryTests
     [InlineData("", "delay", "[1]", 10_000)]
     [InlineData("", "delay", " union all select 1", 5_000)]
     [InlineData("abs(", "1", ")", 10_000)]
-    [InlineData("'", "x", "'", 200_000)]
+    [InlineData("'", "x", "'", SqlParser.MaxBytes / 2)]
     [InlineData("", "1", ", 1", 100_000)]
     public async Task Plan_OfABomb_EndsInAClearError(string open, string middle, string close, int times)
     {

@@ -13,7 +13,7 @@ public sealed class WideQueryTests
         var plan = await new QueryPlanner().PlanAsync("from t order by 1", [new TableSchema("t", columns)], "t", default);
 
         Assert.Null(plan.Reason);
-        Assert.True(plan.Split!.Blocks[0].PartialSql.Length > SqlParser.MaxBytes);
+        Assert.True(plan.Split!.Blocks[0].PartialSql.Length > SqlParser.MaxTokens);
     }
 
     [Theory]

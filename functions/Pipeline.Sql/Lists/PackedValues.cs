@@ -11,11 +11,18 @@ internal static class PackedValues
     /// <summary>A query with these columns of strings, which have the same number of rows, and at least one.</summary>
     public static string Select(IReadOnlyList<IReadOnlyList<string?>> columns)
     {
-        var lists = columns.Select((values, i) =>
-            $"unnest(string_split({SqlText.Literal(string.Join('|', values.Select(Escape)))}, '|')) AS {Column(i)}");
-        var items = columns.Select((_, i) => $"replace(replace(nullif({Column(i)}, '^'), '^1', '|'), '^0', '^') AS {Column(i)}");
+        var lists = columns.Select((values, i) => $"unnest({Split(values)}) AS {Column(i)}");
+        var items = columns.Select((_, i) => $"{Unescape(Column(i))} AS {Column(i)}");
         return $"SELECT {string.Join(", ", items)} FROM (SELECT {string.Join(", ", lists)}) AS packed";
     }
+
+    /// <summary>A list of at least one string.</summary>
+    public static string List(IReadOnlyList<string?> values) => $"list_transform({Split(values)}, lambda item: {Unescape("item")})";
+
+    private static string Split(IReadOnlyList<string?> values) =>
+        $"string_split({SqlText.Literal(string.Join('|', values.Select(Escape)))}, '|')";
+
+    private static string Unescape(string value) => $"replace(replace(nullif({value}, '^'), '^1', '|'), '^0', '^')";
 
     private static string Escape(string? value) =>
         value?.Replace("^", "^0", StringComparison.Ordinal).Replace("|", "^1", StringComparison.Ordinal) ?? "^";
