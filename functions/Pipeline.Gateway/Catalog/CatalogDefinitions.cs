@@ -14,12 +14,14 @@ internal static partial class CatalogDefinitions
     public static bool HasFunction(string name) => s_names.Contains(FunctionPrefix + name);
 
     /// <summary>Whether there is a table of <c>pg_catalog</c> or <c>information_schema</c>.</summary>
-    public static bool HasTable(string name) => s_names.Contains(name) && name[0] != '_';
+    public static bool HasTable(string name) =>
+        s_names.Contains(name) && name[0] != '_' && !name.StartsWith(FunctionPrefix, StringComparison.Ordinal);
 
     /// <summary>The definitions that a query depends on, each after those that it uses.</summary>
     public static List<(string Name, string Sql)> NeededBy(string sql)
     {
-        var (names, needed) = (new HashSet<string>(WordsOf(sql)) { "regexp_full_match" }, new List<(string, string)>());
+        var names = WordsOf(sql.ToLowerInvariant()).SelectMany(word => new[] { word, FunctionPrefix + word }).ToHashSet();
+        var needed = new List<(string, string)>();
         foreach (var definition in Enumerable.Reverse(s_all).Where(definition => names.Contains(definition.Name)))
         {
             needed.Insert(0, definition);
@@ -40,6 +42,6 @@ internal static partial class CatalogDefinitions
     [GeneratedRegex(@"\w+")]
     private static partial Regex Word();
 
-    [GeneratedRegex("""^CREATE \w+ "?(\w+)[^;]*""", RegexOptions.Multiline)]
+    [GeneratedRegex("""^(?:CREATE|SET) \w+ "?(\w+)[^;]*""", RegexOptions.Multiline)]
     private static partial Regex Definition();
 }

@@ -1,62 +1,72 @@
-using System.Diagnostics;
-using System.Security.Cryptography;
-using System.Text;
-using System.Text.RegularExpressions;
 using Pipeline.Sql;
-using Pipeline.Storage;
+using Pipeline.Sql.Postgres;
 
 namespace Pipeline.Gateway;
 
-/// <summary>Answers a session's catalog queries in a confined DuckDB, from the app's list of tables.</summary>
-internal sealed partial class CatalogEngine(QueryApi api, SessionSettings settings)
+/// <summary>Answers a session's catalog queries in a confined DuckDB. They have PostgreSQL's meaning on both ports.</summary>
+internal sealed class CatalogEngine(QueryApi api, SessionSettings settings, NamedObjects<Portal> portals)
 {
-    private const long FirstUserOid = 16_384;
     private const long MemoryBytes = 256 << 20;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
-
-    // A client that draws its tree of tables sends dozens of queries at once.
-    private static readonly TimeSpan s_maxAge = TimeSpan.FromSeconds(2);
-
     private static readonly SemaphoreSlim s_slots = new(4);
 
-    private List<(long Oid, CatalogTable Table)>? _tables;
-    private long _listedAt;
+    private readonly CatalogRows _rows = new(api, settings, portals);
 
-    public void Invalidate() => _tables = null;
+    private delegate Task<T> Step<T>(DuckDbSession session, Translation query, CancellationToken ct);
 
-    public Task<string?> CurrentSchemaAsync(CancellationToken ct) => Task.FromResult(settings.SearchPath.FirstOrDefault());
+    public void Invalidate() => _rows.Invalidate();
 
-    public async Task<ResultRows> RunAsync(SqlTokenList query, CancellationToken ct) =>
-        await ResultRows.OpenAsync(await WriteArrowAsync(Dialect.WithPostgresLiterals(query.Compact()), ct), ct);
-
-    public async Task<IReadOnlyList<PgColumn>> DescribeAsync(SqlTokenList query, CancellationToken ct)
+    public Task<string?> CurrentSchemaAsync(CancellationToken ct)
     {
-        using var rows = await RunAsync(query, ct);
-        return rows.Columns;
+        _rows.Expire();
+        return _rows.CurrentSchemaAsync(ct);
     }
 
-    private async Task<Stream> WriteArrowAsync(SqlTokenList query, CancellationToken ct)
+    public async Task<ResultRows> RunAsync(SqlTokenList sql, CancellationToken ct)
     {
-        var sql = CatalogRewriter.Rewrite(query, settings);
+        var query = new CatalogRewriter(sql, settings);
+        var rows = await ResultRows.OpenAsync(await TranslateAsync(query.Sql, null, WriteArrowAsync, ct), ct);
+        rows.Columns = [.. rows.Columns.Select(query.WithCatalogType)];
+        return rows;
+    }
+
+    public async Task<IReadOnlyList<PgColumn>> DescribeAsync(SqlTokenList sql, CancellationToken ct)
+    {
+        var query = new CatalogRewriter(sql, settings);
+        var columns = await TranslateAsync(query.Sql, null, (session, own, token) => session.DescribeAsync(own.Sql, token), ct);
+        return [.. columns.Select(column => query.WithCatalogType(PgColumn.Of(column.Name, ArrowColumns.TypeOf(column.Type))))];
+    }
+
+    /// <summary>Completes the types of a query's parameters.</summary>
+    public Task<IReadOnlyList<string>> InferAsync(SqlTokenList sql, IReadOnlyList<string> known, CancellationToken ct) =>
+        TranslateAsync(new CatalogRewriter(sql, settings).Sql, known, (_, query, _) => Task.FromResult(query.ParameterTypes), ct);
+
+    private async Task<T> TranslateAsync<T>(string sql, IReadOnlyList<string>? parameterTypes, Step<T> next, CancellationToken ct)
+    {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
         await s_slots.WaitAsync(ct);
         try
         {
-            if ((await QueryPlanner.TablesAsync(sql, [], ct)).FirstOrDefault(name => !CatalogDefinitions.HasTable(name)) is { } other)
+            using var session = DuckDbSession.Open(new DuckDbSessionOptions { MemoryLimitBytes = MemoryBytes });
+            await DefineAsync(session, sql, ct);
+            timeout.CancelAfter(s_timeout);
+            var options = new TranslationOptions { TimeZone = settings.Style.Zone.Name, ParameterTypes = parameterTypes };
+            var query = await new PostgresTranslator(new Definitions(session), options).TranslateAsync(WithoutSchemas(sql), timeout.Token);
+            var tables = await QueryPlanner.TablesAsync(query.Sql, [], timeout.Token);
+            if (tables.FirstOrDefault(name => !CatalogDefinitions.HasTable(name)) is { } other)
             {
                 throw new PgException(SqlState.UnknownTable,
                     $"There is no catalog table \"{other}\". A query can read either catalog tables or datasets.");
             }
 
-            var definitions = CatalogDefinitions.NeededBy(sql);
-            if (definitions.Exists(definition => definition.Name is "_relations" or "_columns")) await ListTablesAsync(ct);
-            timeout.CancelAfter(s_timeout);
-            return await RunAsync(sql, definitions, timeout.Token);
+            return await next(session, query, timeout.Token);
         }
-        catch (Exception e) when (e is SqlException or SqlExecutionException or SqlMemoryException)
+        catch (Exception e) when (e is ICodedError or InsufficientExecutionStackException)
         {
-            throw new PgException(SqlState.OfCode(ErrorCodes.Of(e)), $"The catalog query failed: {e.Message}");
+            // A position would be one in the translation.
+            var reason = (e as SqlException)?.Reason ?? e.Message;
+            throw new PgException(SqlState.OfCode(ErrorCodes.Of(e)), $"The catalog query failed: {reason}");
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
@@ -68,23 +78,41 @@ internal sealed partial class CatalogEngine(QueryApi api, SessionSettings settin
         }
     }
 
-    private async Task<Stream> RunAsync(string sql, List<(string Name, string Sql)> definitions, CancellationToken ct)
+    private async Task DefineAsync(DuckDbSession session, string sql, CancellationToken ct)
     {
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions { MemoryLimitBytes = MemoryBytes });
-        foreach (var (name, definition) in definitions)
+        _rows.Expire();
+        foreach (var (name, definition) in CatalogDefinitions.NeededBy(sql))
         {
             session.Execute(definition);
-            if (name[0] == '_') Fill(session, name);
+            if (await _rows.ReadAsync(name, ct) is { } rows) Fill(session, name, rows);
         }
 
         session.Confine();
-        var columns = await session.DescribeAsync(sql, ct);
+    }
+
+    // DuckDB has schemas of these names with its own catalog.
+    private static string WithoutSchemas(string text)
+    {
+        var sql = SqlTokenList.Split(text)[0];
+        for (var i = 0; i < sql.Count; i++)
+        {
+            if (sql[i + 1] != "." || sql.Name(i) is not ("pg_catalog" or "information_schema")) continue;
+            if (!CatalogDefinitions.HasTable(sql.Name(i + 2)) && sql.Word(i - 1) is not ("FROM" or "JOIN") && sql.Name(i) == "pg_catalog")
+                continue;
+            var start = sql[i - 1] == "." && i > 1 ? i - 2 : i;
+            sql.Remove(start, i + 2 - start);
+        }
+
+        return sql.ToString();
+    }
+
+    private static async Task<Stream> WriteArrowAsync(DuckDbSession session, Translation query, CancellationToken ct)
+    {
+        var columns = await session.DescribeAsync(query.Sql, ct);
         var path = Path.GetTempFileName();
         try
         {
-            // As in PostgreSQL, a call names its column after the function.
-            var named = columns.Select(c => Call().Match(c.Name) is { Success: true } call ? c with { Name = call.Groups[1].Value } : c);
-            await session.WriteArrowAsync(sql, [.. named], path, ct);
+            await session.WriteArrowAsync(query.Sql, columns, path, ct);
             return TemporaryFile.Open(path);
         }
         catch
@@ -94,46 +122,46 @@ internal sealed partial class CatalogEngine(QueryApi api, SessionSettings settin
         }
     }
 
-    private async Task ListTablesAsync(CancellationToken ct)
-    {
-        if (_tables is not null && Stopwatch.GetElapsedTime(_listedAt) < s_maxAge) return;
-        var taken = new HashSet<long>();
-        _tables = [.. (await api.ListTablesAsync(ct)).Select(table => (OidOf(table.Name), table))];
-        _listedAt = Stopwatch.GetTimestamp();
-
-        // Clients keep OIDs between queries and connections, so they follow from the names.
-        long OidOf(string name)
-        {
-            var oid = FirstUserOid + (BitConverter.ToUInt32(SHA256.HashData(Encoding.UTF8.GetBytes(name))) >> 2);
-            while (!taken.Add(oid)) oid++;
-            return oid;
-        }
-    }
-
-    private void Fill(DuckDbSession session, string table)
+    private static void Fill(DuckDbSession session, string table, IEnumerable<object?[]> rows)
     {
         using var appender = session.Connection.CreateAppender(table);
-        foreach (var values in RowsOf(table))
+        foreach (var values in rows)
         {
             var row = appender.CreateRow();
-            foreach (var value in values) _ = value is long number ? row.AppendValue(number) : row.AppendValue((string?)value);
+            foreach (var value in values)
+            {
+                _ = value switch
+                {
+                    long number => row.AppendValue(number),
+                    int number => row.AppendValue((long)number),
+                    bool flag => row.AppendValue(flag),
+                    string text => row.AppendValue(text),
+                    _ => row.AppendNullValue(),
+                };
+            }
+
             row.EndRow();
         }
     }
 
-    private IEnumerable<object?[]> RowsOf(string table) => table switch
+    private sealed class Definitions(DuckDbSession session) : ISqlCatalog
     {
-        "_session" => [[settings.User, settings.Database]],
-        "_settings" => settings.Values.Select(setting => new object[] { setting.Key, setting.Value }),
-        "_types" => PgType.All.Values.Select(type => new object[]
-        {
-            (long)type.Oid, type.Name, type.SqlName, (long)type.Length, $"{type.Category}", (long)type.ArrayOid, type.Element?.Oid ?? 0L,
-        }),
-        "_relations" => _tables!.Select(t => new object?[] { t.Oid, t.Table.Name, t.Table.Kind, t.Table.Bytes, t.Table.Query }),
-        _ => _tables!.SelectMany(t => t.Table.Columns.Select(c => PgColumn.Of(c.Name, ArrowColumns.TypeOf(c.Type)))
-            .Select((column, i) => new object[] { t.Oid, i + 1L, column.Name, (long)column.Type.Oid, (long)column.Modifier })),
-    };
+        public async Task<IReadOnlyList<ColumnSchema>?> ColumnsAsync(TableName table, CancellationToken ct) =>
+            table.Parts is [var name] && CatalogDefinitions.HasTable(name) ? await session.DescribeAsync($"FROM {table.Sql}", ct) : null;
 
-    [GeneratedRegex(@"^(?:pgf_)?([a-z_]+?)(?:_star)?\(.*\)$", RegexOptions.Singleline)]
-    private static partial Regex Call();
+        public string? TypeOf(string expression)
+        {
+            try
+            {
+                return session.Read($"DESCRIBE SELECT {expression}", reader => reader.Read() ? reader.GetString(1) : null);
+            }
+            catch (Exception e) when (e is SqlException or SqlExecutionException)
+            {
+                return null;
+            }
+        }
+
+        public string? Rename(string function) =>
+            CatalogDefinitions.HasFunction(function) ? CatalogDefinitions.FunctionPrefix + function : null;
+    }
 }

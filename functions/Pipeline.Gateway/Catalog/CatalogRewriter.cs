@@ -2,124 +2,112 @@ using Pipeline.Sql;
 
 namespace Pipeline.Gateway;
 
-/// <summary>Recognises queries of PostgreSQL's system catalogs, and translates them to DuckDB's dialect over <c>catalog.sql</c>.</summary>
-internal static class CatalogRewriter
+/// <summary>
+/// Prepares a catalog query for its translation. Some columns of the catalogs have types that DuckDB lacks, and that are printed
+/// otherwise than they are compared: <c>pg_type.typreceive</c> equals an OID, but shows a name.
+/// </summary>
+internal sealed class CatalogRewriter
 {
-    private const string Prefix = CatalogDefinitions.FunctionPrefix;
+    private readonly SqlTokenList _sql;
+    private readonly SqlTokenList _result;
+    private readonly SelectLists _lists;
+    private readonly HashSet<string> _charColumns = [];
+    private readonly HashSet<string> _vectorColumns = [];
+    private readonly Stack<int> _open = [];
 
-    /// <summary>Whether a query reads a catalog or a setting, or only calls functions that describe the server.</summary>
-    public static bool Concerns(SqlTokenList sql)
+    public CatalogRewriter(SqlTokenList query, SessionSettings settings)
     {
-        if (sql.Word(0) == "SHOW") return sql.Word(1) != "CREATE" && sql.Word(sql.Count - 1) is not ("TABLES" or "DATASETS");
-        var all = Enumerable.Range(0, sql.Count);
-        return all.Any(i => IsSchema(sql, i) ? sql.Word(i - 1) is "FROM" or "JOIN" || CatalogDefinitions.HasTable(sql.Name(i + 2))
-                : sql.Word(i - 1) is "FROM" or "JOIN" && sql.Name(i) is ['p', 'g', '_', ..] name && CatalogDefinitions.HasTable(name))
-            || (!sql.Has("FROM") && all.Any(i => IsFunction(sql, i) || IsKeywordFunction(sql, i)));
+        _sql = query.Compact();
+        _result = query.Compact();
+        _lists = new SelectLists(_sql);
+        for (var i = 0; i < _sql.Count; i++) Rewrite(i);
+        Sql = _sql.Word(0) == "SHOW" ? Show(settings) : _result.ToString();
     }
 
-    public static string Rewrite(SqlTokenList query, SessionSettings settings)
+    /// <summary>The query, still in PostgreSQL's dialect.</summary>
+    public string Sql { get; }
+
+    /// <summary>Whether a token is the name of a type such as <c>regclass</c>.</summary>
+    public static bool IsObjectType(SqlTokenList sql, int i) =>
+        sql.Name(i) is "regclass" or "regtype" or "regproc" or "regnamespace" && !sql.IsString(i);
+
+    /// <summary>A column of the result, with its type in PostgreSQL. asyncpg and psqlODBC decode their own queries by it.</summary>
+    public PgColumn WithCatalogType(PgColumn column)
     {
-        if (query.Word(0) == "SHOW") return Show(query, settings);
-        var sql = query.Compact();
-        for (var i = 0; i < sql.Count; i++)
+        if (column.Type == PgType.Text && _charColumns.Contains(column.Name)) return column with { Type = PgType.Char };
+        if (column.Type.Element == PgType.Int2 && _vectorColumns.Contains(column.Name)) return column with { Type = PgType.Int2Vector };
+        var hasOids = column.Type.Element == PgType.Int8 && column.Name.EndsWith("oids", StringComparison.Ordinal);
+        return hasOids ? column with { Type = PgType.All[PgType.ObjectId.ArrayOid] } : column;
+    }
+
+    private string Show(SessionSettings settings)
+    {
+        var name = string.Concat(Enumerable.Range(1, _sql.Count - 1).Select(_sql.Name));
+        if (name == "all") return "SELECT name, setting, short_desc AS description FROM pg_settings ORDER BY lower(name)";
+        if (name == "transactionisolationlevel") name = "transaction_isolation";
+        var spelling = settings.Values.Keys.FirstOrDefault(known => NameScope.Same(known, name))
+            ?? throw new PgException(SqlState.UnknownObject, $"There is no setting \"{name}\". To see a table's columns, use DESCRIBE.");
+        return $"SELECT {SqlText.Literal(settings.Values[name])} AS {SqlText.Name(settings.IsPostgres ? spelling : name)}";
+    }
+
+    private void Rewrite(int i)
+    {
+        if (_sql.IsString(i)) return;
+        var start = StartOfName(i);
+        switch (_sql.Name(i))
         {
-            if (!IsSchema(sql, i)) continue;
-            // COLUMNS is a keyword in DuckDB.
-            if (sql.Name(i + 2) == "columns") sql[i + 2] = "\"columns\"";
-            sql.Remove(i, 2);
+            case "(":
+                _open.Push(i);
+                break;
+            case ")" when _open.TryPop(out var open) && _sql.Name(open - 1) is "to_regclass" or "to_regtype" or "to_regnamespace":
+                if (IsShown(StartOfName(open - 1), i + 1)) _result[i] += $"::{_sql.Name(open - 1)["to_".Length..]}";
+                break;
+            case "pg_get_keywords" when _sql[i + 1] == "(":
+                _result.Remove(i + 1, 2);
+                break;
+            case "typinput" or "typoutput" or "typreceive" or "typsend" when IsShown(start, i + 1):
+                _result[i] += "::regproc";
+                break;
+            // These vectors count from 0.
+            case "indkey" or "indoption" or "indclass" when _sql[i + 1] == "[":
+                _result[i + 1] = "[1 + ";
+                break;
+            case "indkey" or "indoption" when !_sql.IsCast(i + 1) && IsShown(start, i + 1):
+                _vectorColumns.Add(_sql.Name(_sql.Word(i + 1) == "AS" ? i + 2 : i));
+                break;
+            case "indkey" or "indoption" or "indclass" when IsShown(start, i + 1):
+                _result[i] += "::regvector";
+                break;
+            case "typtype" or "typdelim" when _lists.StartsItem(start) && _sql.Word(i + 1) == "AS":
+                _charColumns.Add(_sql.Name(i + 2));
+                break;
+            case var _ when IsObjectType(_sql, i) && _sql.IsCast(start - 2):
+                RewriteObjectCast(operand: start - 3, type: i);
+                break;
         }
-
-        sql = sql.Compact();
-        AliasColumns(sql);
-        for (var i = 0; i < sql.Count; i++) Translate(sql, i);
-        return sql.ToString();
     }
 
-    private static string Show(SqlTokenList sql, SessionSettings settings)
+    // The cast turns a name into an OID, and an OID into a name. Here are the places that need the other one.
+    private void RewriteObjectCast(int operand, int type)
     {
-        var name = string.Concat(Enumerable.Range(1, sql.Count - 1).Select(sql.Name)) switch
-        {
-            "transactionisolationlevel" => "transaction_isolation",
-            var other => other,
-        };
-        return name == "all" ? "SELECT name, setting, short_desc AS description FROM pg_settings ORDER BY name"
-            : settings.Values.TryGetValue(name, out var value) ? $"SELECT {SqlText.Literal(value)} AS {SqlText.Name(name)}"
-            : throw new PgException(SqlState.UnknownObject, $"There is no setting \"{name}\". To see a table's columns, use DESCRIBE.");
+        var other = type + 1;
+        while (_sql[other] is "=" or "!" or "<" or ">") other++;
+        var isComparedWithOid = other > type + 1 && _sql.IsString(other) && _sql.IsCast(other + 1);
+        if (_sql[type + 1] == "[" || (isComparedWithOid && !_sql.IsString(operand))) _result[type] = "oid";
+        else if (_sql.IsString(operand) && IsShown(operand, type + 1)) _result[type] += $"::{_sql[type]}";
     }
 
-    private static bool IsSchema(SqlTokenList sql, int i) =>
-        sql[i + 1] == "." && sql.Name(i) is "pg_catalog" or "information_schema" && !sql.IsString(i);
-
-    private static bool IsFunction(SqlTokenList sql, int i) => sql[i + 1] == "(" && CatalogDefinitions.HasFunction(sql.Name(i));
-
-    private static bool IsKeywordFunction(SqlTokenList sql, int i) => sql[i + 1] != "(" && sql.Word(i - 1) != "AS"
-        && sql.Word(i) is "CURRENT_USER" or "SESSION_USER" or "CURRENT_SCHEMA" or "CURRENT_CATALOG";
-
-    // In PostgreSQL, the alias of a function in FROM also names its only column.
-    private static void AliasColumns(SqlTokenList sql)
+    private int StartOfName(int i)
     {
-        const int MaxFunctions = 100;
-        foreach (var i in Enumerable.Range(0, sql.Count).Where(i => sql.Word(i - 1) is "FROM" or "JOIN"
-            && sql.Name(i) is "unnest" or "generate_series" && sql[i + 1] == "(").Take(MaxFunctions))
-        {
-            var alias = sql.Closing(i + 1) + 1;
-            if (sql.Word(alias) == "AS") alias++;
-            if (sql[alias] is [var first, ..] && char.IsLetter(first) && sql[alias + 1] != "("
-                && sql.Word(alias)
-                    is not ("WHERE" or "WITH" or "ON" or "JOIN" or "LEFT" or "CROSS" or "ORDER" or "GROUP" or "LIMIT" or "UNION"))
-                sql[alias] += $"({sql[alias]})";
-        }
+        const int MaxQualifiers = 3;
+        for (var count = 0; count < MaxQualifiers && _sql[i - 1] == "."; count++) i -= 2;
+        return i;
     }
 
-    private static void Translate(SqlTokenList sql, int i)
+    // Whether an expression is cast to text, or is a column of the result.
+    private bool IsShown(int start, int end)
     {
-        var name = sql.Name(i);
-        var isType = sql.IsCast(i - 2)
-            || (sql.Word(i - 1) == "AS" && sql[i + 1] == ")" && name.StartsWith("reg", StringComparison.Ordinal));
-        if (sql.IsString(i))
-        {
-            if (name is ['{', .., '}'] && sql[i - 1] == "=") sql[i] = Literals.OfArray(name);
-        }
-        else if (isType && name.StartsWith("reg", StringComparison.Ordinal) && CatalogDefinitions.HasFunction(name))
-        {
-            ToObjectLookup(sql, i, name);
-        }
-        else if (isType && name is "name" or "char") sql[i] = "VARCHAR";
-        else if (sql.Word(i) == "COLLATE") sql.Remove(i, 2);
-        else if (sql.Word(i) == "OPERATOR" && sql[i + 1] == "(" && sql[i + 3] == ")") ToOperator(sql, i, 3);
-        else if (sql.Word(i) == "OPERATOR" && sql[i + 1] == "(" && sql[i + 4] == ")") ToOperator(sql, i, 4);
-        else if (name == "pg_get_keywords") sql.Remove(i + 1, 2);
-        else if (name == "json_build_object") sql[i] = "json_object";
-        else if (IsFunction(sql, i)) sql[i] = Prefix + name;
-        else if (IsKeywordFunction(sql, i)) sql[i] = $"{Prefix}{name}()";
-        // PostgreSQL folds names, and clients look columns up by them.
-        else if (sql[i] is [var first, ..] && char.IsLetter(first) && !sql[i].Contains('\'', StringComparison.Ordinal)) sql[i] = name;
-    }
-
-    private static void ToOperator(SqlTokenList sql, int i, int closing)
-    {
-        sql.Remove(i, 2);
-        sql.Remove(i + closing, 1);
-    }
-
-    // A cast such as x::regclass becomes the chained call (x).pgf_regclass(), and CAST(x AS regclass) a plain one.
-    private static void ToObjectLookup(SqlTokenList sql, int i, string type)
-    {
-        if (sql.IsCast(i - 2))
-        {
-            var start = i - 3;
-            if (start < 0) return;
-            while (start > 1 && sql[start - 1] == ".") start -= 2;
-            if (sql[i - 3] is not (")" or "]")) (sql[start], sql[i - 2]) = ($"({sql[start]}", ")");
-            else sql[i - 2] = "";
-            (sql[i - 1], sql[i]) = ("", $".{Prefix}{type}()");
-            return;
-        }
-
-        var open = i - 1;
-        for (var depth = 1; open > 0 && depth > 0;) depth += sql[--open] switch { "(" => -1, ")" => 1, _ => 0 };
-        if (sql.Word(open - 1) != "CAST") return;
-        sql[open - 1] = Prefix + type;
-        sql.Remove(i - 1, 2);
+        if (_sql.IsCast(end)) return _sql.Name(_sql[end + 3] == "." ? end + 4 : end + 2) is "text" or "varchar" or "name";
+        return _open.Count == 0 && (_lists.IsItem(start, end) || (_lists.StartsItem(start) && _sql.Word(end) == "AS"));
     }
 }

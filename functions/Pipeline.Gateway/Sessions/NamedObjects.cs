@@ -12,6 +12,8 @@ internal sealed class NamedObjects<T>(string kind, int maxCount, string unknown,
     private readonly Dictionary<string, (T Value, long Size)> _all = new(StringComparer.Ordinal);
     private long _size;
 
+    public IEnumerable<string> Names => _all.Keys;
+
     public T Get(string name) =>
         _all.TryGetValue(name, out var found) ? found.Value : throw new PgException(unknown, $"There is no {kind} \"{name}\".");
 

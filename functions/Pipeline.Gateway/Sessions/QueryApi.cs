@@ -68,6 +68,9 @@ internal sealed class QueryApi : IDisposable
         await ReadAsync<List<CatalogTable>>(
             SendAsync(HasTemporaryTables ? $"api/catalog?session={_sessionId}" : "api/catalog", null, ct), ct);
 
+    public async Task<IReadOnlyList<CatalogSchema>> ListSchemasAsync(CancellationToken ct) =>
+        KnowsSessions ? await ReadAsync<List<CatalogSchema>>(SendAsync("api/catalog/schemas", null, ct), ct) : [new("public", null)];
+
     public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(AppSql sql, CancellationToken ct) =>
         (await ReadAsync<JobResult>(SendAsync("api/query?describe=1", BodyOf(sql), ct), ct)).Columns;
 

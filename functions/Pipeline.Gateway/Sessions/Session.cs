@@ -11,7 +11,7 @@ internal sealed class Session(QueryApi api, SessionSettings settings) : IAsyncDi
 
     public SessionSettings Settings => settings;
 
-    public CatalogEngine Catalog { get; } = new(api, settings);
+    public CatalogEngine Catalog => field ??= new(api, settings, Portals);
 
     public Transaction Transaction { get; } = new(settings);
 
@@ -24,7 +24,7 @@ internal sealed class Session(QueryApi api, SessionSettings settings) : IAsyncDi
     public async Task<ResultRows> QueryAsync(SqlTokenList sql, CancellationToken ct)
     {
         Transaction.EnsureUsable();
-        if (!CatalogRewriter.Concerns(sql))
+        if (!CatalogQueries.Concerns(sql))
             return await ResultRows.OpenAsync(await api.QueryAsync(await ForAppAsync(sql, ct), ct), ct);
         var changes = SessionFunctions.SettingsChangedBy(sql);
         var rows = await Catalog.RunAsync(sql, ct);
@@ -44,7 +44,7 @@ internal sealed class Session(QueryApi api, SessionSettings settings) : IAsyncDi
     public async Task<IReadOnlyList<PgColumn>> DescribeAsync(SqlTokenList sql, CancellationToken ct)
     {
         Transaction.EnsureUsable();
-        if (CatalogRewriter.Concerns(sql)) return await Catalog.DescribeAsync(sql, ct);
+        if (CatalogQueries.Concerns(sql)) return await Catalog.DescribeAsync(sql, ct);
         var columns = await api.DescribeAsync(await ForAppAsync(sql, ct), ct);
         return [.. columns.Select(column => PgColumn.Of(column.Name, ArrowColumns.TypeOf(column.Type)))];
     }
@@ -53,7 +53,7 @@ internal sealed class Session(QueryApi api, SessionSettings settings) : IAsyncDi
     public async Task<IReadOnlyList<string>> InferAsync(SqlTokenList sql, IReadOnlyList<string> known, CancellationToken ct)
     {
         Transaction.EnsureUsable();
-        return StatementKinds.IsQuery(sql) && CatalogRewriter.Concerns(sql) ? known
+        return StatementKinds.IsQuery(sql) && CatalogQueries.Concerns(sql) ? await Catalog.InferAsync(sql, known, ct)
             : await api.InferAsync(await ForAppAsync(sql, ct), known, ct);
     }
 

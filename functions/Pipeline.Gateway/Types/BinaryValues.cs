@@ -20,7 +20,7 @@ internal static class BinaryValues
             _ => (to, row) => to.Int64(read(row)),
         },
         _ when ArrowValues.Decimals(values) is { } read => (to, row) => Numeric(to, read(row)),
-        _ when ArrowValues.Lists(values) is var (elements, rangeOf) => Array(elements, rangeOf, type.Element!, style),
+        _ when ArrowValues.Lists(values) is var (elements, rangeOf) => Array(elements, rangeOf, type, style),
         StringArray uuids => (to, row) => Guid.Parse(uuids.GetBytes(row)).TryWriteBytes(to.Take(16), bigEndian: true, out _),
         BinaryArray a => (to, row) => to.Bytes(a.GetBytes(row)),
         BooleanArray a => (to, row) => to.Byte(a.GetValue(row) == true ? '\x01' : '\0'),
@@ -72,12 +72,12 @@ internal static class BinaryValues
 
     private static ValueWriter Array(IArrowArray elements, Func<int, (int Start, int Count)> rangeOf, PgType type, TextStyle style)
     {
-        var write = Of(elements, type, style);
+        var write = Of(elements, type.Element!, style);
         return (to, row) =>
         {
             var (start, count) = rangeOf(row);
-            to.Int32(count == 0 ? 0 : 1).Int32(Enumerable.Range(start, count).Any(elements.IsNull) ? 1 : 0).Int32(type.Oid);
-            if (count > 0) to.Int32(count).Int32(1);
+            to.Int32(count == 0 ? 0 : 1).Int32(Enumerable.Range(start, count).Any(elements.IsNull) ? 1 : 0).Int32(type.Element!.Oid);
+            if (count > 0) to.Int32(count).Int32(type == PgType.Int2Vector ? 0 : 1);
             for (var i = start; i < start + count; i++) WriteField(to, elements, i, write);
         };
     }

@@ -33,6 +33,7 @@ internal sealed record PgType(int Oid, string Name, string SqlName, short Length
     // Only parameters and the catalog have these.
     public static readonly PgType Char = new(18, "char", "\"char\"", 1, 'Z', 1002, "VARCHAR");
     public static readonly PgType ObjectId = new(26, "oid", "oid", 4, 'N', 1028, "BIGINT");
+    public static readonly PgType Int2Vector = new(22, "int2vector", "int2vector", -1, 'A', 0, "SMALLINT[]") { Element = Int2 };
 
     private static readonly PgType[] s_scalars =
     [
@@ -44,7 +45,8 @@ internal sealed record PgType(int Oid, string Name, string SqlName, short Length
     ];
 
     /// <summary>All types, by OID.</summary>
-    public static IReadOnlyDictionary<int, PgType> All { get; } = s_scalars.Concat(s_scalars.Select(ArrayOf)).ToDictionary(t => t.Oid);
+    public static IReadOnlyDictionary<int, PgType> All { get; } =
+        s_scalars.Concat(s_scalars.Select(ArrayOf)).Append(Int2Vector).ToDictionary(t => t.Oid);
 
     /// <summary>The type of an array's elements; null for other types.</summary>
     public PgType? Element { get; private init; }

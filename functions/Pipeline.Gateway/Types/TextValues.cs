@@ -14,6 +14,8 @@ internal sealed class TextValues(TextStyle style)
 
     public ValueWriter Of(IArrowArray values, PgType type)
     {
+        if (type == PgType.Int2Vector && values is ListArray vectors)
+            return (to, row) => to.Text(string.Join(' ', ((Int16Array)vectors.GetSlicedValues(row)).Values.ToArray()));
         var write = type.Element is not null && ArrowValues.Lists(values) is var (items, rangeOf) ? Array(items, rangeOf) : Of(values);
         if (style.Encoding == ClientEncoding.Utf8) return write;
         return (to, row) =>
@@ -53,7 +55,7 @@ internal sealed class TextValues(TextStyle style)
         _ => throw PgException.Unsupported($"Values of the type {values.Data.DataType.Name} cannot be sent. Cast them to VARCHAR."),
     };
 
-    // .NET finds the same shortest digits, but writes a capital E, and starts to use it later.
+    // .NET also prints the shortest digits, but writes a capital E, and starts to use it later.
     private static void Float<T>(MessageWriter to, T value, T firstWithExponent)
         where T : System.Numerics.IFloatingPoint<T>
     {
