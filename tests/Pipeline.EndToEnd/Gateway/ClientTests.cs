@@ -36,16 +36,21 @@ public sealed class ClientTests(GatewaySite site)
         Assert.Equal("3\n", (await ClientPrograms.RunAsync("psql", Url, "-XAt", "-f", folder["query.sql"])).Expect(0).Out);
     }
 
-    [SkippableFact]
-    public async Task PsycopgAndSqlAlchemy_TheirChecks_Pass() =>
-        (await ClientPrograms.RunAsync("python", Source("clients.py"), Url)).Expect(0);
+    [SkippableTheory]
+    [InlineData(false)]
+    [LongData(true)]
+    public async Task PsycopgAndSqlAlchemy_TheirChecks_Pass(bool isPostgres) =>
+        (await ClientPrograms.RunAsync("python", Source("clients.py"), isPostgres ? site.PostgresUrl("analyst") : Url)).Expect(0);
 
-    [SkippableFact]
-    public async Task Jdbc_MetadataAndPreparedQuery_AreRight()
+    [SkippableTheory]
+    [InlineData(false)]
+    [LongData(true)]
+    public async Task Jdbc_MetadataAndPreparedQuery_AreRight(bool isPostgres)
     {
         var driver = Environment.GetEnvironmentVariable("PIPELINE_TEST_JDBC");
         Requires.That(File.Exists(driver), "This test needs the path of PostgreSQL's JDBC driver in PIPELINE_TEST_JDBC.");
-        var url = $"jdbc:postgresql://{site.Server.Address}/pipeline?user=anyone&password={site.KeyOf("analyst")}";
+        var server = isPostgres ? site.PostgresServer : site.Server;
+        var url = $"jdbc:postgresql://{server.Address}/pipeline?user=anyone&password={site.KeyOf("analyst")}";
 
         var outcome = await ClientPrograms.RunAsync("java", "-XX:TieredStopAtLevel=1", "-cp", driver!, Source("JdbcClient.java"), url);
 
@@ -78,19 +83,22 @@ public sealed class ClientTests(GatewaySite site)
     }
 
     [SkippableFact]
-    public async Task Serve_WithASqlPort_AnswersThere()
+    public async Task Serve_WithBothPorts_AnswersInTheDialectOfEach()
     {
         using var folder = new TemporaryFolder();
-        await using var app = await ServedApp.StartAsync(folder.Path, "--sql-port", "0");
+        await using var app = await ServedApp.StartAsync(folder.Path, "--sql-port", "0", "--postgres-port", "0");
 
         var outcome = await ClientPrograms.RunAsync("psql", await UrlAsync(app.Command, app.Key), "-XAtc",
             "create table t (n int); insert into t values (1), (2); update t set n = 3 where n = 1; select sum(n) from t; drop table t");
 
         Assert.Equal("CREATE TABLE\nINSERT 0 2\nUPDATE 1\n5\nDROP TABLE\n", outcome.Expect(0).Out);
+        var postgres = await ClientPrograms.RunAsync("psql", await UrlAsync(app.Command, app.Key, "PostgreSQL endpoint"), "-XAtc",
+            "create schema s; create table s.t as select 7 / 2 n; create index on s.t (n); comment on table s.t is ''; analyze; table s.t");
+        Assert.Equal("CREATE SCHEMA\nSELECT 1\nCREATE INDEX\nCOMMENT\nANALYZE\n3\n", postgres.Expect(0).Out);
     }
 
-    private static async Task<string> UrlAsync(PipelineCommand command, string key) =>
-        Regex.Match(await command.OutLineAsync("SQL endpoint"), @"postgresql://\S+").Value.Replace("://", $"://anyone:{key}@");
+    private static async Task<string> UrlAsync(PipelineCommand command, string key, string line = "SQL endpoint") =>
+        Regex.Match(await command.OutLineAsync(line), @"postgresql://\S+").Value.Replace("://", $"://anyone:{key}@");
 
     private static string Source(string name) => Path.Combine(Repository.Root, "tests", "Pipeline.EndToEnd", "Gateway", name);
 

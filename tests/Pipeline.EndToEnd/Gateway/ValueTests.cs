@@ -16,13 +16,15 @@ public sealed class ValueTests(GatewaySite site, ITestOutputHelper output)
     private static readonly string[] s_pieces =
         ["'", "\\", "\"", "{", "}", ",", " ", "NULL", "$1", "--", "/*", ";", "\n", "é", "😀", "x"];
 
-    [SkippableFact]
-    public async Task Values_AtRandom_AreThoseOfPostgres()
+    [SkippableTheory]
+    [InlineData(false)]
+    [LongData(true)]
+    public async Task Values_AtRandom_AreThoseOfPostgres(bool isPostgres)
     {
         var server = Environment.GetEnvironmentVariable("PIPELINE_TEST_POSTGRES");
         Requires.That(server is not null, "This test needs a PostgreSQL server in PIPELINE_TEST_POSTGRES.");
         var random = new Random(Seeds.Next(output));
-        await using var ours = await site.OpenAsync();
+        await using var ours = await (isPostgres ? site.OpenPostgresAsync() : site.OpenAsync());
         await using var theirs = new NpgsqlConnection($"{server};Pooling=false;Timezone=UTC");
         await theirs.OpenAsync();
 
