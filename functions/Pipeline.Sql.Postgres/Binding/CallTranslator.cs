@@ -15,7 +15,8 @@ internal sealed class CallTranslator(ExpressionTranslator expressions)
 
     public Value Translate(FunctionCall call)
     {
-        if (call is { Name: "columns", Arguments: [Verbatim pattern] }) return new Value(ColumnsCall + pattern.Sql[1..], SqlType.Unresolved);
+        if (call is { Name: "columns", Arguments: [Verbatim pattern] })
+            return new Value(ColumnsCall + pattern.Sql[1..], SqlType.Unresolved);
         var clauses = new WindowTranslator(expressions).Translate(call);
         if (_context.Catalog.Rename(call.Name) is { } own) return InDuckDb(call with { Name = own }, clauses);
         if (call.WithinGroup.Count > 0) return OrderedSet(call, clauses);
@@ -31,6 +32,7 @@ internal sealed class CallTranslator(ExpressionTranslator expressions)
 
     private Value Unnest(string function, Value list)
     {
+        expressions.Scope.HasSetFunction = true;
         if (function != "unnest") _context.Differs($"{function}() returns rows");
         return new Value($"unnest({list})", list.Type.Element ?? SqlType.Unresolved);
     }
@@ -64,7 +66,8 @@ internal sealed class CallTranslator(ExpressionTranslator expressions)
         // Such a row may be one that an outer join has not found, which is null.
         var isEmpty = string.Join(" AND ", table.Columns.Select(column => $"{column.Value} IS NULL"));
         var json = JsonBuilders.Object(table.Columns, _context);
-        return json with { Sql = Errors.FailIf(isEmpty, "A row of only nulls as JSON is not supported. Use json_build_object().", json.Sql) };
+        const string Message = "A row of only nulls as JSON is not supported. Use json_build_object().";
+        return json with { Sql = Errors.FailIf(isEmpty, Message, json.Sql) };
     }
 
     private Value OrderedSet(FunctionCall call, CallClauses clauses)
@@ -72,7 +75,8 @@ internal sealed class CallTranslator(ExpressionTranslator expressions)
         if (call is not { Name: "mode" or "percentile_cont" or "percentile_disc", WithinGroup: [var order] })
             throw Errors.Unsupported($"{call.Name}() WITHIN GROUP", "Use count(*) FILTER (WHERE …), or ORDER BY within the call.");
         var value = _context.Casts.Resolve(expressions.Translate(order.Key));
-        return Aggregates.OrderedSet(new Call(call.Name, expressions.Translate(call.Arguments), _context, clauses), value, order.IsDescending);
+        return Aggregates.OrderedSet(new Call(call.Name, expressions.Translate(call.Arguments), _context, clauses), value,
+            order.IsDescending);
     }
 
     private Value InDuckDb(FunctionCall function, CallClauses clauses)

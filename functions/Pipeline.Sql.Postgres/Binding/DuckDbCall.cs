@@ -33,7 +33,8 @@ internal sealed class DuckDbCall
     private Value Body(Lambda lambda, ExpressionTranslator expressions)
     {
         var element = Operands[0].Type.Element ?? SqlType.Unresolved;
-        var parameters = lambda.Parameters.Select((name, i) => new Column(name, new Value(SqlText.Name(name), i == 0 ? element : SqlType.Unresolved)));
+        var parameters =
+            lambda.Parameters.Select((name, i) => new Column(name, new Value(SqlText.Name(name), i == 0 ? element : SqlType.Unresolved)));
         var scope = new Scope(expressions.Scope, new Source("", [], [.. parameters]));
         return new ExpressionTranslator(expressions.Context, scope).Translate(lambda.Body);
     }

@@ -17,6 +17,7 @@ internal sealed class ExpressionTranslator(TranslationContext context, Scope sco
     {
         SqlNesting.EnsureStack();
         var value = Dispatch(expression);
+        if (MayLoseType(value)) value = value with { Sql = Value.Cast(value.Sql, value.Type).Sql };
         context.Count(value.Sql);
         // The operands of a key are out of reach after grouping.
         return value.Exact is not null && scope.GroupKeys.Contains(value.Sql) ? value with { Exact = null } : value;
@@ -39,6 +40,8 @@ internal sealed class ExpressionTranslator(TranslationContext context, Scope sco
     {
         CastExpr cast => cast.Type.Name,
         CaseExpr => "case",
+        Subscript subscript => NameOf(SqlNesting.Descend(subscript.Operand)),
+        Slice slice => NameOf(SqlNesting.Descend(slice.Operand)),
         _ => "?column?",
     };
 
@@ -79,6 +82,13 @@ internal sealed class ExpressionTranslator(TranslationContext context, Scope sco
         NamedArgument or Lambda => throw Errors.Unsupported("A named argument of this function", "Pass the arguments in their order."),
         _ => new PredicateTranslator(this).Translate(expression),
     };
+
+    // DuckDB's list functions and || have no type if an argument is a constant null.
+    private static bool MayLoseType(Value value) => value.Kind is not (Kind.Unknown or Kind.Unresolved or Kind.Other)
+        && value.Type.Element?.Kind is not (Kind.Unknown or Kind.Unresolved or Kind.Other)
+        && !value.Sql.StartsWith("CAST(", StringComparison.Ordinal)
+        && (value.Sql.Contains("list_", StringComparison.Ordinal) || value.Sql.Contains(" || ", StringComparison.Ordinal))
+        && value.Sql[0] is not ('"' or '\'');
 
     private static SqlException RowAsValue() => Errors.Unsupported("A row as a value", "Use its columns, or to_json().");
 

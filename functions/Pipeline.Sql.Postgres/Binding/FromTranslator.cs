@@ -5,7 +5,8 @@ internal sealed class FromTranslator(TranslationContext context, Scope outer)
 {
     private int _unnamed;
 
-    public static string NameList(IReadOnlyList<string> names) => names.Count == 0 ? "" : $"({string.Join(", ", names.Select(SqlText.Name))})";
+    public static string NameList(IReadOnlyList<string> names) =>
+        names.Count == 0 ? "" : $"({string.Join(", ", names.Select(SqlText.Name))})";
 
     /// <summary>Names by which DuckDB can tell columns apart. In PostgreSQL, they may be equal or differ only by case.</summary>
     public static List<string> UniqueNames(IReadOnlyList<Column> columns)
@@ -25,7 +26,8 @@ internal sealed class FromTranslator(TranslationContext context, Scope outer)
 
     /// <summary>A source whose columns are written without their table, as PIVOT and CHECK need.</summary>
     public static Source Unqualified(Source source) => new(
-        source.Sql, [], [.. source.Columns.Select(column => column with { Value = new Value(SqlText.Name(column.Name), column.Value.Type) })]);
+        source.Sql, [],
+            [.. source.Columns.Select(column => column with { Value = new Value(SqlText.Name(column.Name), column.Value.Type) })]);
 
     public Source Translate(IReadOnlyList<FromItem> items) =>
         items.Aggregate(Source.None, (earlier, item) => earlier.And(Translate(item, earlier)));
@@ -44,7 +46,7 @@ internal sealed class FromTranslator(TranslationContext context, Scope outer)
             case FunctionSource function:
                 var alias = function.Alias ?? new TableAlias(function.Call.Name, []);
                 var expressions = new ExpressionTranslator(context, new Scope(outer, earlier));
-                return Aliased(new TableFunctionTranslator(expressions).Translate(function, alias.Name), alias, namesColumns: true);
+                return Aliased(new TableFunctionTranslator(expressions).Translate(function, alias.Name), alias, isFunction: true);
             case SampledSource sampled:
                 var whole = Translate(sampled.Source, earlier);
                 return whole with { Sql = whole.Sql + sampled.Clause };
@@ -73,16 +75,17 @@ internal sealed class FromTranslator(TranslationContext context, Scope outer)
         return new BoundQuery(table.Quoted, [.. columns ?? []], IsOpen: columns is null);
     }
 
-    private Source Aliased(BoundQuery rows, TableAlias alias, bool namesColumns = false)
+    private Source Aliased(BoundQuery rows, TableAlias alias, bool isFunction = false)
     {
         var renamed = Renamed(rows, alias);
         var names = UniqueNames(renamed);
         var prefix = SqlText.Name(alias.Name);
         var columns = renamed.Zip(names, (column, name) =>
             new Column(column.Name, new Value($"{prefix}.{SqlText.Name(name)}", context.Casts.Resolve(column.Value).Type))).ToList();
-        namesColumns |= !names.SequenceEqual(rows.Columns.Select(column => column.Name));
+        var namesColumns = isFunction || !names.SequenceEqual(rows.Columns.Select(column => column.Name));
         var list = NameList(namesColumns && !rows.IsOpen ? names : alias.Columns);
-        return new Source($"{rows.Sql} AS {prefix}{list}", [new Relation(alias.Name, columns, rows.IsOpen)], columns);
+        var scalar = isFunction && columns is [var only] ? only with { Name = alias.Name } : null;
+        return new Source($"{rows.Sql} AS {prefix}{list}", [new Relation(alias.Name, columns, rows.IsOpen) { Scalar = scalar }], columns);
     }
 
     private Source Join(JoinSource join, Source earlier)
@@ -91,9 +94,8 @@ internal sealed class FromTranslator(TranslationContext context, Scope outer)
         var right = Translate(join.Right, earlier.And(left));
         var both = left.And(right);
         var keys = join.IsNatural ? [.. left.Columns.Select(c => c.Name).Intersect(right.Columns.Select(c => c.Name))] : join.Using;
-        // DuckDB prints a CROSS JOIN as a comma, which binds less tightly than a join after it.
-        var keywords = join.Kind is "cross" or "inner" ? "JOIN" : $"{join.Kind.ToUpperInvariant()} JOIN";
-        var condition = join.Kind == "positional" ? "" : " ON true";
+        var keywords = $"{join.Kind.ToUpperInvariant()} JOIN";
+        var condition = join.IsNatural ? " ON true" : "";
         if (join.On is not null)
         {
             condition = $" ON {new ExpressionTranslator(context, new Scope(outer, both)).Condition(join.On)}";
@@ -119,7 +121,8 @@ internal sealed class FromTranslator(TranslationContext context, Scope outer)
         var pairs = keys.Select(key => (Left: Key(left, key), Right: Key(right, key))).ToList();
         var others = left.Columns.Except(pairs.Select(pair => pair.Left)).Concat(right.Columns.Except(pairs.Select(pair => pair.Right)));
         List<Column> columns = [.. pairs.Select(pair => pair.Left with { Value = Merge(pair.Left.Value, pair.Right.Value) }), .. others];
-        if (!left.Columns.Take(keys.Count).SequenceEqual(pairs.Select(pair => pair.Left))) context.Differs("The columns of USING come first");
+        if (!left.Columns.Take(keys.Count).SequenceEqual(pairs.Select(pair => pair.Left)))
+            context.Differs("The columns of USING come first");
         var equalities = pairs.ConvertAll(pair => Comparisons.Compare("=", pair.Left.Value, pair.Right.Value, context));
         // DuckDB's own stars and ASOF joins need the USING.
         var isPlain = equalities.Zip(pairs).All(test => test.First.Sql == $"({test.Second.Left.Value} = {test.Second.Right.Value})");

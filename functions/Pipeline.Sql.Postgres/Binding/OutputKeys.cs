@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace Pipeline.Sql.Postgres;
 
-/// <summary>Translates the keys of ORDER BY, GROUP BY and DISTINCT ON, which may name a column of the result or give its position.</summary>
+/// <summary>
+/// Translates the keys of ORDER BY, GROUP BY and DISTINCT ON, which may name a column of the result or give its position.
+/// </summary>
 /// <param name="expressions">The translator of the query, whose scope has the result's columns.</param>
 /// <param name="isOpen">Whether their positions are unknown.</param>
 internal sealed class OutputKeys(ExpressionTranslator expressions, bool isOpen)

@@ -40,7 +40,8 @@ internal sealed class PredicateTranslator(ExpressionTranslator expressions)
         if (comparison.IsAll) test = Not(test);
         var found = $"EXISTS (SELECT 1 FROM {projection.From} WHERE {test})";
         if (nullIsFalse) return Value.Bool(found);
-        var any = Value.Bool($"CASE WHEN {found} THEN true WHEN NOT EXISTS (SELECT 1 FROM {projection.From} WHERE {test} IS NULL) THEN false END");
+        var any = Value.Bool(
+            $"CASE WHEN {found} THEN true WHEN NOT EXISTS (SELECT 1 FROM {projection.From} WHERE {test} IS NULL) THEN false END");
         return comparison.IsAll ? Not(any) : any;
     }
 
@@ -70,7 +71,8 @@ internal sealed class PredicateTranslator(ExpressionTranslator expressions)
     {
         // PostgreSQL gives several constants the operand's type first, so a real is found in (0.1, 0.2) but not in (0.1).
         if (operand.Kind == Kind.Float4 && items.Count(item => item.IsConstant) > 1)
-            items = [.. items.Select(item => item is { IsConstant: true, Type.IsExact: true } ? Numerics.Convert(item, operand.Type) : item)];
+            items =
+                [.. items.Select(item => item is { IsConstant: true, Type.IsExact: true } ? Numerics.Convert(item, operand.Type) : item)];
         return AlignedIn(operand, items);
     }
 
@@ -80,7 +82,8 @@ internal sealed class PredicateTranslator(ExpressionTranslator expressions)
         return Value.Bool($"({values[0]} IN ({string.Join(", ", values.Skip(1))}))");
     }
 
-    private Value RowIn(List<Value> row, IReadOnlyList<Expr> items) => Join("OR", items.Select(item => CompareRows("=", row, Fields(item))));
+    private Value RowIn(List<Value> row, IReadOnlyList<Expr> items) =>
+        Join("OR", items.Select(item => CompareRows("=", row, Fields(item))));
 
     // DuckDB compares structs, in which nulls are equal.
     private Value CompareRows(string comparison, List<Value> left, List<Value> right)

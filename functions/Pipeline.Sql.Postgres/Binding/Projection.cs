@@ -8,7 +8,8 @@ internal sealed class Projection(BoundQuery query)
     /// <summary>The inner query's columns. An untyped literal stands for itself.</summary>
     public List<Value> Values { get; } =
     [
-        .. query.Columns.Select((column, i) => column.Value.Kind == Kind.Unknown ? column.Value : new Value(Reference(i), column.Value.Type)),
+        .. query.Columns.Select((column, i) =>
+            column.Value.Kind == Kind.Unknown ? column.Value : new Value(Reference(i), column.Value.Type)),
     ];
 
     public string From => $"({query.Sql}) AS {Alias}({string.Join(", ", query.Columns.Select((_, i) => $"c{i}"))})";

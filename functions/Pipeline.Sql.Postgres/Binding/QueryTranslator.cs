@@ -47,7 +47,8 @@ internal sealed class QueryTranslator(TranslationContext context)
         };
         if (query.OrderBy.Count == 0) return body;
         var result = new Scope(scope, Source.None);
-        result.Outputs.AddRange(body.Columns.Select(column => column with { Value = new Value(SqlText.Name(column.Name), column.Value.Type) }));
+        result.Outputs.AddRange(
+            body.Columns.Select(column => column with { Value = new Value(SqlText.Name(column.Name), column.Value.Type) }));
         var keys = new OutputKeys(new ExpressionTranslator(context, result), body.IsOpen);
         // After a set operation, DuckDB sorts only by plain columns.
         var hasSortKeys = !body.IsOpen && body.Columns.Any(column => column.Value.Kind == Kind.Interval);
@@ -71,7 +72,8 @@ internal sealed class QueryTranslator(TranslationContext context)
         var second = new Projection(right);
         var pairs = Pair(first.Values, second.Values);
         if (operation.Operator != "UNION ALL") pairs.ForEach(pair => Comparisons.EnsureComparable(pair[0].Type));
-        var sql = $"({first.Select(pairs.ConvertAll(pair => pair[0]))}) {operation.Operator} ({second.Select(pairs.ConvertAll(pair => pair[1]))})";
+        var sql = $"({first.Select(pairs.ConvertAll(pair => pair[0]))}) {operation.Operator} "
+            + $"({second.Select(pairs.ConvertAll(pair => pair[1]))})";
         return new BoundQuery(sql, [.. left.Columns.Zip(pairs, (column, pair) => column with { Value = pair[0] })]);
     }
 
@@ -83,7 +85,8 @@ internal sealed class QueryTranslator(TranslationContext context)
     private BoundQuery Recursive(CommonTable table, Scope scope)
     {
         if (table.Query is not SetOperation { Operator: "UNION" or "UNION ALL", HasClauses: false } union)
-            throw Errors.Unsupported($"The form of the recursive query \"{table.Alias.Name}\"", "Write a plain UNION of its start and its step.");
+            throw Errors.Unsupported($"The form of the recursive query \"{table.Alias.Name}\"",
+                "Write a plain UNION of its start and its step.");
         var start = Translate(union.Left, scope);
         if (!start.IsOpen) start = Widened(start);
         Publish(table, start, scope);
@@ -94,7 +97,8 @@ internal sealed class QueryTranslator(TranslationContext context)
         foreach (var (column, pair) in start.Columns.Zip(pairs))
         {
             if (pair[0].Kind == Kind.Unresolved || pair[0].Type.DuckDb == column.Value.Type.DuckDb) continue;
-            throw Errors.Unsupported($"A recursive query whose column \"{column.Name}\" changes its type or scale", "Cast both to one type.");
+            throw Errors.Unsupported($"A recursive query whose column \"{column.Name}\" changes its type or scale",
+                "Cast both to one type.");
         }
 
         return start with { Sql = $"({start.Sql}) {union.Operator} ({projection.Select(pairs.ConvertAll(pair => pair[1]))})" };
@@ -128,5 +132,6 @@ internal sealed class QueryTranslator(TranslationContext context)
         return new BoundQuery($"{pivot.Keyword} {source.Sql} {clauses}", source.Columns, IsOpen: true);
     }
 
-    private BoundQuery Describe(DescribeQuery query, Scope scope) => new($"{query.Keyword} {Translate(query.Query, scope).Sql}", [], IsOpen: true);
+    private BoundQuery Describe(DescribeQuery query, Scope scope) =>
+        new($"{query.Keyword} {Translate(query.Query, scope).Sql}", [], IsOpen: true);
 }

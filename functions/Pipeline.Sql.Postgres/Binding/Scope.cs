@@ -7,7 +7,11 @@ internal sealed record Column(string Name, Value Value);
 /// <param name="Alias">Its name in the query.</param>
 /// <param name="Columns">Its columns.</param>
 /// <param name="IsOpen">Whether only DuckDB will know all its columns, as after PIVOT. Those listed then only give types.</param>
-internal sealed record Relation(string Alias, IReadOnlyList<Column> Columns, bool IsOpen);
+internal sealed record Relation(string Alias, IReadOnlyList<Column> Columns, bool IsOpen)
+{
+    /// <summary>The only column of a function, for which its alias stands, too.</summary>
+    public Column? Scalar { get; init; }
+}
 
 /// <summary>A translated item of a FROM clause.</summary>
 /// <param name="Sql">Its SQL.</param>
@@ -40,6 +44,9 @@ internal sealed class Scope(Scope? outer, Source source)
 
     public Dictionary<string, WindowSpec> Windows { get; } = [];
 
+    /// <summary>Whether the query calls a function that returns rows, other than in FROM.</summary>
+    public bool HasSetFunction { get; set; }
+
     /// <summary>The SQL of the query's GROUP BY keys.</summary>
     public HashSet<string> GroupKeys { get; } = [];
 
@@ -67,7 +74,7 @@ internal sealed class Scope(Scope? outer, Source source)
     public Relation? FindRelation(string alias) =>
         Search(scope => scope.Source.Relations.FirstOrDefault(relation => NameScope.Same(relation.Alias, alias)));
 
-    public Column? FindColumn(string name) => Search(scope => Single(scope.Source.Columns, name));
+    public Column? FindColumn(string name) => Search(scope => Single(scope.Source.Columns, name)) ?? FindRelation(name)?.Scalar;
 
     private T? Search<T>(Func<Scope, T?> find)
         where T : class

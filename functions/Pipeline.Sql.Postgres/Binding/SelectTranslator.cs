@@ -39,6 +39,8 @@ internal sealed class SelectTranslator
     private string Distinct(OutputKeys keys)
     {
         if (!_select.IsDistinct) return "";
+        if (_select.DistinctOn.Count > 0 && _scope.HasSetFunction)
+            throw Errors.Unsupported("DISTINCT ON beside a function that returns rows", "Call the function in FROM.");
         if (_select.DistinctOn.Count > 0) return $"DISTINCT ON ({string.Join(", ", _select.DistinctOn.Select(keys.DistinctKey))}) ";
         if (!_isOpen) _scope.Outputs.ForEach(column => Comparisons.EnsureComparable(column.Value.Type));
         return "DISTINCT ";
@@ -69,13 +71,15 @@ internal sealed class SelectTranslator
     {
         _scope.Outputs.Add(column);
         var value = column.Value is { Kind: Kind.Unknown, IsNull: true } ? Value.Null(SqlType.Text) : column.Value;
-        _items.Add($"{value} AS {SqlText.Name(column.Name)}");
+        var name = SqlText.Name(column.Name);
+        _items.Add(value.Sql == name ? name : $"{value} AS {name}");
         _context.Count(_items[^1]);
     }
 
     private void Add(Star star)
     {
-        var relation = star.Relation is null ? new Relation("", _scope.Source.Columns, _scope.Source.IsOpen) : _scope.FindRelation(star.Relation);
+        var relation = star.Relation is null
+            ? new Relation("", _scope.Source.Columns, _scope.Source.IsOpen) : _scope.FindRelation(star.Relation);
         if (relation is { IsOpen: false, Columns.Count: > 0 } && star.Modifiers is null)
         {
             foreach (var column in relation.Columns) Add(column);

@@ -41,12 +41,14 @@ internal sealed class StatementTranslator(TranslationContext context, TokenCurso
         _ => "",
     };
 
-    private ExpressionTranslator Expressions(bool seesTarget) => new(context, new Scope(_root, seesTarget ? _target.And(_others) : _others));
+    private ExpressionTranslator Expressions(bool seesTarget) =>
+        new(context, new Scope(_root, seesTarget ? _target.And(_others) : _others));
 
     private BoundQuery Result(Query query)
     {
         var result = _queries.Translate(query, _root);
-        return result.IsOpen || result.Columns.Count > 0 ? result : throw Errors.Unsupported("A query without columns", "Select a constant.");
+        return result.IsOpen || result.Columns.Count > 0
+            ? result : throw Errors.Unsupported("A query without columns", "Select a constant.");
     }
 
     private string AddSources(SourcesPart part)
@@ -69,7 +71,8 @@ internal sealed class StatementTranslator(TranslationContext context, TokenCurso
         if (insert is { IsByName: false, Query: ValuesQuery { HasClauses: false } list })
         {
             var expressions = Expressions(seesTarget: false);
-            return $"VALUES {string.Join(", ", list.Rows.Select(row => Row(expressions.Translate(row), types, insert.Columns.Count == 0)))}";
+            var rows = list.Rows.Select(row => Row(expressions.Translate(row), types, insert.Columns.Count == 0));
+            return $"VALUES {string.Join(", ", rows)}";
         }
 
         var query = Result(insert.Query);

@@ -38,7 +38,8 @@ internal sealed class TableFunctionTranslator(ExpressionTranslator expressions)
     private BoundQuery Series(FunctionSource source, string alias, List<Value> arguments, SqlType type)
     {
         var bounds = string.Join(", ", arguments.Select(argument => _context.Casts.To(argument, SqlType.Int8)));
-        var sql = $"(SELECT * REPLACE (CAST(n AS {type.DuckDb}) AS n) FROM generate_series({bounds}){Ordinality(source)} AS \"$series\"(n))";
+        var sql =
+            $"(SELECT * REPLACE (CAST(n AS {type.DuckDb}) AS n) FROM generate_series({bounds}){Ordinality(source)} AS \"$series\"(n))";
         return Rows(source, sql, [new Column(alias, Value.Null(type))]);
     }
 

@@ -25,7 +25,8 @@ internal sealed class WindowTranslator(ExpressionTranslator expressions)
     private string OrderBy(IReadOnlyList<SortItem> items, List<Value> values, bool byValue)
     {
         var keys = items.Zip(values, (item, value) =>
-            OutputKeys.Key(byValue ? value : Comparisons.SortKey(value, expressions.Context)) + OutputKeys.Direction(item, expressions.Context));
+            OutputKeys.Key(byValue ? value : Comparisons.SortKey(value, expressions.Context))
+                + OutputKeys.Direction(item, expressions.Context));
         return items.Count == 0 ? "" : $" ORDER BY {string.Join(", ", keys)}";
     }
 

@@ -17,11 +17,13 @@ internal static class Aggregates
         table.Add("every(bool)", call => Value.Bool(call.Aggregate("bool_and", call[0])), Traits.Aggregate);
         table.Add("bit_and bit_or bit_xor(int4|int2|int8)", OfOwnType, Traits.Aggregate);
         table.Add("string_agg(text, text?)", Concatenate, Traits.Aggregate);
-        table.Add("array_agg(any)", call => call[0].Kind == Kind.Array ? throw ArrayFunctions.Multidimensional() : Collect(call), Traits.Aggregate);
-        table.Add($"stddev stddev_samp stddev_pop variance var_samp var_pop({Numbers})", Moment, Traits.Aggregate);
+        table.Add("array_agg(any)", call =>
+            call[0].Kind == Kind.Array ? throw ArrayFunctions.Multidimensional() : Collect(call), Traits.Aggregate);
+        table.Add($"stddev stddev_samp stddev_pop variance var_samp var_pop({Numbers})", Spread, Traits.Aggregate);
         table.Same("covar_pop covar_samp regr_avgx regr_avgy regr_sxx regr_syy regr_sxy(float8, float8)", SqlType.Float8, Traits.Aggregate);
         table.Add("corr regr_slope regr_intercept regr_r2(float8, float8)", Regression, Traits.Aggregate | Traits.Differs);
-        table.Add("regr_count(float8, float8)", call => Value.Cast(call.Aggregate(call.Name, call.Arguments), SqlType.Int8), Traits.Aggregate);
+        table.Add("regr_count(float8, float8)", call =>
+            Value.Cast(call.Aggregate(call.Name, call.Arguments), SqlType.Int8), Traits.Aggregate);
         table.Same("row_number rank dense_rank()", SqlType.Int8, Traits.Aggregate);
         table.Same("percent_rank cume_dist()", SqlType.Float8, Traits.Aggregate);
         table.Same("ntile(int4)", SqlType.Int4, Traits.Aggregate);
@@ -35,7 +37,11 @@ internal static class Aggregates
     {
         var value = call.Casts.Resolve(call[0]);
         var type = value.Kind == Kind.Unresolved ? value.Type : SqlType.ArrayOf(value.Type);
-        return new Value(SortedIfDistinct(call).Aggregate("array_agg", value), type);
+        var list = call.Aggregate("array_agg", value);
+        if (!SortsImplicitly(call)) return new Value(list, type);
+        Comparisons.EnsureComparable(value.Type);
+        call.Context.Differs("An aggregate with DISTINCT sorts its values");
+        return new Value($"list_sort({list})", type);
     }
 
     /// <summary>An aggregate with WITHIN GROUP (ORDER BY value).</summary>
@@ -89,7 +95,8 @@ internal static class Aggregates
     private static Value SumOfIntervals(Call call)
     {
         if (call.Clauses.IsDistinct) throw Errors.Unsupported($"{call.Name}(DISTINCT) of intervals", "Select them in a subquery.");
-        return new Value(TimeOperators.Interval(Of(TimeOperators.Months), Of(TimeOperators.Days), Of(TimeOperators.Microseconds)), SqlType.Interval);
+        return new Value(TimeOperators.Interval(Of(TimeOperators.Months), Of(TimeOperators.Days), Of(TimeOperators.Microseconds)),
+            SqlType.Interval);
 
         string Of(Func<Value, string> part) => call.Aggregate("sum", Let(call[0], part));
     }
@@ -106,7 +113,12 @@ internal static class Aggregates
         return call[0].Type.IsExact ? Moment(call) with { Exact = Numerics.Quotient(Sum(call), count).Exact } : Moment(call);
     }
 
-    private static Value Moment(Call call) => new(call.Aggregate(call.Name, call[0]), call[0].Type.IsFloat ? SqlType.Float8 : SqlType.Approximate);
+    private static Value Moment(Call call) =>
+        new(call.Aggregate(call.Name, call[0]), call[0].Type.IsFloat ? SqlType.Float8 : SqlType.Approximate);
+
+    // To DuckDB, a single NaN or infinity has no spread.
+    private static Value Spread(Call call) =>
+        call[0].Type.IsFloat ? new Value($"({Moment(call)} + 0 * {call.Aggregate("max", call[0])})", SqlType.Float8) : Moment(call);
 
     // Without variance, DuckDB gives NaN.
     private static Value Regression(Call call)
@@ -136,14 +148,13 @@ internal static class Aggregates
     private static Value Offset(Call call, Value result) => call.Count == 1 || call[1].Constant is not null ? result
         : result with { Sql = $"CASE WHEN {call[1]} IS NOT NULL THEN {result} END" };
 
-    private static Value Concatenate(Call call) =>
-        Value.Text(SortedIfDistinct(call).Aggregate("string_agg", call[0], SqlText.Literal(call.Count == 1 ? "," : call.Constant(1, ""))));
+    private static Value Concatenate(Call call)
+    {
+        var separator = SqlText.Literal(call.Count == 1 ? "," : call.Constant(1, ""));
+        return Value.Text(SortsImplicitly(call) ? $"list_aggr({Collect(call)}, 'string_agg', {separator})"
+            : call.Aggregate("string_agg", call[0], separator));
+    }
 
     // PostgreSQL sorts to find the distinct values, and queries rely on that.
-    private static Call SortedIfDistinct(Call call)
-    {
-        if (call.Clauses is not { IsDistinct: true, OrderBy: "" } || call[0].IsConstant) return call;
-        call.Context.Differs("An aggregate with DISTINCT sorts its values");
-        return call with { Clauses = call.Clauses with { OrderBy = $" ORDER BY {OutputKeys.Key(call[0])}" } };
-    }
+    private static bool SortsImplicitly(Call call) => call.Clauses is { IsDistinct: true, OrderBy: "" };
 }

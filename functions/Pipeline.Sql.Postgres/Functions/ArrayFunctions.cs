@@ -13,7 +13,8 @@ internal static class ArrayFunctions
         table.Add("generate_subscripts(any[], int4)", SqlType.ArrayOf(SqlType.Int4),
             "CAST(generate_series(1, CASE WHEN $2 = 1 THEN len($1) END) AS INTEGER[])", Traits.ReturnsSet);
         table.Add("cardinality length array_length(any[])", SqlType.Int4, "len($1)");
-        table.Add("array_length array_upper(any[], int4)", SqlType.Int4, "CASE WHEN $2 = 1 AND len($1) > 0 THEN len($1) END", Traits.Differs);
+        table.Add("array_length array_upper(any[], int4)", SqlType.Int4, "CASE WHEN $2 = 1 AND len($1) > 0 THEN len($1) END",
+            Traits.Differs);
         table.Add("array_lower(any[], int4)", SqlType.Int4, "CASE WHEN $2 = 1 AND len($1) > 0 THEN 1 END");
         table.Add("array_ndims(any[])", SqlType.Int4, "CASE WHEN len($1) > 0 THEN 1 END");
         table.Add("array_cat(any[], any[])", call => Concatenate(call[0], call[1], call.Context), Traits.TakesNulls);
@@ -60,7 +61,8 @@ internal static class ArrayFunctions
         var sql = Let(arrays, x => $"CASE WHEN {x[0]} IS NOT NULL OR {x[1]} IS NOT NULL THEN list_concat({x[0]}, {x[1]}) END");
         return new Value(sql, arrays[0].Type);
 
-        static Value AsArray(Value value) => value.Kind is Kind.Array or Kind.Unknown or Kind.Unresolved ? value : Value.Array([value], value.Type);
+        static Value AsArray(Value value) =>
+            value.Kind is Kind.Array or Kind.Unknown or Kind.Unresolved ? value : Value.Array([value], value.Type);
     }
 
     // DuckDB counts negative positions from the end.
@@ -80,7 +82,8 @@ internal static class ArrayFunctions
     {
         var wanted = Element(call, 1);
         return Value.Cast(Bind([ArrayBeside(call, wanted), wanted], x =>
-            $"list_position({Map(x[0], element => Comparisons.Compare("IS NOT DISTINCT FROM", element, x[1], call.Context))}, true)"), SqlType.Int4);
+            $"list_position({Map(x[0], element => Comparisons.Compare("IS NOT DISTINCT FROM", element, x[1], call.Context))}, true)"),
+                SqlType.Int4);
     }
 
     private static Value Remove(Call call)
@@ -88,7 +91,8 @@ internal static class ArrayFunctions
         var unwanted = Element(call, 1);
         var array = ArrayBeside(call, unwanted);
         return new Value(
-            Bind([array, unwanted], x => Filter(x[0], element => Comparisons.Compare("IS DISTINCT FROM", element, x[1], call.Context).Sql)), array.Type);
+            Bind([array, unwanted], x => Filter(x[0], element => Comparisons.Compare("IS DISTINCT FROM", element, x[1], call.Context).Sql)),
+                array.Type);
     }
 
     private static Value ToText(Call call)
@@ -105,7 +109,8 @@ internal static class ArrayFunctions
     private static Value Split(Call call)
     {
         var pieces = new Value(
-            Let(call[0], call[1], (text, separator) => $"CASE WHEN {text} = '' THEN [] WHEN {separator} = '' AND {text} IS NOT NULL THEN [{text}] "
+            Let(call[0], call[1], (text, separator) =>
+                $"CASE WHEN {text} = '' THEN [] WHEN {separator} = '' AND {text} IS NOT NULL THEN [{text}] "
                 + $"ELSE string_split({text}, coalesce({separator}, '')) END"),
             SqlType.ArrayOf(SqlType.Text));
         return call.Count == 3 ? Map(pieces, piece => Value.Text($"nullif({piece}, {call[2]})")) : pieces;
@@ -116,7 +121,8 @@ internal static class ArrayFunctions
     {
         var arrays = Comparisons.Align(call.Name == "<@" ? [call[1], call[0]] : call.Arguments, call.Context);
         if (call.Name == "&&") return Value.Bool($"list_has_any({arrays[0]}, {arrays[1]})");
-        return Value.Bool(Let(arrays, x => $"CASE WHEN {x[0]} IS NOT NULL THEN list_has_all({x[0]}, {x[1]}) AND list_count({x[1]}) = len({x[1]}) END"));
+        return Value.Bool(
+            Let(arrays, x => $"CASE WHEN {x[0]} IS NOT NULL THEN list_has_all({x[0]}, {x[1]}) AND list_count({x[1]}) = len({x[1]}) END"));
     }
 
     private static Value Series(Call call)

@@ -21,7 +21,8 @@ internal sealed record Call(string Name, IReadOnlyList<Value> Arguments, Transla
     {
         if (index >= Count || this[index].IsNull) return fallback;
         return this[index].Constant
-            ?? throw Errors.Unsupported($"{Describe(Name)} with a computed value as argument {index + 1}", "Use a constant or a parameter.");
+            ?? throw Errors.Unsupported($"{Describe(Name)} with a computed value as argument {index + 1}",
+                "Use a constant or a parameter.");
     }
 
     /// <summary>A DuckDB aggregate or window function with the clauses of this call.</summary>

@@ -47,6 +47,7 @@ internal static class Comparisons
         if (widest == Kind.Approximate) return values.ConvertAll(Numerics.Normalize);
         if (widest < Kind.Float4 || values.TrueForAll(value => value.Kind == widest)) return values;
         if (widest == Kind.Float4) context.Differs("A real is compared with other numbers in double precision");
-        return values.ConvertAll(value => context.DefinesColumns && widest == Kind.Float8 ? value : Numerics.Convert(value, SqlType.Float8));
+        return values.ConvertAll(value =>
+            context.DefinesColumns && widest == Kind.Float8 ? value : Numerics.Convert(value, SqlType.Float8));
     }
 }

@@ -10,11 +10,9 @@ internal static class FunctionTable
 {
     private static readonly FrozenSet<string> s_rejected = TokenCursor.Words(
         "bit_count get_bit set_bit enum_first enum_last enum_range like_escape current_time version current_database current_catalog "
-        + "current_schema current_user current_role session_user user");
+        + "current_schema current_user current_role session_user user pg_timezone_names");
 
     private static readonly Dictionary<string, List<Overload>> s_overloads = Load();
-
-    public static IReadOnlyDictionary<string, List<Overload>> All => s_overloads;
 
     public static bool Has(string name) => s_overloads.ContainsKey(name) || s_rejected.Contains(name);
 
@@ -32,7 +30,8 @@ internal static class FunctionTable
         var isUndecided = candidates.Count != 1 && arguments.Any(argument => argument.Kind == Kind.Unresolved);
         if (isUndecided && char.IsLetter(name[0]) && FunctionCatalogue.Instance.All.Contains(name))
             return new Value(clauses.Print(SqlText.Name(name), string.Join(", ", arguments)), SqlType.Unresolved);
-        var best = candidates.MaxBy(overload => arguments.Where((argument, i) => argument.Type.Base.Kind == overload.ParameterAt(i).Kind).Count())
+        var best =
+            candidates.MaxBy(overload => arguments.Where((argument, i) => argument.Type.Base.Kind == overload.ParameterAt(i).Kind).Count())
             ?? throw NoOverload(name, arguments);
         if (clauses != CallClauses.None && !best.Traits.HasFlag(Traits.Aggregate))
             throw Errors.Invalid($"{name}() is no aggregate or window function, so it takes no DISTINCT, ORDER BY, FILTER or OVER.");
@@ -48,7 +47,8 @@ internal static class FunctionTable
 
     private static bool Takes(Overload overload, IReadOnlyList<Value> arguments)
     {
-        var hasCount = overload.IsVariadic ? arguments.Count >= overload.Parameters.Count - 1 : arguments.Count == overload.Parameters.Count;
+        var hasCount = overload.IsVariadic
+            ? arguments.Count >= overload.Parameters.Count - 1 : arguments.Count == overload.Parameters.Count;
         return hasCount && arguments.Index().All(argument => Fits(argument.Item.Type, overload.ParameterAt(argument.Index)));
     }
 
@@ -70,7 +70,8 @@ internal static class FunctionTable
         var feature = Call.Describe(name);
         if (!s_overloads.TryGetValue(name, out var overloads)) return Errors.Unsupported(feature, "The manual lists the supported ones.");
         var known = overloads.Take(8).Select(overload => Types(overload.Parameters)).Distinct();
-        return Errors.Unsupported($"{feature} with {Types(arguments.Select(argument => argument.Type))}", $"It takes {string.Join(", ", known)}.");
+        return Errors.Unsupported($"{feature} with {Types(arguments.Select(argument => argument.Type))}",
+            $"It takes {string.Join(", ", known)}.");
 
         static string Types(IEnumerable<SqlType> types) =>
             $"({string.Join(", ", types.Take(10).Select(type => type.Name.Replace("unresolved", "any", StringComparison.Ordinal)))})";

@@ -62,5 +62,6 @@ internal static class JsonBuilders
     private static string Separated(IEnumerable<string> items, string separator) =>
         $"concat_ws('{separator}', {string.Join(", ", items.DefaultIfEmpty("''"))})";
 
-    private static Value Enclose(string brackets, string content) => Value.Cast($"'{brackets[0]}' || {content} || '{brackets[1]}'", s_built);
+    private static Value Enclose(string brackets, string content) =>
+        Value.Cast($"'{brackets[0]}' || {content} || '{brackets[1]}'", s_built);
 }

@@ -10,18 +10,19 @@ internal static class MathFunctions
     {
         table.Add("abs @(float8|float4|numeric|int8|int4|int2)", Abs);
         table.Same("ceil ceiling floor trunc(float8)", SqlType.Float8);
-        table.Add("round(float8)", SqlType.Float8, "CASE WHEN abs($1 - trunc($1)) = 0.5 THEN 2 * round($1 / 2) ELSE round($1) END", Traits.Differs);
+        table.Add("round(float8)", SqlType.Float8, "CASE WHEN abs($1 - trunc($1)) = 0.5 THEN 2 * round($1 / 2) ELSE round($1) END",
+            Traits.Differs);
         table.Add("ceil ceiling floor(numeric)", Round);
         table.Add("round trunc(numeric, int4?)", Round);
         table.Same("round trunc(float8, int4)", SqlType.Float8);
         table.Add("sign(float8)", SqlType.Float8, "CAST(sign($1) AS DOUBLE)");
         table.Add("sign(numeric)", call => Value.Cast($"sign({call[0]})", SqlType.Decimal(1, 0)));
         table.Add("mod(any, any)", call => Operators.Apply("%", call.Arguments, call.Context));
-        table.Add("div(numeric, numeric)", call => call.Invoke("trunc", Arithmetic.Apply("/", call[0], call[1], call.Context)));
+        table.Add("div(numeric, numeric)", call => Numerics.WholeQuotient(call[0], Arithmetic.NonZero(call[1], call[0])));
         table.Add("sqrt ln log log10 exp(float8|numeric)", call => InDoubles(call, call.Name));
         table.Add("log(numeric, numeric)", call => InDoubles(call, "log"));
         table.Add("power pow ^(float8, float8)", call => InDoubles(call, "pow"));
-        table.Add("power pow ^(numeric, numeric)", call => InDoubles(call, "pow"));
+        table.Add("power pow ^(numeric, numeric)", NumericPower);
         table.Add("|/(float8)", SqlType.Float8, "sqrt($1)");
         table.Add("||/(float8)", SqlType.Float8, "cbrt($1)");
         table.Same("cbrt degrees radians sin cos tan cot asin acos atan sinh cosh tanh asinh atanh(float8)", SqlType.Float8);
@@ -73,11 +74,20 @@ internal static class MathFunctions
         }), type);
     }
 
+    // The exponent multiplies the error that the base has as a double.
+    private static Value NumericPower(Call call)
+    {
+        const string Message = "A power of a numeric beyond 10,000 is not supported. Use double precision.";
+        var exponent = new Value(Let(call[1], x => Errors.FailIf($"abs({x}) > 10000", Message, x.Sql)), call[1].Type);
+        return InDoubles(call with { Arguments = [call[0], exponent] }, "pow");
+    }
+
     private static Value WidthBucket(Call call) => Value.Cast(Let(call.Arguments, x =>
     {
         var (value, start, end, count) = (x[0], x[1], x[2], x[3]);
         var share = Apply("/", Apply("*", count, Apply("-", value, start)), Apply("-", end, start));
-        var bucket = Let(call.Invoke("floor", share), n => $"CASE WHEN {n} < 0 THEN 0 WHEN {n} >= {count} THEN {count} + 1 ELSE {n} + 1 END");
+        var bucket =
+            Let(call.Invoke("floor", share), n => $"CASE WHEN {n} < 0 THEN 0 WHEN {n} >= {count} THEN {count} + 1 ELSE {n} + 1 END");
         var isValid = $"{count} > 0 AND NOT isnan({value}) AND isfinite({start}) AND isfinite({end})";
         return Errors.FailIf($"NOT ({isValid})", "width_bucket() needs a number, finite bounds and a positive count.", bucket);
 

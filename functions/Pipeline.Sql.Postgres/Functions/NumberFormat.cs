@@ -6,8 +6,6 @@ namespace Pipeline.Sql.Postgres;
 /// <summary><c>to_char</c> of a number, for templates such as <c>FM$999,990.00</c>.</summary>
 internal sealed partial class NumberFormat
 {
-    private const int DoubleDigits = 15;
-
     private readonly bool _isPadded;
     private readonly string _prefix;
     private readonly string _whole;
@@ -36,7 +34,7 @@ internal sealed partial class NumberFormat
         var whole = $"regexp_extract({number}, '[0-9]+')";
         var text = $"{sign} || {Whole(whole, number)} || {Fraction(number)}";
         if (_isPadded) text = $"printf('%{_whole.Length + 1 + (_fraction.Length == 0 ? 0 : _fraction.Length + 1)}s', {text})";
-        var maxDigits = call[0].Type.IsFloat ? (call[0].Kind == Kind.Float4 ? 6 : DoubleDigits) - _fraction.Length : WholeDigits;
+        var maxDigits = call[0].Type.IsFloat ? Numerics.DigitsOf(call[0].Type) - _fraction.Length : WholeDigits;
         return Errors.FailIf($"length({whole}) NOT BETWEEN 1 AND {Math.Min(WholeDigits, maxDigits)}",
             "to_char() of a number with more digits than its template or its type is not supported. Add a 9, or cast it to numeric.",
             $"{SqlText.Literal(_prefix)} || {text} || {SqlText.Literal(_suffix)}");
@@ -67,7 +65,8 @@ internal sealed partial class NumberFormat
     }
 
     [GeneratedRegex(
-        @"^(?<fill>FM)?(?<prefix>[$€£¥#( ]*)(?<fill>FM)?(?<whole>[09]+(?:[,G][09]+){0,8})(?:[.D](?<fraction>[09]+))?(?<suffix>[$€£¥%) ]*)\z",
+        @"^(?<fill>FM)?(?<prefix>[$€£¥#( ]*)(?<fill>FM)?(?<whole>[09]+(?:[,G][09]+){0,8})"
+        + @"(?:[.D](?<fraction>[09]+))?(?<suffix>[$€£¥%) ]*)\z",
         RegexOptions.IgnoreCase)]
     private static partial Regex Template();
 }

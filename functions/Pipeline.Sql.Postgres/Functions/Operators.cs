@@ -50,7 +50,6 @@ internal static class Operators
         if (type.Kind == Kind.Text && left.Type.DuckDb == "VARCHAR" && right.Type.DuckDb == "VARCHAR" && left.Constant is { } start
             && right.Constant is { } end)
             return Value.Literal(start + end, type);
-        // With a constant null, DuckDB's result has no type.
-        return Value.Cast(sql, type);
+        return new Value(sql, type);
     }
 }

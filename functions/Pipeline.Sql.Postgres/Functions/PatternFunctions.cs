@@ -19,7 +19,8 @@ internal static partial class PatternFunctions
         table.Add("regexp_match(text, text, text?)", call => FirstMatch(call, firstGroupOnly: false));
         table.Add("regexp_matches(text, text, text?)", AllMatches, Traits.ReturnsSet);
         table.Add("regexp_substr(text, text)", call => Value.Text($"list_extract({Occurrences(call[0], Extractor(call, 2), 0)}, 1)"));
-        table.Add("regexp_count(text, text)", call => Value.Cast($"len({Occurrences(call[0], Repeated(Extractor(call, 2)), 0)})", SqlType.Int4));
+        table.Add("regexp_count(text, text)", call =>
+            Value.Cast($"len({Occurrences(call[0], Repeated(Extractor(call, 2)), 0)})", SqlType.Int4));
         table.Add("regexp_replace(text, text, text, text?)", Replace, Traits.Differs);
         table.Add("regexp_split_to_array(text, text, text?)", Split, Traits.Differs);
         table.Add("regexp_split_to_table(text, text, text?)", Split, Traits.ReturnsSet);

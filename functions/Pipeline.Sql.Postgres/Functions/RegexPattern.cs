@@ -19,7 +19,7 @@ internal sealed partial class RegexPattern
     private readonly List<string> _atoms = [];
     private readonly List<char?> _repeatedGroupStarts = [];
     private readonly HashSet<bool> _greediness = [];
-    private bool _ignoresCase;
+    private readonly bool _ignoresCase;
     private bool _hasAmbiguousAlternatives;
     private int _at;
 
@@ -67,7 +67,8 @@ internal sealed partial class RegexPattern
         _greediness.Add(true);
         // In sorted order, a prefix of any other is a prefix of the next.
         var prefixes = branches.Select(branch => branch.Prefix.ToUpperInvariant()).Order(StringComparer.Ordinal).ToList();
-        _hasAmbiguousAlternatives |= prefixes.Zip(prefixes.Skip(1)).Any(pair => pair.Second.StartsWith(pair.First, StringComparison.Ordinal));
+        _hasAmbiguousAlternatives |= prefixes.Zip(prefixes.Skip(1)).Any(pair =>
+            pair.Second.StartsWith(pair.First, StringComparison.Ordinal));
         return new Shape(branches.Exists(branch => branch.MatchesEmpty), "");
     }
 
@@ -147,7 +148,8 @@ internal sealed partial class RegexPattern
     {
         try
         {
-            return atom.Contains("[:", StringComparison.Ordinal) || Regex.IsMatch($"{c}", atom, RegexOptions.IgnoreCase | RegexOptions.Singleline);
+            return atom.Contains("[:", StringComparison.Ordinal)
+                || Regex.IsMatch($"{c}", atom, RegexOptions.IgnoreCase | RegexOptions.Singleline);
         }
         catch (RegexParseException)
         {

@@ -9,15 +9,16 @@ internal static partial class StringFunctions
 {
     // PostgreSQL 15's keywords that cannot stand everywhere as names.
     private const string Keywords =
-        "all|analyse|analyze|and|any|array|as|asc|asymmetric|authorization|between|bigint|binary|bit|boolean|both|case|cast|char|character|"
-        + "check|coalesce|collate|collation|column|concurrently|constraint|create|cross|current_(catalog|date|role|schema|time|timestamp|user)|"
-        + "dec|decimal|default|deferrable|desc|distinct|do|else|end|except|exists|extract|false|fetch|float|for|foreign|freeze|from|full|"
-        + "grant|greatest|group|grouping|having|ilike|in|initially|inner|inout|int|integer|intersect|interval|into|is|isnull|join|lateral|"
-        + "leading|least|left|like|limit|localtime|localtimestamp|national|natural|nchar|none|normalize|not|notnull|null|nullif|numeric|"
-        + "offset|on|only|or|order|out|outer|overlaps|overlay|placing|position|precision|primary|real|references|returning|right|row|select|"
-        + "session_user|setof|similar|smallint|some|substring|symmetric|table|tablesample|then|time|timestamp|to|trailing|treat|trim|true|"
-        + "union|unique|user|using|values|varchar|variadic|verbose|when|where|window|with|"
-        + "xml(attributes|concat|element|exists|forest|namespaces|parse|pi|root|serialize|table)";
+        "all|analyse|analyze|and|any|array|as|asc|asymmetric|authorization|between|bigint|binary|bit|boolean|both|case|cast|"
+        + "char|character|check|coalesce|collate|collation|column|concurrently|constraint|create|cross|current_(catalog|date|role|"
+        + "schema|time|timestamp|user)|dec|decimal|default|deferrable|desc|distinct|do|else|end|except|exists|extract|false|fetch|"
+        + "float|for|foreign|freeze|from|full|grant|greatest|group|grouping|having|ilike|in|initially|inner|inout|int|integer|"
+        + "intersect|interval|into|is|isnull|join|lateral|leading|least|left|like|limit|localtime|localtimestamp|national|natural|"
+        + "nchar|none|normalize|not|notnull|null|nullif|numeric|offset|on|only|or|order|out|outer|overlaps|overlay|placing|"
+        + "position|precision|primary|real|references|returning|right|row|select|session_user|setof|similar|smallint|some|substring|"
+        + "symmetric|table|tablesample|then|time|timestamp|to|trailing|treat|trim|true|union|unique|user|using|values|varchar|"
+        + "variadic|verbose|when|where|window|with|xml(attributes|concat|element|exists|forest|namespaces|parse|pi|root|serialize|"
+        + "table)";
 
     public static void AddTo(Overloads table)
     {
@@ -77,7 +78,8 @@ internal static partial class StringFunctions
     // Positions before the first character count toward the length. DuckDB would count them from the end.
     private static Value Substring(Call call)
     {
-        if (call[1].Integer > 0 && (call.Count == 2 || call[2].Integer >= 0)) return Value.Text($"substr({string.Join(", ", call.Arguments)})");
+        if (call[1].Integer > 0 && (call.Count == 2 || call[2].Integer >= 0))
+            return Value.Text($"substr({string.Join(", ", call.Arguments)})");
         call.Differs();
         if (call.Count == 2) return Value.Text($"substr({call[0]}, {Let(call[1], start => AtLeast(1, start.Sql))})");
         return Value.Text(Let(call.Arguments, x =>
@@ -94,14 +96,16 @@ internal static partial class StringFunctions
     private static Value Overlay(Call call) => Value.Text(Let(call.Arguments, x =>
     {
         var rest = AtLeast(1, $"{x[2]} + {(call.Count == 4 ? x[3].Sql : $"length({x[1]})")}");
-        return Errors.FailIf($"{x[2]} < 1", "negative substring length not allowed", $"left({x[0]}, {x[2]} - 1) || {x[1]} || substr({x[0]}, {rest})");
+        return Errors.FailIf($"{x[2]} < 1", "negative substring length not allowed",
+            $"left({x[0]}, {x[2]} - 1) || {x[1]} || substr({x[0]}, {rest})");
     }));
 
     private static Value SplitPart(Call call)
     {
         if (call[1].Constant is not { Length: > 0 }) call.Differs();
         return Value.Text(Let(call.Arguments, x =>
-            $"CASE WHEN {x[0]} IS NULL OR {x[1]} IS NULL OR {x[2]} IS NULL THEN NULL WHEN {x[2]} = 0 THEN error('field position must not be zero') "
+            $"CASE WHEN {x[0]} IS NULL OR {x[1]} IS NULL OR {x[2]} IS NULL THEN NULL "
+            + $"WHEN {x[2]} = 0 THEN error('field position must not be zero') "
             + $"ELSE coalesce(list_extract(CASE WHEN {x[1]} = '' THEN [{x[0]}] ELSE string_split({x[0]}, {x[1]}) END, {x[2]}), '') END"));
     }
 
@@ -152,7 +156,8 @@ internal static partial class StringFunctions
         var compact = Value.Text($@"regexp_replace({call[0]}, '\s', '', 'g')");
         var sql = (call.Name, call.Constant(1, "").ToLowerInvariant()) switch
         {
-            ("decode", "hex" or "") => Let(compact, x => Errors.FailIf($"length({x}) % 2 = 1", "odd number of hex digits", $"from_hex({x})")),
+            ("decode", "hex" or "") =>
+                Let(compact, x => Errors.FailIf($"length({x}) % 2 = 1", "odd number of hex digits", $"from_hex({x})")),
             ("decode", "base64") => $"from_base64({compact})",
             ("convert_to", "utf8" or "utf-8" or "") => $"encode({call[0]})",
             _ => throw UnknownEncoding(call),

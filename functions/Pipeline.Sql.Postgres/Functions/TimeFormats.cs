@@ -27,11 +27,13 @@ internal static partial class TimeFormats
         var value = call[0].Kind == Kind.Time ? call.Casts.To(call[0], SqlType.Interval) : call[0];
         return Value.Text(Let(value, time =>
         {
-            var parts = pieces.Select(piece => piece.Groups["field"].Success ? Field(piece, time, call) : SqlText.Literal(LiteralOf(piece)));
+            var parts =
+                pieces.Select(piece => piece.Groups["field"].Success ? Field(piece, time, call) : SqlText.Literal(LiteralOf(piece)));
             var text = pieces.Count == 0 ? "CAST(NULL AS VARCHAR)" : $"concat({string.Join(", ", parts)})";
-            if (time.Kind != Kind.Interval)
-                return $"CASE WHEN {time} < DATE '0001-01-02' AND isfinite({time}) THEN {Rejection("a time BC")} WHEN isfinite({time}) THEN {text} END";
-            return $"CASE WHEN contains(CAST({time} AS VARCHAR), '-') THEN {Rejection("a negative interval")} WHEN {time} IS NOT NULL THEN {text} END";
+            var guards = time.Kind == Kind.Interval
+                ? $"WHEN contains(CAST({time} AS VARCHAR), '-') THEN {Rejection("a negative interval")}"
+                : $"WHEN isinf({time}) THEN NULL WHEN year({call.Casts.To(time, SqlType.Timestamp)}) < 1 THEN {Rejection("a time BC")}";
+            return $"CASE {guards} WHEN {time} IS NOT NULL THEN {text} END";
         }));
 
         static string Rejection(string what) => $"error('to_char() of {what} is not supported. Use extract().')";

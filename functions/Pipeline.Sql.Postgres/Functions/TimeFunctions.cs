@@ -4,7 +4,9 @@ using static Pipeline.Sql.Postgres.TimeOperators;
 
 namespace Pipeline.Sql.Postgres;
 
-/// <summary>Functions that make, convert and truncate times. A date becomes a timestamp with time zone before it becomes one without.</summary>
+/// <summary>
+/// Functions that make, convert and truncate times. A date becomes a timestamp with time zone before it becomes one without.
+/// </summary>
 internal static class TimeFunctions
 {
     private static readonly Value s_now = new("now()", SqlType.TimestampTz);
@@ -25,13 +27,16 @@ internal static class TimeFunctions
         table.Add("date_bin(interval, timestamp, timestamp)", Bin);
         table.Add("age(timestamptz, timestamptz?)", Age, Traits.Differs);
         table.Add("age(timestamp, timestamp?)", Age);
-        table.Add("to_timestamp(float8)", SqlType.TimestampTz, "CAST(TIMESTAMP '2000-01-01' + to_microseconds(CAST(($1 - 946684800) * 1e6 AS BIGINT)) AS TIMESTAMPTZ)");
+        table.Add("to_timestamp(float8)", SqlType.TimestampTz,
+            "CAST(TIMESTAMP '2000-01-01' + to_microseconds(CAST(($1 - 946684800) * 1e6 AS BIGINT)) AS TIMESTAMPTZ)");
         table.Add("make_date(int4, int4, int4)", call => new Value(MakeDate(call), SqlType.Date));
         table.Add("make_time(int4, int4, float8)", call => new Value(MakeTime(call, 0), SqlType.Time));
         table.Add("make_timestamp(int4, int4, int4, int4, int4, float8)", MakeTimestamp);
-        table.Add("make_timestamptz(int4, int4, int4, int4, int4, float8)", call => call.Casts.To(MakeTimestamp(call), SqlType.TimestampTz));
+        table.Add("make_timestamptz(int4, int4, int4, int4, int4, float8)", call =>
+            call.Casts.To(MakeTimestamp(call), SqlType.TimestampTz));
         table.Add("make_interval(int4, int4, int4, int4, int4, int4, float8)", SqlType.Interval,
-            Interval("$1 * 12 + $2", "$3 * 7 + $4", $"(CAST($5 AS BIGINT) * 60 + $6) * {IntervalLiteral.Minute} + CAST($7 * 1e6 AS BIGINT)"));
+            Interval("$1 * 12 + $2", "$3 * 7 + $4",
+                $"(CAST($5 AS BIGINT) * 60 + $6) * {IntervalLiteral.Minute} + CAST($7 * 1e6 AS BIGINT)"));
         table.Add("justify_hours justify_days justify_interval(interval)", Justify);
         table.Same("isfinite(timestamptz|timestamp|date|float8)", SqlType.Bool);
         table.Add("generate_series(timestamptz, timestamptz, interval)", SeriesOfInstants, Traits.ReturnsSet);
@@ -46,7 +51,8 @@ internal static class TimeFunctions
         if (call[index].Kind == Kind.Interval)
         {
             return IntervalLiteral.Parse(call.Constant(index, "0")) is { Months: 0, Days: 0 } offset
-                ? new FixedZone(offset.Microseconds / IntervalLiteral.Second) : throw Errors.Invalid("A time zone cannot have months or days.");
+                ? new FixedZone(offset.Microseconds / IntervalLiteral.Second)
+                    : throw Errors.Invalid("A time zone cannot have months or days.");
         }
 
         if (!call[index].IsConstant)
@@ -56,7 +62,8 @@ internal static class TimeFunctions
         }
 
         var zone = Zone.Parse(call.Constant(index, "UTC"));
-        if (zone is FixedZone { Offset: not 0 }) call.Context.Differs("A zone such as UTC+3 lies west of UTC, and one such as CET is fixed");
+        if (zone is FixedZone { Offset: not 0 })
+            call.Context.Differs("A zone such as UTC+3 lies west of UTC, and one such as CET is fixed");
         return zone;
     }
 
@@ -77,7 +84,10 @@ internal static class TimeFunctions
             _ => throw TimeFields.UnknownUnit(unit, time.Type),
         };
         return Let(time, x =>
-            $"coalesce(CAST(make_date(CAST(floor((year({x}) - {first}) / {years}) AS INTEGER) * {years} + {first}, 1, 1) AS TIMESTAMP), {x})");
+        {
+            var year = $"CAST(floor((year({x}) - {first}) / {years}) AS INTEGER) * {years} + {first}";
+            return $"coalesce(CAST(make_date({year}, 1, 1) AS TIMESTAMP), {x})";
+        });
     }
 
     // Within a day, the instant keeps its offset, which matters in the hour that the clocks repeat.
@@ -92,8 +102,10 @@ internal static class TimeFunctions
         Value Local(Value instant) => new(zone.ToLocal(instant.Sql), SqlType.Timestamp);
     }
 
-    private static Value TruncateInterval(Call call) => Unit(call) is "millisecond" or "second" or "minute" or "hour" or "day" or "month" or "year"
-        ? new Value($"date_trunc('{Unit(call)}', {call[1]})", SqlType.Interval) : throw TimeFields.UnknownUnit(Unit(call), SqlType.Interval);
+    private static Value TruncateInterval(Call call) =>
+        Unit(call) is "millisecond" or "second" or "minute" or "hour" or "day" or "month" or "year"
+        ? new Value($"date_trunc('{Unit(call)}', {call[1]})", SqlType.Interval)
+            : throw TimeFields.UnknownUnit(Unit(call), SqlType.Interval);
 
     private static Value Bin(Call call) => Value.Cast(Let(call.Arguments, x =>
     {
@@ -155,6 +167,7 @@ internal static class TimeFunctions
 
         // PostgreSQL would continue the series an hour later.
         string Existing(Value time) => Errors.FailIf($"{zone.ToLocal(zone.ToInstant(time.Sql))} <> {time}",
-            "generate_series() over a time that the clocks skip is not supported. Use timestamps without time zone.", zone.ToInstant(time.Sql));
+            "generate_series() over a time that the clocks skip is not supported. Use timestamps without time zone.",
+                zone.ToInstant(time.Sql));
     }
 }

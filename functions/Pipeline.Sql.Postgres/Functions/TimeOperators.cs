@@ -19,6 +19,7 @@ internal static class TimeOperators
         table.Add("-(timestamp, timestamp)", call => Plain(call, SqlType.Interval));
         table.Add("-(timestamptz, timestamptz)", SqlType.Interval, "(CAST($1 AS TIMESTAMP) - CAST($2 AS TIMESTAMP))", Traits.Differs);
         table.Add("-(time, time)", SqlType.Interval, "to_microseconds(epoch_us($1) - epoch_us($2))");
+        table.Add("overlaps(any, any, any, any)", Overlaps, Traits.TakesNulls);
         table.Add("*(interval, float8)", call => Plain(call, SqlType.Interval));
         table.Add("*(float8, interval)", call => Plain(call, SqlType.Interval));
         table.Add("/(interval, float8)", call => Divide(call[0], Arithmetic.NonZero(call[1], call[0])), Traits.Differs);
@@ -52,6 +53,24 @@ internal static class TimeOperators
     }
 
     private static Value Plain(Call call, SqlType result) => new($"({call[0]} {call.Name} {call[1]})", result);
+
+    // Periods include their start but not their end, and have their bounds in any order. Where one is null, the other is the start.
+    private static Value Overlaps(Call call)
+    {
+        var bounds = call.Casts.Unify([call[0], End(call[0], call[1]), call[2], End(call[2], call[3])]);
+        if (bounds[0].Kind == Kind.Text) throw Errors.Unsupported("OVERLAPS of untyped values", "Cast one to date or timestamp.");
+        return Value.Bool(Let(bounds, x =>
+        {
+            var starts = x.Chunk(2).Select(pair => $"least({pair[0]}, {pair[1]})").ToList();
+            var ends =
+                x.Chunk(2).Select(pair => $"CASE {pair[0]} > {pair[1]} WHEN true THEN {pair[0]} WHEN false THEN {pair[1]} END").ToList();
+            return $"CASE WHEN {starts[0]} > {starts[1]} THEN {starts[0]} < {ends[1]} OR {ends[0]} < {ends[1]} "
+                + $"WHEN {starts[1]} > {starts[0]} THEN {starts[1]} < {ends[0]} OR {ends[1]} < {ends[0]} "
+                + $"WHEN {ends[0]} IS NOT NULL AND {ends[1]} IS NOT NULL THEN true END";
+        }));
+
+        Value End(Value start, Value end) => end.Kind == Kind.Interval ? call.Invoke("+", start, end) : end;
+    }
 
     // Months and days are counted on the zone's clocks, so a day can have 23 hours. The time is then added to the instant.
     private static Value Shift(Value instant, string sign, Value interval, Zone zone)

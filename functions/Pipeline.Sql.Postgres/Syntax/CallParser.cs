@@ -30,7 +30,8 @@ internal sealed class CallParser(TokenCursor tokens, ExpressionParser expression
         var isDistinct = tokens.AcceptAny("distinct", "all") == "distinct";
         if (tokens.At("* )")) tokens.Next();
         var position = 0;
-        var arguments = tokens.Symbol() is ")" or "order" ? [] : tokens.List(() => Argument(position++ == 1 && s_takeLambdas.Contains(name)));
+        var arguments = tokens.Symbol() is ")" or "order"
+            ? [] : tokens.List(() => Argument(position++ == 1 && s_takeLambdas.Contains(name)));
         var orderBy = expressions.ParseOrderBy();
         var ignoresNulls = tokens.AcceptAny("ignore nulls", "respect nulls") == "ignore nulls";
         tokens.Expect(")");

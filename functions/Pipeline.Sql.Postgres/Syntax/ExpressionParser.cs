@@ -162,7 +162,9 @@ internal sealed class ExpressionParser
             "in" => In(left),
             "similar" when _tokens.Accept("to") => Pattern(left, "SIMILAR TO"),
             "glob" => new DuckDbSyntax(sql => $"({sql[0]} GLOB {sql[1]})", left, ParseArithmetic()),
-            _ => throw Errors.Unsupported(keyword.ToUpperInvariant(), "Use comparisons."),
+            "overlaps" when (left, ParseArithmetic()) is (RowConstructor one, RowConstructor other) =>
+                new FunctionCall(keyword, [.. one.Fields, .. other.Fields]),
+            _ => throw _tokens.Unexpected("SIMILAR TO, or OVERLAPS between two pairs"),
         };
         return isNegated ? new Negation(predicate) : predicate;
     }

@@ -73,6 +73,8 @@ internal sealed class FromParser(TokenCursor tokens, QueryParser queries)
         if (tokens.At("("))
         {
             var call = queries.Expressions.Calls.ParsePlain(table.Parts[^1]);
+            if (call.Name.StartsWith("json", StringComparison.Ordinal) && call.Name.Contains("_record", StringComparison.Ordinal))
+                throw Errors.Unsupported($"{call.Name}()", "Extract each field with ->>.");
             return new FunctionSource(call, tokens.Accept("with ordinality"), ParseAlias());
         }
 
@@ -103,8 +105,9 @@ internal sealed class FromParser(TokenCursor tokens, QueryParser queries)
         tokens.Expect("join");
         if (isNatural || kind is "cross" or "positional") return new JoinSource(kind, left, ParseSingle()) { IsNatural = isNatural };
         var join = new JoinSource(kind, left, Parse());
-        if (tokens.Accept("using")) return join with { Using = tokens.ListInParentheses(tokens.Name) };
-        tokens.Expect("on");
-        return join with { On = queries.Expressions.Parse() };
+        if (tokens.Accept("on")) return join with { On = queries.Expressions.Parse() };
+        var keys = tokens.Accept("using") ? tokens.ListInParentheses(tokens.Name) : throw tokens.Unexpected("ON or USING");
+        if (tokens.At("as")) throw Errors.Unsupported("An alias after USING", "Name the columns without a table.");
+        return join with { Using = keys };
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -9,6 +10,7 @@ internal sealed partial class Lexer(string sql)
     private const string OperatorCharacters = "+-*/<>=~!@#%^&|?";
     private const int MaxOperatorLength = 63;
 
+    private static readonly SearchValues<char> s_nonStandard = SearchValues.Create("~!@#%^&|?");
     private static readonly UTF8Encoding s_utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private int _at;
@@ -117,9 +119,10 @@ internal sealed partial class Lexer(string sql)
     {
         var rest = sql.AsSpan(_at, Math.Min(MaxOperatorLength, sql.Length - _at));
         var length = 1;
-        while (length < rest.Length && OperatorCharacters.Contains(rest[length]) && rest[length..] is not (['-', '-', ..] or ['/', '*', ..]))
+        while (length < rest.Length && OperatorCharacters.Contains(rest[length])
+            && rest[length..] is not (['-', '-', ..] or ['/', '*', ..]))
             length++;
-        if (!rest[..length].ContainsAny("~!@#%^&|?")) length = Math.Max(1, rest[..length].TrimEnd("+-").Length);
+        if (!rest[..length].ContainsAny(s_nonStandard)) length = Math.Max(1, rest[..length].TrimEnd("+-").Length);
         return Take(length);
     }
 

@@ -1,6 +1,8 @@
 namespace Pipeline.Sql.Postgres;
 
-/// <summary>Parses DuckDB's PIVOT and UNPIVOT. Their keys and aggregates are translated; their lists of names and values are kept.</summary>
+/// <summary>
+/// Parses DuckDB's PIVOT and UNPIVOT. Their keys and aggregates are translated; their lists of names and values are kept.
+/// </summary>
 internal sealed class PivotParser(TokenCursor tokens, QueryParser queries)
 {
     /// <summary>A list of items with their aliases, from the SQL of their values.</summary>

@@ -36,7 +36,8 @@ internal sealed class QueryParser
         for (; _tokens.Symbol(ahead) == "("; ahead++)
         {
             var next = _tokens.Peek(_tokens.After(ahead));
-            var continuesQuery = next.Symbol is ")" or "union" or "intersect" or "except" or "order" or "limit" or "offset" or "fetch" or "with";
+            var continuesQuery =
+                next.Symbol is ")" or "union" or "intersect" or "except" or "order" or "limit" or "offset" or "fetch" or "with";
             if (!continuesQuery && next.Kind != TokenKind.End) return false;
         }
 
@@ -84,7 +85,12 @@ internal sealed class QueryParser
     {
         if (!_tokens.Accept("with")) return null;
         var isRecursive = _tokens.Accept("recursive");
-        return new WithClause(isRecursive, _tokens.List(() => CommonTable(isRecursive)));
+        var earlierTables = Tables.Count;
+        var ctes = _tokens.List(() => CommonTable(isRecursive));
+        var read = Tables.Skip(earlierTables).Where(table => table.Parts.Count == 1).Select(table => table.Parts[0]);
+        if (isRecursive && read.Intersect(ctes.Select(cte => cte.Alias.Name)).FirstOrDefault() is { } early)
+            throw Errors.Unsupported($"Reading \"{early}\" before WITH RECURSIVE defines it", "Move its definition up.");
+        return new WithClause(isRecursive, ctes);
     }
 
     public SelectItem ParseSelectItem()
@@ -196,7 +202,7 @@ internal sealed class QueryParser
         _tokens.Expect("select");
         var isDistinct = _tokens.AcceptAny("distinct", "all") == "distinct";
         var distinctOn = isDistinct && _tokens.Accept("on") ? _tokens.ListInParentheses(Expressions.Parse) : [];
-        var isEmpty = _tokens.AtEnd || _tokens.Symbol() is "from" or "where" or ")";
+        var isEmpty = _tokens.AtEnd || _tokens.Symbol() is "from" or "where" or ")" or "union" or "intersect" or "except";
         return new SelectQuery(isEmpty ? [] : _tokens.List(ParseSelectItem), []) { IsDistinct = isDistinct, DistinctOn = distinctOn };
     }
 

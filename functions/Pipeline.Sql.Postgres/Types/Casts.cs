@@ -7,7 +7,7 @@ internal sealed class Casts(TranslationContext context)
     public static bool IsImplicit(SqlType from, SqlType to)
     {
         if (from.Kind is Kind.Unknown or Kind.Unresolved) return true;
-        if (from.Element is { } element && to.Element is { } wanted) return IsImplicit(element, wanted);
+        if (from.Element is { } element && to.Element is { } wanted) return IsImplicit(SqlNesting.Descend(element), wanted);
         if ((from.IsNumber && to.IsNumber) || (from.IsDateOrTimestamp && to.IsDateOrTimestamp)) return from.Base.Kind <= to.Kind;
         // A jsonb column is stored as json.
         return from.Kind == to.Kind || (from.IsJson && to.IsJson);
@@ -75,13 +75,15 @@ internal sealed class Casts(TranslationContext context)
         if (one.Kind > other.Kind) (one, other) = (other, one);
         if (one.Kind == Kind.Unresolved || other.Kind == Kind.Unresolved) return null;
         if (one.Kind == Kind.Unknown || one == other) return other;
-        if (one.Element is { } element) return other.Element is { } inner && Wider(element, inner) is { } both ? SqlType.ArrayOf(both) : null;
+        if (one.Element is { } element)
+            return other.Element is { } inner && Wider(element, inner) is { } both ? SqlType.ArrayOf(both) : null;
         if (!IsImplicit(one, other) || other.Kind == Kind.Other) return null;
         var printsAlike = one.PrintsAlike && other.PrintsAlike && one.Scale == other.Scale;
         var scale = Math.Max(one.Scale, other.Scale);
         return other.Kind switch
         {
-            Kind.Numeric => SqlType.Decimal(Math.Max(one.IntegerDigits, other.IntegerDigits) + scale, scale) with { PrintsAlike = printsAlike },
+            Kind.Numeric =>
+                SqlType.Decimal(Math.Max(one.IntegerDigits, other.IntegerDigits) + scale, scale) with { PrintsAlike = printsAlike },
             Kind.Approximate => other,
             Kind.Json => other with { PrintsAlike = printsAlike },
             _ => other.Base,
@@ -115,13 +117,15 @@ internal sealed class Casts(TranslationContext context)
     private Value ToArray(Value array, SqlType element)
     {
         if (array.Elements is { } elements)
-            return ArrayOf([.. elements.Select(item => To(item, element))], element == SqlType.AnyNumeric ? SqlType.StoredNumeric : element);
+            return ArrayOf([.. elements.Select(item => To(item, element))], element == SqlType.AnyNumeric
+                ? SqlType.StoredNumeric : element);
         return array.Type.Element == element ? array : Lambdas.Map(array, item => To(item, element));
     }
 
     private Value Convert(Value value, SqlType type) => (value.Kind, type.Kind) switch
     {
-        (Kind.TimestampTz, Kind.Timestamp or Kind.Date or Kind.Time) => new Value(context.Zone.ToLocal(value.Sql), SqlType.Timestamp).As(type),
+        (Kind.TimestampTz, Kind.Timestamp or Kind.Date or Kind.Time) =>
+            new Value(context.Zone.ToLocal(value.Sql), SqlType.Timestamp).As(type),
         (Kind.Date or Kind.Timestamp, Kind.TimestampTz) => new Value(context.Zone.ToInstant(value.As(SqlType.Timestamp).Sql), type),
         (Kind.Date, Kind.Timestamp) or (Kind.Timestamp, Kind.Date or Kind.Time) => value.As(type),
         (Kind.Time, Kind.Interval) => new Value($"to_microseconds(epoch_us({value}))", type),

@@ -97,7 +97,8 @@ internal static class DeclaredTypes
 
     // Trailing spaces are printed, but ignored in comparisons. A string without them behaves as text.
     private static Value WithoutPadding(Value text, int length) => Value.Text(Let(text, x => Errors.FailIf(
-        $"length({x}) < {length} OR ends_with({x}, ' ')", "char(n) with trailing spaces is not supported. Use varchar(n) or rpad().", x.Sql)));
+        $"length({x}) < {length} OR ends_with({x}, ' ')", "char(n) with trailing spaces is not supported. Use varchar(n) or rpad().",
+            x.Sql)));
 
     /// <summary>Rounds a timestamp to some decimal places of its seconds.</summary>
     public static Value RoundTimestamp(Value time, int places) => Value.Cast(Let(time.As(SqlType.Timestamp), x =>

@@ -90,7 +90,8 @@ internal readonly partial record struct IntervalLiteral(int Months, int Days, lo
 
     private IntervalLiteral AddMicroseconds(decimal count) => this with { Microseconds = checked(Microseconds + (long)Math.Round(count)) };
 
-    [GeneratedRegex(@"^p(?:([-.0-9]+)y)?(?:([-.0-9]+)m)?(?:([-.0-9]+)w)?(?:([-.0-9]+)d)?(?:t(?:([-.0-9]+)h)?(?:([-.0-9]+)m)?(?:([-.0-9]+)s)?)?\z")]
+    [GeneratedRegex(
+        @"^p(?:([-.0-9]+)y)?(?:([-.0-9]+)m)?(?:([-.0-9]+)w)?(?:([-.0-9]+)d)?(?:t(?:([-.0-9]+)h)?(?:([-.0-9]+)m)?(?:([-.0-9]+)s)?)?\z")]
     private static partial Regex Iso();
 
     [GeneratedRegex("""

@@ -98,7 +98,8 @@ internal static partial class LiteralReader
 
     private static Value Bytes(string text)
     {
-        if (HexBytes().IsMatch(text)) return new Value($"from_hex('{string.Concat(text[2..].Where(char.IsAsciiHexDigit))}')", SqlType.Bytea);
+        if (HexBytes().IsMatch(text))
+            return new Value($"from_hex('{string.Concat(text[2..].Where(char.IsAsciiHexDigit))}')", SqlType.Bytea);
         var hex = BytePiece().Replace(text, piece => piece.Value switch
         {
             @"\" => throw Errors.InvalidLiteral(SqlType.Bytea, text, @"\x00ff"),
@@ -113,10 +114,16 @@ internal static partial class LiteralReader
     {
         try
         {
-            JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = SqlParser.MaxDepth }).Dispose();
+            var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text), new JsonReaderOptions { MaxDepth = SqlParser.MaxDepth });
+            while (reader.Read())
+            {
+                // That fails for half a surrogate pair.
+                if (reader.ValueIsEscaped) reader.GetString();
+            }
+
             return Value.Literal(text, type);
         }
-        catch (JsonException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             throw Errors.InvalidLiteral(type, text, """{"a": 1}""");
         }
@@ -132,7 +139,8 @@ internal static partial class LiteralReader
     private static partial Regex NestedArray();
 
     [GeneratedRegex(
-        """^\s*\{(?>\s*)(?>(?<element>"(?>(?:[^"\\]+|\\.)*)"|(?>[^,{}"\\]+))\s*(?:,(?>\s*)(?!\})|(?=\})))*\}\s*\z""", RegexOptions.Singleline)]
+        """^\s*\{(?>\s*)(?>(?<element>"(?>(?:[^"\\]+|\\.)*)"|(?>[^,{}"\\]+))\s*(?:,(?>\s*)(?!\})|(?=\})))*\}\s*\z""",
+            RegexOptions.Singleline)]
     private static partial Regex FlatArray();
 
     [GeneratedRegex(@"\\(.)", RegexOptions.Singleline)]

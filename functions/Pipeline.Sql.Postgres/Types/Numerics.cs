@@ -45,13 +45,15 @@ internal static class Numerics
         if (value.Kind != Kind.Approximate) return value;
         if (value.Exact is { } exact && places <= MaxExactPlaces) return exact();
         var guarded = Let(value, x => Errors.FailIf($"abs({x}) >= 1e{ReliableDigits - 1 - places}",
-            $"Rounding a computed numeric to {ReliableDigits} digits or more is not supported. Keep fewer, or use double precision.", x.Sql));
-        return WithoutUnderflow(new Value(guarded, SqlType.Float8), SqlType.Decimal(SqlType.MaxPrecision, Math.Max(0, places) + QuotientScale));
+            $"Rounding a computed numeric to {ReliableDigits} digits or more is not supported. Keep fewer, or use double precision.",
+                x.Sql));
+        return WithoutUnderflow(new Value(guarded, SqlType.Float8),
+            SqlType.Decimal(SqlType.MaxPrecision, Math.Max(0, places) + QuotientScale));
     }
 
     /// <summary>A DOUBLE with only the reliable digits of a number, so that equal numerics compare as equal.</summary>
     public static Value Normalize(Value value) =>
-        Value.Cast(Digits(value.Type.IsFloat ? value : Convert(value, SqlType.Float8)), SqlType.Approximate);
+        Value.Cast(Digits(Convert(value, SqlType.Float8)), SqlType.Approximate);
 
     /// <summary>The quotient of two exact numbers. The divisor has been checked for zero.</summary>
     public static Value Quotient(Value dividend, Value divisor)
@@ -73,15 +75,26 @@ internal static class Numerics
         }
     }
 
+    /// <summary>The quotient of two numerics without its fraction.</summary>
+    public static Value WholeQuotient(Value dividend, Value divisor)
+    {
+        Value[] operands = [ToDecimal(dividend, 0), ToDecimal(divisor, 0)];
+        var common = SqlType.Decimal(SqlType.MaxPrecision, operands.Max(operand => operand.Type.Scale));
+        var sql = string.Join(" // ", operands.Select(operand => Unscaled(operand.As(common))));
+        return Value.Cast(sql, SqlType.Decimal(SqlType.MaxPrecision, 0));
+    }
+
     /// <summary>A literal such as 1000 or 0.001.</summary>
-    public static string PowerOfTen(int exponent) => exponent >= 0 ? $"1{new string('0', exponent)}" : $"0.{new string('0', -exponent - 1)}1";
+    public static string PowerOfTen(int exponent) =>
+        exponent >= 0 ? $"1{new string('0', exponent)}" : $"0.{new string('0', -exponent - 1)}1";
 
     public static bool IsNonZeroConstant(Value value) =>
         double.TryParse(value.Constant, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && number != 0;
 
     private static Value ToAnyNumeric(Value value)
     {
-        if (value.Type.IsFloat) return Normalize(value) with { Exact = () => WithoutUnderflow(value, s_quotient) };
+        if (value.Type.IsFloat)
+            return Value.Cast(Digits(value), SqlType.Approximate) with { Exact = () => WithoutUnderflow(value, s_quotient) };
         if (value.Kind == Kind.Approximate || value.Type.DuckDb.StartsWith("DECIMAL", StringComparison.Ordinal)) return value;
         var digits = value.Constant?.TrimStart('-').Length ?? value.Type.Precision;
         return value.As(SqlType.Decimal(digits, 0)) with { Constant = value.Constant };
@@ -90,8 +103,10 @@ internal static class Numerics
     private static string Unscaled(Value value) =>
         value.Type.Scale == 0 ? $"CAST({value} AS HUGEINT)" : $"CAST(replace(CAST({value} AS VARCHAR), '.', '') AS HUGEINT)";
 
-    // The digits that PostgreSQL keeps when it casts a float to numeric.
-    private static string Digits(Value value) => $"printf('%.{(value.Kind == Kind.Float4 ? 6 : ReliableDigits)}g', {value.As(SqlType.Float8)})";
+    /// <summary>How many digits of a float PostgreSQL trusts.</summary>
+    public static int DigitsOf(SqlType type) => type.Kind == Kind.Float4 ? 6 : ReliableDigits;
+
+    private static string Digits(Value value) => $"printf('%.{DigitsOf(value.Type)}g', {value.As(SqlType.Float8)})";
 
     // DuckDB rounds '9e-5' up to 0.01, so it gets no text whose digits all lie beyond the scale.
     private static Value FromDigits(Value value, SqlType type) =>

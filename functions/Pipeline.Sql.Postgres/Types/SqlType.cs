@@ -75,7 +75,7 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
 
     public int Scale { get; private init; }
 
-    public SqlType? Element { get => SqlNesting.Descend(field); private init; }
+    public SqlType? Element { get; private init; }
 
     /// <summary>False if PostgreSQL may print a value with other trailing zeros or spaces. Then it cannot become text.</summary>
     public bool PrintsAlike { get; init; } = true;
@@ -102,7 +102,7 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
         Kind.Float4 => "real",
         Kind.Float8 => "double precision",
         Kind.Timestamp or Kind.Time => $"{Kind} without time zone".ToLowerInvariant(),
-        Kind.Array => $"{Element!.Name}[]",
+        Kind.Array => $"{SqlNesting.Descend(Element!).Name}[]",
         _ => Kind.ToString().ToLowerInvariant(),
     };
 
@@ -111,7 +111,7 @@ internal sealed record SqlType(Kind Kind, string DuckDb)
     {
         Kind.Unknown => Text,
         Kind.Numeric or Kind.Approximate => AnyNumeric,
-        Kind.Array => ArrayOf(Element!.Base),
+        Kind.Array => ArrayOf(SqlNesting.Descend(Element!).Base),
         _ => Array.Find(s_simple, type => type.Kind == Kind) ?? this,
     };
 

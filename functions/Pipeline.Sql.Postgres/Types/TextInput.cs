@@ -9,13 +9,15 @@ internal static class TextInput
     private const string Time = @"\d\d?:\d\d(:\d\d(\.\d{1,6}0*)?)?";
     private const string Offset = @"(Z|[+-]\d\d(:?\d\d)?)";
     private const string Timestamp = $@"-?infinity|\d{{4}}[-/]\d\d?[-/]\d\d?([ T]{Time}{Offset}?)?";
-    private const string Interval = $@"(-?\d+ *(year|month|mon|week|day|hour|minute|min|second|sec|millisecond|microsecond)s? *)*(-?\d*{Time})?";
+    private const string Interval =
+        $@"(-?\d+ *(year|month|mon|week|day|hour|minute|min|second|sec|millisecond|microsecond)s? *)*(-?\d*{Time})?";
 
     public static Value Parse(Value text, SqlType type, Zone zone)
     {
         if (type == SqlType.AnyNumeric)
         {
-            var decimals = Checked(text, type, $@"[+-]?\d*(\.\d{{0,{NumericScale}}}0*)?", $"12.5, with up to {NumericScale} decimal places");
+            var decimals =
+                Checked(text, type, $@"[+-]?\d*(\.\d{{0,{NumericScale}}}0*)?", $"12.5, with up to {NumericScale} decimal places");
             return decimals.As(SqlType.Decimal(SqlType.MaxPrecision, NumericScale) with { PrintsAlike = false });
         }
 

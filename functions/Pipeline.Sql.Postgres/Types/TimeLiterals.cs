@@ -21,7 +21,8 @@ internal static partial class TimeLiterals
         var local = $"{date} {time}";
         if (type.Kind == Kind.Timestamp) return Value.Literal(local, type);
         zone = ownZone ?? zone;
-        if (zone is not FixedZone { Offset: var offset } || offset % 60 != 0) return new Value(zone.ToInstant($"TIMESTAMP '{local}'"), type);
+        if (zone is not FixedZone { Offset: var offset } || offset % 60 != 0)
+            return new Value(zone.ToInstant($"TIMESTAMP '{local}'"), type);
         var minutes = Math.Abs(offset) / 60;
         return Value.Literal($"{local}{(offset < 0 ? '-' : '+')}{minutes / 60:D2}:{minutes % 60:D2}", type);
     }

@@ -27,6 +27,8 @@ internal static class LosslessCast
             + $"ALTER TABLE … ALTER COLUMN {name} TYPE ….";
         var message = $"{SqlText.Literal($"The {column.Type} column '{column.Name}' cannot store the {type} value ")} "
             + $"|| left(CAST({Value} AS VARCHAR), 60) || {SqlText.Literal(advice)}";
+        // A bare NULL is described as an INTEGER, but has no type within the lambda.
+        if (from.Name == "INTEGER") value = $"CAST({value} AS INTEGER)";
         return $"list_transform([{value}], lambda {Value}: CASE WHEN {isLossy} THEN error({message}) ELSE {cast} END)[1]";
     }
 

@@ -12,6 +12,9 @@ public sealed class TestDatabase : IDisposable
     private readonly string _name = $"pipeline_{Guid.NewGuid():N}";
     private string? _connectionString;
 
+    /// <summary>What follows its name in CREATE DATABASE.</summary>
+    public string Options { get; init; } = "";
+
     /// <summary>The connection string. Without a server it skips the test, or fails it under CI=true.</summary>
     public string ConnectionString => _connectionString ??= Create();
 
@@ -43,7 +46,7 @@ public sealed class TestDatabase : IDisposable
     {
         Assert.False(string.IsNullOrEmpty(s_server) && Environment.GetEnvironmentVariable("CI") == "true", Missing);
         Skip.If(string.IsNullOrEmpty(s_server), Missing);
-        Run(s_server!, $"CREATE DATABASE {_name}");
+        Run(s_server!, $"CREATE DATABASE {_name} {Options}");
         string[] settings = ["TimeZone = 'UTC+7'", "DateStyle = 'German'", "IntervalStyle = 'iso_8601'", "bytea_output = 'escape'",
             "extra_float_digits = -3"];
         Run(s_server!, string.Concat(settings.Select(setting => $"ALTER DATABASE {_name} SET {setting};")));

@@ -1,0 +1,48 @@
+using Npgsql;
+using Pipeline.EndToEnd.Gateway;
+using Pipeline.Tests.Postgres;
+
+namespace Pipeline.EndToEnd.PostgresDialect;
+
+/// <summary>An app and a database of a real PostgreSQL, both with the tables of <c>tables.sql</c>.</summary>
+public sealed class DialectSite : IAsyncLifetime, IDisposable
+{
+    private const string Defaults = "set DateStyle = 'ISO, MDY'; set IntervalStyle = postgres; set bytea_output = hex; set jit = off; "
+        + "set extra_float_digits = 1; set time zone 'UTC'";
+
+    private readonly TestDatabase _database = new() { Options = "TEMPLATE template0 LC_COLLATE 'C' LC_CTYPE 'C.UTF-8'" };
+    private bool _hasTables;
+
+    public GatewaySite Gateway { get; } = new();
+
+    public async Task InitializeAsync()
+    {
+        await Gateway.InitializeAsync();
+        await using var connection = await OpenPipelineAsync();
+        await connection.ExecuteAsync(SqlGrammar.Read("tables.sql"));
+    }
+
+    public Task<NpgsqlConnection> OpenPipelineAsync() => Gateway.OpenPostgresAsync("submitter");
+
+    public async Task<NpgsqlConnection> OpenPostgresAsync()
+    {
+        var connection =
+            new NpgsqlConnection($"{_database.ConnectionString};Pooling=false;Command Timeout=300;GSS Encryption Mode=Disable");
+        await connection.OpenAsync();
+        await connection.ExecuteAsync(Defaults);
+        if (!_hasTables) await connection.ExecuteAsync(SqlGrammar.Read("tables.sql"));
+        _hasTables = true;
+        return connection;
+    }
+
+    public Task DisposeAsync() => Gateway.DisposeAsync();
+
+    public void Dispose() => _database.Dispose();
+}
+
+/// <summary>The tests that share a <see cref="DialectSite"/>.</summary>
+[CollectionDefinition(Name)]
+public sealed class DialectTests : ICollectionFixture<DialectSite>
+{
+    public const string Name = "dialect";
+}
