@@ -21,7 +21,7 @@ public sealed record JobOutput(
     IReadOnlyDictionary<string, long> Statistics,
     IReadOnlyList<string>? Artifacts = null)
 {
-    /// <summary>What was guessed, skipped or changed in the files that the job has read; null if nothing was.</summary>
+    /// <summary>Its statements' notices, and what was guessed, skipped or changed in the files that it read; null for none.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
     /// <summary>The paths of all files. Those that are not listed are named like the first one, with their own number at the end.</summary>

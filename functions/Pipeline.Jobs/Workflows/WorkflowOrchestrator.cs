@@ -1,5 +1,6 @@
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.DurableTask;
+using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
 
@@ -23,6 +24,7 @@ public sealed class WorkflowOrchestrator
     private readonly long[] _rows;
     private readonly long[] _milliseconds;
     private JobError? _error;
+    private IReadOnlyList<string>? _warnings;
 
     private WorkflowOrchestrator(TaskOrchestrationContext context, JobInput job, JobRun run, WorkflowShape shape)
     {
@@ -144,6 +146,7 @@ public sealed class WorkflowOrchestrator
             var output = await _context.CallSubOrchestratorAsync<JobOutput>(
                 admitted.Orchestrator, input, new SubOrchestrationOptions(instanceId: id));
             (_rows[index], _milliseconds[index]) = (output.Rows, (long)(_context.CurrentUtcDateTime - started).TotalMilliseconds);
+            _warnings = ReadWarnings.Join(_warnings, ReadWarnings.ForFile(step.Name, output.Warnings ?? []));
             return step.Kind == WorkflowSpec.Check && output.Rows > 0
                 ? new JobError(CheckFailure(output.Rows), Advice: $"See the result of job {id}. ") { Code = ErrorCodes.CheckViolation }
                 : null;
@@ -185,7 +188,7 @@ public sealed class WorkflowOrchestrator
                 var end = await _context.CallActivityAsync<WorkflowOutcome>(
                     nameof(WorkflowActivities.WriteWorkflowResult), results, JobOrchestration.Retries);
                 if (end.Output is { } output)
-                    return output;
+                    return output with { Warnings = _warnings };
                 _error = end.Error;
             }
             catch (TaskFailedException e)

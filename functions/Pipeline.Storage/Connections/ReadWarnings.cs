@@ -1,13 +1,13 @@
 namespace Pipeline.Storage;
 
-/// <summary>Collects what was guessed, skipped or changed in the files that a task or a query reads in place.</summary>
+/// <summary>Collects the notices of a statement, and what was guessed, skipped or changed in the files that are read in place.</summary>
 internal sealed class ReadWarnings
 {
     /// <summary>The maximum number of warnings of a task, a query or a job. One more says that there are others.</summary>
     public const int Max = 10;
 
     private const int MaxLength = 600;
-    private const string More = "More files have such warnings.";
+    private const string More = "There are more warnings.";
 
     private static readonly AsyncLocal<ReadWarnings?> s_current = new();
 
@@ -26,7 +26,7 @@ internal sealed class ReadWarnings
         lock (current._gate) current.All = Join(current.All, warnings);
     }
 
-    /// <summary>The warnings of a file, each with its name; null if there are none.</summary>
+    /// <summary>The warnings of a file or a step, each with its name; null if there are none.</summary>
     public static IReadOnlyList<string>? ForFile(string file, IEnumerable<string> warnings) => Join(null, [.. warnings.Select(warning =>
         $"{file}: {(warning.Length > MaxLength ? $"{warning[..MaxLength]}…" : warning)}")]);
 
