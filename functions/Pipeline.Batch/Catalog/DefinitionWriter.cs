@@ -3,9 +3,31 @@ using Pipeline.Storage;
 
 namespace Pipeline.Batch;
 
-/// <summary>Writes the result of SHOW CREATE TABLE: the statements that create a table or a view again.</summary>
+/// <summary>Writes the results of SHOW CREATE TABLE and DESCRIBE.</summary>
 internal static class DefinitionWriter
 {
+    private static readonly string[] s_described = ["column_name", "column_type", "null", "key", "default", "extra"];
+
+    /// <summary>The query for DESCRIBE of a table with rules, which DuckDB does not see; null for any other SQL.</summary>
+    public static async Task<string?> DescribeAsync(LoweredQuery query, DatasetCatalog datasets, CancellationToken ct)
+    {
+        if (!query.Spec.Query.Contains("DESC", StringComparison.OrdinalIgnoreCase)) return null;
+        var tokens = new SqlTokens(query.Spec.Query);
+        if (!tokens.Accept("DESCRIBE") && !tokens.Accept("DESC")) return null;
+        tokens.Accept("TABLE");
+        var name = tokens.AtName ? tokens.Name("a table") : "";
+        var table = query.Tables.FirstOrDefault(open => NameScope.Same(open.Schema.Name, name));
+        if (!tokens.AtEnd || table is not { IsPast: false, Dataset.Version: not null }) return null;
+        if (await datasets.Log.FindAsync(table.Dataset.Name, ct) is not { } log) return null;
+        var definition = TableDefinition.Of(log);
+        var rows = definition.Columns.Select(c => (string?[])[c.Name, c.Type, c.IsNotNull ? "NO" : "YES", KeyOf(c.Name), c.Default, null]);
+        return definition.HasRules() ? QuerySpec.OfRows(s_described.Select(column => new ColumnSchema(column, "VARCHAR")), rows) : null;
+
+        string? KeyOf(string column) => definition.Constraints.Keys.Where(key => key.Reads(column)).OrderByDescending(key => key.IsPrimary)
+            .Select(key => key.IsPrimary ? "PRI" : "UNI").FirstOrDefault();
+    }
+
+    /// <summary>The statements that create a table or a view again.</summary>
     /// <exception cref="StorageException">The table is not one of the app's.</exception>
     public static async Task<string> WriteAsync(OpenTable table, DatasetCatalog datasets, CancellationToken ct)
     {

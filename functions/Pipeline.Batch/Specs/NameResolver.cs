@@ -16,6 +16,15 @@ internal sealed class NameResolver(DatasetCatalog datasets)
     private readonly HashSet<string> _emptied = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _listed = [];
 
+    /// <summary>Whether a dataset counts as existing, because another step of the same workflow creates it.</summary>
+    public Func<string, bool> IsExpected { get; set; } = _ => false;
+
+    /// <summary>The dataset that a statement creates; null for none.</summary>
+    /// <inheritdoc cref="ResolveAsync" path="/exception"/>
+    public async Task<string?> CreatedByAsync(string sql, SqlSession session, CancellationToken ct) =>
+        new TableReferences(sql) is { All: [{ Role: TableRole.Created } table, ..], Statement: { } statement }
+            ? await PlaceAsync(table.Name, statement.IsTemporary, session, ct) : null;
+
     /// <summary>Counts a schema as existing, because a step of the same workflow creates it.</summary>
     public async Task ExpectSchemaAsync(string name, CancellationToken ct) => _schemas[name] = await SchemaAsync(name, ct) ?? name;
 
@@ -31,7 +40,7 @@ internal sealed class NameResolver(DatasetCatalog datasets)
         var candidates = PathOf(session).ConvertAll(schema => SchemaNames.Join(schema, table));
         foreach (var dataset in candidates)
         {
-            if (candidates.Count == 1 || await ExistsAsync(dataset, ct)) return dataset;
+            if (candidates.Count == 1 || IsExpected(dataset) || await ExistsAsync(dataset, ct)) return dataset;
         }
 
         return candidates.FirstOrDefault()

@@ -7,6 +7,8 @@ namespace Pipeline.Batch;
 /// <summary>Turns a job whose SQL has several statements into a workflow that runs them in order, and drops its temporary tables.</summary>
 internal static class ScriptWorkflow
 {
+    private const string StepName = "statement";
+
     private static readonly string[] s_ofEach = ["options", SqlSession.SearchPathField, SqlSession.IdField];
     private static readonly string[] s_ofLast = ["output", "sink", "score", "checks"];
 
@@ -31,6 +33,10 @@ internal static class ScriptWorkflow
         job["kind"] = WorkflowSpec.Kind;
         job["steps"] = steps;
     }
+
+    /// <summary>Whether two steps were made of one script.</summary>
+    public static bool AreOfOneScript(JobNode one, JobNode other) =>
+        one.Json.Parent == other.Json.Parent && one.Json.GetPropertyName().StartsWith(StepName, StringComparison.Ordinal);
 
     private static List<ScriptStatement> Parse(JobNode script, string pointer)
     {
@@ -67,7 +73,7 @@ internal static class ScriptWorkflow
     private static void Append(JsonObject steps, JsonObject step)
     {
         if (steps.Count > 0) step["after"] = new JsonArray(steps.GetAt(steps.Count - 1).Key);
-        steps[$"statement{SqlText.Number(steps.Count + 1)}"] = step;
+        steps[StepName + SqlText.Number(steps.Count + 1)] = step;
     }
 
     // A workflow within another has parameters of its own.

@@ -22,12 +22,16 @@ internal static class SpecNames
                 await resolver.ExpectSchemaAsync(create.Schema, ct);
         }
 
-        var hasSessions = jobs.Exists(job => s_sessionFields.Any(job.Json.ContainsKey));
+        var sessions = jobs.Where(job => job.Sql is not null).ToDictionary(job => job, job => TakeSession(job.Json));
+        var hasSessions = sessions.Values.Any(session => session != SqlSession.None);
+        var creators = await FindCreatorsAsync(hasSessions && jobs.Count > 1 ? sessions : [], resolver, ct);
         var resolved = new List<JobNode>();
         foreach (var job in jobs)
         {
+            // A step waits for what other steps write, wherever they stand. The statements of one script run as written.
+            resolver.IsExpected = dataset => creators[dataset].Any(other => other != job && !ScriptWorkflow.AreOfOneScript(job, other));
             var isNeeded = job.Sql is { } sql && (hasSessions || SqlSession.NeedsId(job.Statement) || TableReferences.MayBeQualified(sql));
-            resolved.Add(isNeeded ? await ResolveAsync(job, resolver, ct) : job);
+            resolved.Add(isNeeded ? await ResolveAsync(job, sessions[job], resolver, ct) : job);
         }
 
         return resolved;
@@ -37,12 +41,32 @@ internal static class SpecNames
     public static string PointerOf(JsonObject job) =>
         string.Concat(job.Ancestors().Prepend(job).Reverse().Skip(1).Select(node => $"/{SpecReader.Escape(node.GetPropertyName())}"));
 
-    private static async Task<JobNode> ResolveAsync(JobNode job, NameResolver resolver, CancellationToken ct)
+    private static async Task<ILookup<string, JobNode>> FindCreatorsAsync(
+        Dictionary<JobNode, SqlSession> sessions, NameResolver resolver, CancellationToken ct)
+    {
+        var created = new List<(string Dataset, JobNode Job)>();
+        foreach (var (job, session) in sessions)
+        {
+            try
+            {
+                var dataset = JobNode.DatasetOf(job.Json["output"]) ?? await resolver.CreatedByAsync(job.Sql!, session, ct);
+                if (dataset is not null) created.Add((dataset, job));
+            }
+            catch (SqlException)
+            {
+                // Resolving that job reports it.
+            }
+        }
+
+        return created.ToLookup(one => one.Dataset, one => one.Job, StringComparer.OrdinalIgnoreCase);
+    }
+
+    private static async Task<JobNode> ResolveAsync(JobNode job, SqlSession session, NameResolver resolver, CancellationToken ct)
     {
         string sql;
         try
         {
-            sql = await resolver.ResolveAsync(job.Sql!, TakeSession(job.Json), ct, name => IsMapped(job, name));
+            sql = await resolver.ResolveAsync(job.Sql!, session, ct, name => IsMapped(job, name));
         }
         catch (SqlException e)
         {
@@ -67,6 +91,7 @@ internal static class SpecNames
     private static SqlSession TakeSession(JsonObject job)
     {
         var fields = s_sessionFields.Where(job.ContainsKey).ToDictionary(name => name, name => job[name]);
+        if (fields.Count == 0) return SqlSession.None;
         var faults = new List<SpecFault>();
         var session = BatchSpec.Fields.Session.Read(SpecReader.Open(JsonSerializer.SerializeToElement(fields), faults));
         foreach (var name in s_sessionFields) job.Remove(name);

@@ -32,6 +32,8 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
             if (spec.Statement is CatalogStatement or UntargetedStatement)
                 return query.WithoutWork() with { Statement = await Definitions(query, ct).PlanAsync(spec, ct) };
             if (spec.Statement is null && ShowCreate.Parse(spec.Query) is { } show) return await ShowAsync(query, show, ct);
+            if (spec.Statement is null && await DefinitionWriter.DescribeAsync(query, datasets, ct) is { } described)
+                return With(query, described) with { Tables = [] };
             if (spec.Statement is CreateStatement create)
                 query = await CreateAsync(query, create, ct);
             else if (spec.Statement is { } statement)

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Pipeline.Batch;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Embedded.Cli.Uploads;
-using Pipeline.Jobs;
 using Pipeline.Sql;
 
 namespace Pipeline.Embedded.Cli;

@@ -222,8 +222,8 @@ internal sealed class SqlParser(DuckDbSession session)
         return error.Type switch
         {
             "not implemented" => new SqlException(SqlErrorKind.Forbidden,
-                "Only SELECT is allowed, and in a batch query also one statement that changes a table or a view. "
-                + "(The values of a PIVOT cannot come from a subquery: list them, or leave out IN.)"),
+                "Only SELECT is allowed, and in a batch query also one statement that changes a table or a view."
+                + (SqlTokens.Contains(sql, "PIVOT") ? " PIVOT's values cannot come from a subquery: list them, or leave out IN." : "")),
             "serialization" => new SqlException(SqlErrorKind.Forbidden, $"The query uses a type that cannot be checked: {error.Message}"),
             _ when error.Message.Contains("depth", StringComparison.OrdinalIgnoreCase) || error.Message.Contains("stack", StringComparison.OrdinalIgnoreCase) =>
                 new SqlException(SqlErrorKind.TooLarge, $"The query is nested too deeply: {error.Message}", position),

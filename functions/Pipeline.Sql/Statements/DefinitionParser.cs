@@ -18,7 +18,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         if (tokens.Accept("DROP MATERIALIZED VIEW")) return Drop(CatalogAction.DropMaterializedView);
         if (tokens.Accept("TRUNCATE TABLE") || tokens.Accept("TRUNCATE")) return Truncate();
         if (tokens.Accept("OPTIMIZE TABLE") || tokens.Accept("OPTIMIZE")) return Optimize();
-        return Create() ?? Schema() ?? CommentParser.Statement(tokens) ?? new IndexParser(tokens).Statement();
+        return CreateMaterializedView() ?? Create() ?? Schema() ?? CommentParser.Statement(tokens) ?? new IndexParser(tokens).Statement();
     }
 
     /// <summary>Consumes CASCADE or RESTRICT, if one comes next.</summary>
@@ -28,12 +28,17 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         return tokens.Accept("RESTRICT") ? DropBehavior.Restrict : DropBehavior.Warn;
     }
 
-    private WriteStatement? Create()
+    private ViewStatement? CreateMaterializedView()
     {
         if (tokens.Accept("CREATE MATERIALIZED VIEW IF NOT EXISTS")) return CreateMaterializedView(ViewAction.CreateIfNotExists);
         if (tokens.Accept("CREATE MATERIALIZED VIEW")) return CreateMaterializedView(ViewAction.Create);
         if (tokens.Accept("CREATE OR REPLACE MATERIALIZED VIEW")) return CreateMaterializedView(ViewAction.Replace);
         if (tokens.Accept("CREATE OR REFRESH MATERIALIZED VIEW")) return CreateMaterializedView(ViewAction.CreateOrRefresh);
+        return null;
+    }
+
+    private WriteStatement? Create()
+    {
         var start = tokens.NextOffset;
         if (!tokens.Accept("CREATE")) return null;
         var orReplace = tokens.Accept("OR REPLACE");

@@ -55,6 +55,9 @@ internal sealed class IndexParser(SqlTokens tokens)
     {
         if (tokens.At("(")) tokens.List(() => tokens.Until("an option", ","));
         tokens.Accept("VERBOSE");
+        // EXPLAIN has been taken off.
+        if (tokens.Peek() is "SELECT" or "FROM" or "WITH" or "INSERT" or "UPDATE" or "DELETE" or "MERGE")
+            throw tokens.Unsupported("EXPLAIN ANALYZE", "EXPLAIN shows the plan, and a job shows the times of its tasks.");
         var statement = new NoticeStatement("ANALYZE", "statistics are written with every file");
         if (tokens.AtEnd) return statement;
         var tables = tokens.Items(() => Select(tokens.TableName(), tokens.At("(") ? tokens.List(tokens.ColumnName) : []));

@@ -31,11 +31,12 @@ internal static class StoredExpression
         var names = ColumnsIn(await ParseAsync(condition, ct)).Select(node => node.Texts("column_names")[0]);
         var read = columns.IntersectBy(names, column => column.Name, StringComparer.OrdinalIgnoreCase).ToList();
         var sql = $"SELECT ({condition}) FROM {SqlText.Name(Table)} WHERE ({condition}) IS NULL";
-        var planner = new QueryPlanner();
         TableSchema[] tables = [new(Table, columns)];
-        if ((await planner.PlanAsync(sql, tables, null, ct)).Result is [{ Type: not "BOOLEAN" and var type }])
+        using var binder = new QueryBinder(tables);
+        if (await binder.BindAsync(sql, ct) is [{ Type: not "BOOLEAN" and var type }])
             throw Invalid($"It must be true or false, but is {type}.");
-        if ((await planner.AnalyzeAsync(sql, tables, ct)).IsVolatile)
+        var functions = new FunctionRewriter(binder, tables, TimeProvider.System);
+        if (await functions.RewriteAsync(await binder.Parser.ParseAsync(sql, ct), ct) is not null || functions.UsesTime)
             throw Invalid("A row must pass it at all times, so it cannot use the time or random values. Make it a job's check.");
         return read.ConvertAll(column => column.Name);
     }

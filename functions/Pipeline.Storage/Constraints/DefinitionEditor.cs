@@ -9,6 +9,7 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
 {
     // Each is evaluated at every commit.
     private const int MaxConstraints = 200;
+    private const int MaxNameLength = 255;
 
     private readonly OrderedDictionary<string, ColumnDefinition> _columns = new(
         definition.Columns.DistinctBy(c => c.Name, StringComparer.OrdinalIgnoreCase).Select(c => KeyValuePair.Create(c.Name, c)),
@@ -150,6 +151,8 @@ internal sealed class DefinitionEditor(string dataset, TableDefinition definitio
     {
         if (_constraints.All.Count() >= MaxConstraints)
             throw Error(ErrorCodes.LimitExceeded, $"A table can have {MaxConstraints} constraints. Join checks with AND.");
+        if (given is not null && (given.Length is 0 or > MaxNameLength || given.Any(char.IsControl)))
+            throw Error(ErrorCodes.Syntax, $"A constraint's name must have 1 to {MaxNameLength} characters and no control characters.");
         if (given is not null)
             return Has(given) ? throw Error(ErrorCodes.InvalidQuery, $"Dataset '{dataset}' already has a constraint '{given}'.") : given;
         var stem = $"{SchemaNames.WithoutPrefix(dataset)}_{suffix}";

@@ -88,6 +88,8 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
     {
         var partitions = partitionBy.Intersect(table.Columns.Select(column => column.Name), StringComparer.OrdinalIgnoreCase).ToList();
         table = table with { PartitionColumns = partitions };
+        // Delta reads an empty partition value as null.
+        file = file with { PartitionValues = file.PartitionValues.Where(value => value.Value is not "").ToDictionary() };
         var local = await FetchAsync(store, catalog, dataset, file, table, folder, ct);
         var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
         try
@@ -103,14 +105,12 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
         }
     }
 
-    /// <summary>Fetches some columns of a data file.</summary>
+    /// <summary>Fetches some columns of a data file, with the values that queries see.</summary>
     public static async Task<ParquetFile> FetchAsync(
         IObjectStore store, DatasetCatalog catalog, string dataset, DeltaAdd file, TableSchema table, TaskFolder folder,
         CancellationToken ct)
     {
-        // Delta reads an empty partition value as null.
-        var values = table.PartitionColumns
-            .Select(name => file.PartitionValues.GetValueOrDefault(name) is { Length: > 0 } value ? value : null).ToList();
+        var values = table.PartitionColumns.Select(file.PartitionValues.GetValueOrDefault).ToList();
         var source = DatasetListing.ObjectOf(dataset, file);
         var footer = file.Footer ?? await catalog.Footers.ReadAsync(source, ct);
         var slice = new DatasetFile(source, values, footer) { Deletes = file.DeletionVector }.Slice(table.Columns);

@@ -9,6 +9,13 @@ public sealed class PseudonymRewriter(
     internal async Task SetAsync(string dataset, IReadOnlyList<string> columns, CancellationToken ct)
     {
         var known = await pseudonyms.FindAsync(dataset, ct);
+        var checks = TableConstraints.Of(await tables.FindLogAsync(dataset, ct)).Checks;
+        if (checks.FirstOrDefault(own => columns.Except(known.Columns, StringComparer.OrdinalIgnoreCase).Any(own.Reads)) is { } check)
+        {
+            throw new IncompatibleColumnsException(
+                $"The constraint '{check.Name}' of dataset '{dataset}' would check pseudonyms instead of values. Drop it first.");
+        }
+
         if (columns.Count > 0 && await FindTableAsync(dataset, ct) is { } table)
         {
             var snapshot = DatasetCatalog.SnapshotOf(table);

@@ -28,6 +28,10 @@ public sealed class SchemaViewTests(DashboardSite site)
         await tab.LooksRightAsync("constraints");
         await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Query dataset" }).ClickAsync();
         await tab.SeesAsync("200.50");
+        await tab.Page.Locator(".sql textarea").FillAsync("show create table hr.staff");
+        await tab.Page.Keyboard.PressAsync("Control+Enter");
+        await tab.SeesAsync("COMMENT ON COLUMN");
+        await tab.LooksRightAsync("definition");
         await RunAsync("drop schema hr cascade");
     }
 

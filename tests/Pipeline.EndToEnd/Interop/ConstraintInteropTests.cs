@@ -1,5 +1,7 @@
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Pipeline.EndToEnd.Fixtures;
+using Pipeline.Storage;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.EndToEnd.Interop;
@@ -32,6 +34,9 @@ public sealed class ConstraintInteropTests
         foreach (var rule in (string[])["unique (pay)", "check (id / 2 > 0)"])
         {
             await RunAsync($"alter table t add constraint own {rule}");
+            // Afterwards only a checkpoint has the rules.
+            var datasets = app.Services.GetRequiredService<DatasetListing>();
+            await datasets.Upkeep.ForgetPastAsync((await datasets.Log.FindAsync("t", default))!, default);
             Assert.Contains("pipelineConstraints", await AppendAsync("2 as id"), StringComparison.Ordinal);
             foreach (var engine in DeltaEngines.Names) await engines.RunAsync($"{engine} read", table, folder["read.parquet"]);
             Assert.Equal(2L, duck.Value($"select count(*) from '{folder["read.parquet"]}'"));

@@ -53,10 +53,11 @@ public sealed class ScriptTests : IAsyncLifetime, IAsyncDisposable
     [Fact]
     public async Task Folder_RunsAScriptAsOneStep()
     {
-        _app.Write("load/count.sql", "select count(*) as n from hr.names");
+        _app.Write("load/count.sql", "set search_path = public, hr; select count(*) as n from names");
 
-        await _app.RunAsync("run", "load", "--set", "first=1");
+        var run = await _app.TryAsync("run", "load", "--set", "first=1");
 
+        Assert.Contains("names: statement3: Other Delta engines", run.Error, StringComparison.Ordinal);
         Assert.Equal("2", await _app.QueryAsync("from count"));
         Assert.Empty(TemporaryFiles());
     }

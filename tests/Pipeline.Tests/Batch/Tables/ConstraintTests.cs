@@ -40,6 +40,7 @@ public sealed class ConstraintTests : IAsyncLifetime, IDisposable
             ("alter table t add check (n < year(now()))", ErrorCodes.InvalidQuery, "at all times"),
             ("alter table t alter n set default 'many'", ErrorCodes.InvalidQuery, "no value of type INTEGER"),
             ("alter table t drop constraint nothing", ErrorCodes.UnknownObject, "no constraint 'nothing'"),
+            ("alter table t add constraint \"\" unique (v)", ErrorCodes.Syntax, "1 to 255 characters"),
             ("drop index t_pkey", ErrorCodes.NotSupported, "DROP CONSTRAINT"),
         ];
 
@@ -113,6 +114,27 @@ public sealed class ConstraintTests : IAsyncLifetime, IDisposable
         Assert.Equal("2026-01-02 2026-01-02", await Bed.SqlAsync("select w from u"));
         (await Bed.TryAsync("alter table u drop id")).AssertIs(null, "'t_pkey' was dropped too");
         (await Bed.TryAsync("create or replace table u as select null::text as v")).AssertIs(null, "none of the constraints");
+    }
+
+    [Fact]
+    public async Task Describe_ShowsTheRules() =>
+        Assert.Equal("id,INTEGER,NO,PRI,-,- n,INTEGER,YES,-,-,- v,VARCHAR,NO,-,'new',-", await Bed.SqlAsync("describe t"));
+
+    [Fact]
+    public async Task Key_OnAPartitionColumn_CountsTheEmptyString()
+    {
+        await Bed.ExecuteAsync("create table u (p text unique, n int) partitioned by (p); insert into u values ('', 1), (null, 2)");
+
+        (await Bed.TryAsync("insert into u values ('', 3)")).AssertIs(ErrorCodes.UniqueViolation, "u_p_key");
+    }
+
+    [Fact]
+    public async Task Pseudonymising_AColumnWithACheck_IsRejected()
+    {
+        var error = await Assert.ThrowsAsync<IncompatibleColumnsException>(
+            () => Bed.Get<PseudonymRewriter>().SetAsync("t", ["n"], default));
+
+        Assert.Contains("'t_n_check'", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -51,6 +51,7 @@ export default async (root, context, { id }) => {
 
   const draw = () => {
     const { view } = known;
+    const needsRoom = view?.columns.some(column => column.comment || column.default);
     morph(root, [
       h("p", { class: "crumb" }, h("a", { href: "#/datasets" }, "Datasets")),
       head(id, view ? `${count(view.rows)} rows in ${plural(view.files, "file")}` : known.failure ? null : "Loading",
@@ -62,14 +63,15 @@ export default async (root, context, { id }) => {
         view.comment ? h("p", { key: "comment" }, view.comment) : null,
         h("section", { class: "card", "aria-label": "Size" }, h("div", { class: "body" }, facts(["Rows", compact(view.rows)], ["Columns", count(view.columns.length)], ["Files", count(view.files)], ["Size", bytes(view.bytes)], ["Partitioned by", view.partitionColumns.join(", ") || "none"]))),
         h("div", { class: "columns" },
-          h("div", { class: "third" }, card("Columns", null,
+          h("div", { class: needsRoom ? null : "third" }, card("Columns", null,
             table("Columns", [{ text: "Column" }, { text: "Type" }, { text: "Nullable" }], view.columns.map(column => h("tr", {},
             h("td", { class: column.comment ? "wrap" : null }, h("b", {}, column.name),
               view.partitionColumns.includes(column.name) ? [" ", h("span", { class: "tag" }, "partition")] : null,
               column.comment ? h("div", { class: "hint" }, column.comment) : null),
             h("td", {}, h("code", {}, column.type), column.default ? h("div", { class: "hint" }, `default ${column.default}`) : null),
             h("td", { class: "hint" }, column.nullable ? "yes" : "no")))))),
-          h("div", { class: "two-thirds" }, known.files && h("section", { class: "card" }, h("header", {}, h("h2", {}, by === "file" ? "Files" : "Partitions"), tabs("Show by", [["partition", "Partitions"], ["file", "Files"]], by, value => { by = value; draw(); })),
+          h("div", { class: needsRoom ? null : "two-thirds" },
+            known.files && h("section", { class: "card" }, h("header", {}, h("h2", {}, by === "file" ? "Files" : "Partitions"), tabs("Show by", [["partition", "Partitions"], ["file", "Files"]], by, value => { by = value; draw(); })),
             sizes(), known.files.length === FILES ? h("p", { class: "body hint" }, `The first ${count(FILES)} files.`) : null))),
         view.constraints ? h("div", { key: "constraints" }, card("Constraints", "checked at every write", table("Constraints",
           [{ text: "Name and rule" }], view.constraints.map(rule => h("tr", {}, h("td", { class: "mono wrap" }, rule)))))) : null,

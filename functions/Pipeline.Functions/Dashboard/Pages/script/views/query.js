@@ -14,6 +14,10 @@ import { share, standing, tone } from "./jobs.js";
 // What the last query gave: it outlasts a look at another view.
 const known = { name: "", rows: null, note: "", plan: null, job: null, failure: null };
 
+// The result of SHOW CREATE TABLE, of which a cell would show one line.
+const definition = ({ columns, rows }) => columns.length === 1 && columns[0].name === "create_statement" && rows.length === 1
+  ? h("pre", { class: "text wrapped", keep: true, key: Symbol("definition"), tabindex: 0 }, rows[0][0]) : null;
+
 export default (root, context, { query }) => {
   let datasets = null, side = "tables", running = null;
   const columns = new Map();
@@ -60,7 +64,7 @@ export default (root, context, { query }) => {
       else {
         known.note = `${plural(answer.rowCount, "row")} · ${duration(performance.now() - start)}`;
         known.warnings = answer.warnings;
-        known.rows = resultBody("Rows", known.name || "query", answer, { file: file(text) });
+        known.rows = definition(answer) ?? resultBody("Rows", known.name || "query", answer, { file: file(text) });
       }
     } catch (error) {
       if (error.name !== "AbortError") {
