@@ -9,6 +9,9 @@ internal static class Errors
     public static SqlException Unsupported(string feature, string remedy) =>
         new(SqlErrorKind.Forbidden, $"{feature} is not supported. {remedy}") { Code = ErrorCodes.NotSupported };
 
+    public static SqlException DifferOnlyByCase(string one, string other) =>
+        Unsupported($"Having both names \"{one}\" and \"{other}\"", "Use names that differ in more than their case.");
+
     /// <summary>PostgreSQL rejects this, too.</summary>
     public static SqlException Invalid(string message, string code = ErrorCodes.InvalidQuery) =>
         new(SqlErrorKind.Binding, message) { Code = code };

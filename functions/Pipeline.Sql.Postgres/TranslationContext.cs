@@ -9,6 +9,7 @@ internal sealed class TranslationContext(
     private const int MaxListedColumns = 8;
 
     private readonly List<(string Column, string Type)> _changedTypes = [];
+    private readonly HashSet<string> _tableNames = new(StringComparer.OrdinalIgnoreCase);
     private long _copiedCharacters;
 
     public ISqlCatalog Catalog => catalog;
@@ -37,6 +38,13 @@ internal sealed class TranslationContext(
     public void ChangesType(string column, string type) => _changedTypes.Add((column, type));
 
     public IReadOnlyList<ColumnSchema>? ColumnsOf(TableName table) => tables.GetValueOrDefault(table.Sql);
+
+    /// <summary>Records the name of a table, CTE or alias. DuckDB would take two that differ only by case for one.</summary>
+    public void Declare(string name)
+    {
+        if (_tableNames.TryGetValue(name, out var other) && other != name) throw Errors.DifferOnlyByCase(other, name);
+        _tableNames.Add(name);
+    }
 
     /// <summary>Records what PostgreSQL does here and DuckDB does not.</summary>
     public void Differs(string difference) => Differences.Add(difference);

@@ -23,7 +23,7 @@ internal sealed class CallTranslator(ExpressionTranslator expressions)
         if (call.Arguments is [var operand] && SqlType.Named(call.Name) is { IsJson: false } type)
             return _context.Casts.To(expressions.Translate(operand), type);
         if (!FunctionTable.Has(call.Name)) return InDuckDb(call, clauses);
-        var arguments = InOrder(call).Select(argument => Argument(argument, call.Name)).ToList();
+        var arguments = InOrder(call).Select(argument => clauses.Filtered(Argument(argument, call.Name))).ToList();
         if (arguments.Exists(argument => argument.Kind == Kind.Unresolved && MayExpand(argument)))
             return new Value(clauses.Print(call.Name, string.Join(", ", arguments)), SqlType.Unresolved);
         var result = FunctionTable.Apply(call.Name, arguments, _context, clauses);

@@ -64,7 +64,9 @@ internal sealed class FromTranslator(TranslationContext context, Scope outer)
     private Source Table(TableSource source)
     {
         var table = source.Table;
-        var rows = table.Parts is [var name] && outer.FindCte(name) is { } cte ? cte with { Sql = table.Quoted } : Stored(table);
+        var cte = table.Parts is [var name] ? outer.FindCte(name) : null;
+        if (cte is not null) context.Declare(table.Parts[0]);
+        var rows = cte is null ? Stored(table) : cte with { Sql = table.Quoted };
         var aliased = Aliased(rows, source.Alias ?? new TableAlias(table.Parts[^1], []));
         return aliased with { Sql = source.Alias is null && table.Parts.Count == 1 ? table.Sql : aliased.Sql + table.Version };
     }
@@ -77,6 +79,7 @@ internal sealed class FromTranslator(TranslationContext context, Scope outer)
 
     private Source Aliased(BoundQuery rows, TableAlias alias, bool isFunction = false)
     {
+        context.Declare(alias.Name);
         var renamed = Renamed(rows, alias);
         var names = UniqueNames(renamed);
         var prefix = SqlText.Name(alias.Name);

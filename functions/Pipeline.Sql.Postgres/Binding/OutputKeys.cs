@@ -28,32 +28,41 @@ internal sealed class OutputKeys(ExpressionTranslator expressions, bool isOpen)
     public string OrderBy(IReadOnlyList<SortItem> items) => items.Count == 0 ? ""
         : $" ORDER BY {string.Join(", ", items.Select(item => SortKey(item.Key) + Direction(item, expressions.Context)))}";
 
-    public string DistinctKey(Expr key) => AsWritten(key) ?? Print(key, PositionOf(key));
+    public string DistinctKey(Expr key) => AsWritten(key) ?? Key(Comparisons.Groupable(ValueOf(key, PositionOf(key))));
+
+    /// <summary>An interval has its check as a second key, because the select list repeats the first.</summary>
+    public static string GroupKey(Value value)
+    {
+        if (value.Sql.StartsWith("unnest(", StringComparison.Ordinal))
+            throw Errors.Unsupported("GROUP BY a function that returns rows", "Call the function in FROM.");
+        return value.Kind == Kind.Interval ? $"({Key(value)}, {Comparisons.Groupable(value)})" : Key(value);
+    }
 
     /// <summary>In GROUP BY, a name means an input column before it means one of the result.</summary>
     public string GroupKey(Expr key)
     {
         SqlNesting.EnsureStack();
-        if (key is GroupingSet set) return $"{set.Keyword}({string.Join(", ", set.Items.Select(GroupKey))})";
+        if (key is GroupingSet set) return $"{set.Keyword}({string.Join(", ", set.Items.Select(item => GroupKey(item)))})";
         var isInput = key is ColumnRef { Parts: [var name] } && Scope.Named(expressions.Scope.Source.Columns, name).Count > 0;
-        return isInput ? Print(key, position: null) : DistinctKey(key);
+        if (!isInput && AsWritten(key) is { } written) return written;
+        var position = isInput ? null : PositionOf(key);
+        var value = ValueOf(key, position);
+        return Shorten(GroupKey(value), value, position);
     }
 
     private string SortKey(Expr key)
     {
         if (AsWritten(key) is { } written) return written;
         var position = PositionOf(key);
-        var value = position is { } index ? _outputs[index].Value : expressions.Translate(key);
-        var sortKey = Comparisons.SortKey(value, expressions.Context);
-        return position is null || sortKey.Sql != value.Sql ? Key(sortKey) : Print(key, position);
+        var value = ValueOf(key, position);
+        return Shorten(Key(Comparisons.SortKey(value, expressions.Context)), value, position);
     }
 
-    private string Print(Expr key, int? position)
-    {
-        if (position is not { } index) return Key(expressions.Translate(key));
-        Comparisons.EnsureComparable(_outputs[index].Value.Type);
-        return SqlText.Number(index + 1);
-    }
+    private Value ValueOf(Expr key, int? position) => position is { } index ? _outputs[index].Value : expressions.Translate(key);
+
+    // A key that is a column of the result is written as its position, so that it is computed once.
+    private static string Shorten(string key, Value value, int? position) =>
+        position is { } index && key == Key(value) ? SqlText.Number(index + 1) : key;
 
     private string? AsWritten(Expr key) => key switch
     {

@@ -20,6 +20,7 @@ internal sealed class QueryTranslator(TranslationContext context)
         var definitions = new List<string>();
         foreach (var table in with.Tables)
         {
+            context.Declare(table.Alias.Name);
             var query = table.IsRecursive ? Recursive(table, scope) : Translate(table.Query, scope);
             query = Publish(table, query, scope);
             var names = query.IsOpen ? table.Alias.Columns : FromTranslator.UniqueNames(query.Columns);
@@ -71,7 +72,7 @@ internal sealed class QueryTranslator(TranslationContext context)
         var first = new Projection(left);
         var second = new Projection(right);
         var pairs = Pair(first.Values, second.Values);
-        if (operation.Operator != "UNION ALL") pairs.ForEach(pair => Comparisons.EnsureComparable(pair[0].Type));
+        if (operation.Operator != "UNION ALL") pairs = pairs.ConvertAll(pair => pair.ConvertAll(Comparisons.Groupable));
         var sql = $"({first.Select(pairs.ConvertAll(pair => pair[0]))}) {operation.Operator} "
             + $"({second.Select(pairs.ConvertAll(pair => pair[1]))})";
         return new BoundQuery(sql, [.. left.Columns.Zip(pairs, (column, pair) => column with { Value = pair[0] })]);

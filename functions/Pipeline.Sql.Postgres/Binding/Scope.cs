@@ -38,7 +38,7 @@ internal sealed record BoundQuery(string Sql, IReadOnlyList<Column> Columns, boo
 internal sealed class Scope(Scope? outer, Source source)
 {
     private readonly Scope? _outer = outer;
-    private readonly Dictionary<string, BoundQuery> _ctes = [];
+    private readonly Dictionary<string, BoundQuery> _ctes = new(StringComparer.OrdinalIgnoreCase);
 
     public Source Source => source;
 
@@ -74,7 +74,12 @@ internal sealed class Scope(Scope? outer, Source source)
     public Relation? FindRelation(string alias) =>
         Search(scope => scope.Source.Relations.FirstOrDefault(relation => NameScope.Same(relation.Alias, alias)));
 
-    public Column? FindColumn(string name) => Search(scope => Single(scope.Source.Columns, name)) ?? FindRelation(name)?.Scalar;
+    public Column? FindColumn(string name)
+    {
+        if (Search(scope => Single(scope.Source.Columns, name)) is not { } found) return FindRelation(name)?.Scalar;
+        var hidesExact = found.Name != name && Search(scope => scope.Source.Columns.FirstOrDefault(c => c.Name == name)) is not null;
+        return hidesExact ? throw Errors.DifferOnlyByCase(found.Name, name) : found;
+    }
 
     private T? Search<T>(Func<Scope, T?> find)
         where T : class

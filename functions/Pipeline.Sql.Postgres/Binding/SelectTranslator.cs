@@ -27,7 +27,7 @@ internal sealed class SelectTranslator
         var keys = new OutputKeys(_expressions, _isOpen);
         var from = _select.From.Count == 0 ? "" : $" FROM {_scope.Source.Sql}";
         var where = Clause("WHERE", _select.Where);
-        var groupKeys = _select.GroupBy.Zip(computedKeys, (key, value) => value is null ? keys.GroupKey(key) : OutputKeys.Key(value));
+        var groupKeys = _select.GroupBy.Zip(computedKeys, (key, value) => value is null ? keys.GroupKey(key) : OutputKeys.GroupKey(value));
         var groupBy = _select.GroupBy.Count == 0 ? "" : $" GROUP BY {string.Join(", ", groupKeys)}";
         var sql = $"SELECT {Distinct(keys)}{string.Join(", ", _items.DefaultIfEmpty("1"))}{from}{where}{groupBy}"
             + Clause("HAVING", _select.Having) + Clause("QUALIFY", _select.Qualify) + _select.Sample + keys.OrderBy(_select.OrderBy);
@@ -42,7 +42,6 @@ internal sealed class SelectTranslator
         if (_select.DistinctOn.Count > 0 && _scope.HasSetFunction)
             throw Errors.Unsupported("DISTINCT ON beside a function that returns rows", "Call the function in FROM.");
         if (_select.DistinctOn.Count > 0) return $"DISTINCT ON ({string.Join(", ", _select.DistinctOn.Select(keys.DistinctKey))}) ";
-        if (!_isOpen) _scope.Outputs.ForEach(column => Comparisons.EnsureComparable(column.Value.Type));
         return "DISTINCT ";
     }
 
@@ -71,6 +70,7 @@ internal sealed class SelectTranslator
     {
         _scope.Outputs.Add(column);
         var value = column.Value is { Kind: Kind.Unknown, IsNull: true } ? Value.Null(SqlType.Text) : column.Value;
+        if (_select is { IsDistinct: true, DistinctOn: [] }) value = Comparisons.Groupable(value);
         var name = SqlText.Name(column.Name);
         _items.Add(value.Sql == name ? name : $"{value} AS {name}");
         _context.Count(_items[^1]);

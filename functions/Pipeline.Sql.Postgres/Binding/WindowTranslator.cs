@@ -15,10 +15,10 @@ internal sealed class WindowTranslator(ExpressionTranslator expressions)
 
     public CallClauses Translate(FunctionCall call)
     {
-        var filter = call.Filter is null ? "" : $" FILTER (WHERE {expressions.Condition(call.Filter)})";
+        var filter = call.Filter is null ? null : expressions.Condition(call.Filter);
         var over = call.Over is null ? "" : $" OVER ({Window(Complete(call.Over, expressions.Scope)).Trim()})";
         var orderBy = OrderBy(call.OrderBy, expressions.Translate(call.OrderBy.Select(item => item.Key)), byValue: call.IsDistinct);
-        return new CallClauses(call.IsDistinct, orderBy + (call.IgnoresNulls ? " IGNORE NULLS" : ""), filter + over);
+        return new CallClauses(call.IsDistinct, orderBy + (call.IgnoresNulls ? " IGNORE NULLS" : ""), filter, over);
     }
 
     // DISTINCT and the offsets of RANGE need the value itself as the key.
@@ -32,7 +32,7 @@ internal sealed class WindowTranslator(ExpressionTranslator expressions)
 
     private string Window(WindowSpec window)
     {
-        var partitions = expressions.Translate(window.PartitionBy).ConvertAll(OutputKeys.Key);
+        var partitions = expressions.Translate(window.PartitionBy).ConvertAll(key => OutputKeys.Key(Comparisons.Groupable(key)));
         var keys = expressions.Translate(window.OrderBy.Select(item => item.Key));
         var hasRange = window.Frame is { Unit: "range" } range && (range.Start.Offset ?? range.End.Offset) is not null;
         var sql = (partitions.Count == 0 ? "" : $"PARTITION BY {string.Join(", ", partitions)}") + OrderBy(window.OrderBy, keys, hasRange);
@@ -56,10 +56,19 @@ internal sealed class WindowTranslator(ExpressionTranslator expressions)
 /// <summary>The translated clauses of a call.</summary>
 /// <param name="IsDistinct">Whether it has DISTINCT.</param>
 /// <param name="OrderBy">What follows its arguments.</param>
-/// <param name="Suffix">Its FILTER and OVER.</param>
-internal sealed record CallClauses(bool IsDistinct, string OrderBy, string Suffix)
+/// <param name="Filter">The condition of its FILTER.</param>
+/// <param name="Over">Its OVER clause.</param>
+internal sealed record CallClauses(bool IsDistinct, string OrderBy, string? Filter, string Over)
 {
-    public static readonly CallClauses None = new(IsDistinct: false, "", "");
+    public static readonly CallClauses None = new(IsDistinct: false, "", null, "");
+
+    /// <summary>What follows the call's parentheses.</summary>
+    public string Suffix => Filter is null ? Over : $" FILTER (WHERE {Filter}){Over}";
+
+    /// <summary>An argument that cannot fail for the rows that the filter drops. DuckDB evaluates it for those, too.</summary>
+    public Value Filtered(Value argument) =>
+        Filter is not null && !argument.IsConstant && argument.Sql.Contains("error(", StringComparison.Ordinal)
+        ? new Value($"CASE WHEN {Filter} THEN {argument} END", argument.Type) : argument;
 
     public string Print(string function, string arguments) => $"{function}({(IsDistinct ? "DISTINCT " : "")}{arguments}{OrderBy}){Suffix}";
 }

@@ -37,18 +37,15 @@ internal static class Aggregates
     {
         var value = call.Casts.Resolve(call[0]);
         var type = value.Kind == Kind.Unresolved ? value.Type : SqlType.ArrayOf(value.Type);
-        var list = call.Aggregate("array_agg", value);
-        if (!SortsImplicitly(call)) return new Value(list, type);
-        Comparisons.EnsureComparable(value.Type);
+        if (!SortsImplicitly(call)) return new Value(call.Aggregate("array_agg", value), type);
         call.Context.Differs("An aggregate with DISTINCT sorts its values");
-        return new Value($"list_sort({list})", type);
+        return new Value($"list_sort({call.Aggregate("array_agg", Comparisons.Groupable(value))})", type);
     }
 
     /// <summary>An aggregate with WITHIN GROUP (ORDER BY value).</summary>
     public static Value OrderedSet(Call call, Value value, bool isDescending)
     {
-        Comparisons.EnsureComparable(value.Type);
-        if (call.Name == "mode") return new Value(WithinGroup("", value), value.Type);
+        if (call.Name == "mode") return new Value(WithinGroup("", Comparisons.Groupable(value)), value.Type);
         if (call.Count != 1) throw Errors.Invalid($"{call.Name}() takes a fraction, or an array of them.");
         if (value.Kind == Kind.Interval) throw Errors.Unsupported($"{call.Name}() of intervals", "Use extract(epoch from …).");
         if (call.Name == "percentile_cont" && value.Type.IsNumber && value.Kind != Kind.Float8)

@@ -35,6 +35,17 @@ internal static class Comparisons
         return new Value($"epoch_us({value})", SqlType.Int8);
     }
 
+    /// <summary>A value that fails the query where DuckDB would not group it with those that are equal in PostgreSQL.</summary>
+    public static Value Groupable(Value value)
+    {
+        EnsureComparable(value.Type);
+        if (value.Kind != Kind.Interval) return value;
+        var sql = Lambdas.Let(value, x => Errors.FailIf(
+            $@"contains(CAST({x} AS VARCHAR), '-') AND regexp_matches(CAST({x} AS VARCHAR), '(^| )\d')",
+            "Grouping intervals whose parts have different signs is not supported. Use justify_interval().", x.Sql));
+        return new Value(sql, value.Type);
+    }
+
     /// <summary>Rejects JSON, which DuckDB would compare as text.</summary>
     public static void EnsureComparable(SqlType type)
     {
@@ -45,6 +56,9 @@ internal static class Comparisons
     {
         var widest = values.Max(value => value.Kind);
         if (widest == Kind.Approximate) return values.ConvertAll(Numerics.Normalize);
+        // Beside a subquery, DuckDB would drop decimal places to fit both sides into one DECIMAL.
+        var digits = values.Max(value => value.Type.IntegerDigits) + values.Max(value => value.Type.Scale);
+        if (widest == Kind.Numeric && digits > SqlType.MaxPrecision) return context.Casts.Unify(values);
         if (widest < Kind.Float4 || values.TrueForAll(value => value.Kind == widest)) return values;
         if (widest == Kind.Float4) context.Differs("A real is compared with other numbers in double precision");
         return values.ConvertAll(value =>

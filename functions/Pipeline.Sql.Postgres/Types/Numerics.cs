@@ -52,8 +52,12 @@ internal static class Numerics
     }
 
     /// <summary>A DOUBLE with only the reliable digits of a number, so that equal numerics compare as equal.</summary>
-    public static Value Normalize(Value value) =>
-        Value.Cast(Digits(Convert(value, SqlType.Float8)), SqlType.Approximate);
+    public static Value Normalize(Value value)
+    {
+        var message = $"Comparing a computed numeric of over {ReliableDigits} digits is not supported. Round it, or use double precision.";
+        var digits = Let(Convert(value, SqlType.Float8), x => Errors.FailIf($"abs({x}) >= 1e{ReliableDigits}", message, Digits(x)));
+        return Value.Cast(digits, SqlType.Approximate);
+    }
 
     /// <summary>The quotient of two exact numbers. The divisor has been checked for zero.</summary>
     public static Value Quotient(Value dividend, Value divisor)
