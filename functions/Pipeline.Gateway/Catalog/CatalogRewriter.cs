@@ -84,6 +84,9 @@ internal sealed class CatalogRewriter
             case var _ when IsObjectType(_sql, i) && _sql.IsCast(start - 2):
                 RewriteObjectCast(operand: start - 3, type: i);
                 break;
+            case var _ when IsObjectType(_sql, i) && _sql.Word(start - 4) == "CAST" && _sql.IsString(start - 2) && _sql[i + 1] == ")":
+                if (IsShown(start - 4, i + 2, depth: 1)) _result[i + 1] += $"::{_sql[i]}";
+                break;
         }
     }
 
@@ -93,7 +96,9 @@ internal sealed class CatalogRewriter
         var other = type + 1;
         while (_sql[other] is "=" or "!" or "<" or ">") other++;
         var isComparedWithOid = other > type + 1 && _sql.IsString(other) && _sql.IsCast(other + 1);
-        if (_sql[type + 1] == "[" || (isComparedWithOid && !_sql.IsString(operand))) _result[type] = "oid";
+        var isCastToOid = _sql.IsCast(type + 1) && _sql.Name(type + 3) == "oid";
+        if (_sql.Name(type) == "regclass" && (isComparedWithOid || isCastToOid)) _result[type] = "regclassin";
+        else if (_sql[type + 1] == "[" || (isComparedWithOid && !_sql.IsString(operand))) _result[type] = "oid";
         else if (_sql.IsString(operand) && IsShown(operand, type + 1)) _result[type] += $"::{_sql[type]}";
     }
 
@@ -105,9 +110,9 @@ internal sealed class CatalogRewriter
     }
 
     // Whether an expression is cast to text, or is a column of the result.
-    private bool IsShown(int start, int end)
+    private bool IsShown(int start, int end, int depth = 0)
     {
         if (_sql.IsCast(end)) return _sql.Name(_sql[end + 3] == "." ? end + 4 : end + 2) is "text" or "varchar" or "name";
-        return _open.Count == 0 && (_lists.IsItem(start, end) || (_lists.StartsItem(start) && _sql.Word(end) == "AS"));
+        return _open.Count == depth && (_lists.IsItem(start, end) || (_lists.StartsItem(start) && _sql.Word(end) == "AS"));
     }
 }

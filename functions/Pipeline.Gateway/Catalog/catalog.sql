@@ -66,16 +66,18 @@ CREATE MACRO pgf_format_type(id, modifier) AS (SELECT _sql FROM _types WHERE _oi
   || CASE WHEN modifier > 0 THEN '(' || (modifier >> 16) || ',' || ((modifier - 4) & 65535) || ')' ELSE '' END;
 CREATE MACRO pgf_to_regtype(n) AS CASE lower(n) WHEN 'int' THEN 23 WHEN 'trigger' THEN 2279
   ELSE (SELECT min(_oid) FROM _types WHERE replace(lower(n), 'pg_catalog.', '') IN (_name, _sql)) END;
-CREATE MACRO _system_class(n) AS CASE regexp_extract(n, '^(?:pg_catalog.)?pg_(.*)', 1) WHEN 'class' THEN 1259 WHEN 'type' THEN 1247
-  WHEN 'attribute' THEN 1249 WHEN 'proc' THEN 1255 WHEN 'authid' THEN 1260 WHEN 'database' THEN 1262 WHEN 'attrdef' THEN 2604
-  WHEN 'constraint' THEN 2606 WHEN 'namespace' THEN 2615 WHEN 'rewrite' THEN 2618 WHEN 'trigger' THEN 2620 WHEN 'extension' THEN 3079 END;
+CREATE MACRO _system_classes() AS MAP {'pg_type': 1247, 'pg_attribute': 1249, 'pg_proc': 1255, 'pg_class': 1259, 'pg_authid': 1260,
+  'pg_database': 1262, 'pg_attrdef': 2604, 'pg_constraint': 2606, 'pg_namespace': 2615, 'pg_rewrite': 2618, 'pg_trigger': 2620,
+  'pg_extension': 3079};
+CREATE MACRO _system_class(n) AS _system_classes()[replace(n, 'pg_catalog.', '')];
 CREATE MACRO pgf_to_regclass(n) AS coalesce(_system_class(n), (SELECT arg_max(_oid, (_name = _parts[-1])::INTEGER)
   FROM _classes, (SELECT pgf_parse_ident(n) AS _parts)
   WHERE _parts[-1] IN (_name, lower(_name)) AND if(len(_parts) > 1, _schema = _parts[-2], _is_visible)));
 CREATE MACRO pgf_to_regnamespace(n) AS (SELECT min(_oid) FROM _schemas WHERE _schema = pgf_parse_ident(n)[1]);
 -- A cast to one of these types gives the OID of a name, and the name of an OID.
 CREATE MACRO pgf_regclass(x VARCHAR) AS coalesce(TRY_CAST(x AS BIGINT), pgf_to_regclass(x), _missing('unknown-table', 'table', x)),
-  (x BIGINT) AS (SELECT if(_is_visible, '', _quote(_schema) || '.') || _quote(_name) FROM _classes WHERE _oid = x);
+  (x BIGINT) AS coalesce((SELECT if(_is_visible, '', _quote(_schema) || '.') || _quote(_name) FROM _classes WHERE _oid = x),
+    map(map_values(_system_classes())::BIGINT[], map_keys(_system_classes()))[x], if(x = 0, '-', x::VARCHAR));
 CREATE MACRO pgf_regtype(x VARCHAR) AS coalesce(pgf_to_regtype(x), _missing('unknown-object', 'type', x)),
   (x BIGINT) AS if(x = 0, '-', pgf_format_type(x, -1));
 CREATE MACRO pgf_regnamespace(x VARCHAR) AS coalesce(pgf_to_regnamespace(x), _missing('unknown-schema', 'schema', x)),
@@ -87,7 +89,7 @@ CREATE MACRO pgf_regvector(x) AS array_to_string(x, ' ');
 
 -- Properties of objects. Every role that may query sees every table. A lookup in a map keeps the argument out of the subquery, where
 -- DuckDB could not choose between the overloads above.
-CREATE MACRO _class_of(x) AS coalesce(TRY_CAST(x AS BIGINT), pgf_to_regclass(x::VARCHAR), _missing('unknown-table', 'table', x));
+CREATE MACRO pgf_regclassin(x) AS coalesce(TRY_CAST(x AS BIGINT), pgf_to_regclass(x::VARCHAR), _missing('unknown-table', 'table', x));
 CREATE MACRO pgf_pg_table_is_visible(id) AS (SELECT _is_visible FROM _classes WHERE _oid = id);
 CREATE MACRO pgf_pg_collation_is_visible(id) AS true;
 CREATE MACRO pgf_pg_type_is_visible(id) AS true;
@@ -99,8 +101,8 @@ CREATE MACRO pgf_has_schema_privilege(a, b) AS b ILIKE '%usage%', (a, b, c) AS c
 CREATE MACRO pgf_has_database_privilege(a, b) AS upper(b) = 'CONNECT', (a, b, c) AS upper(c) = 'CONNECT';
 CREATE MACRO pgf_pg_has_role(a, b) AS false, (a, b, c) AS false;
 CREATE MACRO pgf_pg_relation_is_publishable(id) AS false;
-CREATE MACRO pgf_pg_get_viewdef(id, pretty := false) AS (SELECT map(list(_oid), list(_query)) FROM _relations)[_class_of(id)];
-CREATE MACRO pgf_pg_table_size(id) AS (SELECT map(list(_oid), list(_bytes)) FROM _classes)[_class_of(id)];
+CREATE MACRO pgf_pg_get_viewdef(id, pretty := false) AS (SELECT map(list(_oid), list(_query)) FROM _relations)[pgf_regclassin(id)];
+CREATE MACRO pgf_pg_table_size(id) AS (SELECT map(list(_oid), list(_bytes)) FROM _classes)[pgf_regclassin(id)];
 CREATE MACRO pgf_pg_indexes_size(id) AS 0::BIGINT;
 CREATE MACRO pgf_pg_relation_size(id) AS pgf_pg_table_size(id);
 CREATE MACRO pgf_pg_total_relation_size(id) AS pgf_pg_table_size(id);

@@ -1,14 +1,14 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using Pipeline.Jobs;
 using Pipeline.Sql;
+using Pipeline.Sql.Postgres;
 
 namespace Pipeline.Gateway;
 
 /// <summary>Buffers the rows of a COPY as strings that DuckDB reads as the values that PostgreSQL would.</summary>
-internal sealed partial class CopyRows(IReadOnlyList<ResultColumn> target, SessionZone zone)
+internal sealed class CopyRows(IReadOnlyList<ResultColumn> target, SessionZone zone)
 {
     public const int MaxRowLength = 2 << 20;
 
@@ -16,6 +16,7 @@ internal sealed partial class CopyRows(IReadOnlyList<ResultColumn> target, Sessi
     private const int BatchBytes = 2 << 20;
 
     private readonly List<string?>[] _values = [.. target.Select(_ => new List<string?>())];
+    private readonly Zone _zone = Zone.OfSession(zone.Name);
     private long _bytes;
 
     public IReadOnlyList<PgColumn> Columns { get; } = [.. target.Select(column => PgColumn.Of(column.Name, column.Type))];
@@ -83,9 +84,10 @@ internal sealed partial class CopyRows(IReadOnlyList<ResultColumn> target, Sessi
                 _values[i].Add(text);
                 _bytes += Encoding.UTF8.GetByteCount(text ?? "") + 2;
             }
-            catch (PgException e)
+            catch (Exception e) when (e is PgException or SqlException)
             {
-                var state = e.State == SqlState.ProtocolViolation ? SqlState.BadCopyFormat : e.State;
+                var state = (e as PgException)?.State ?? SqlState.OfCode(ErrorCodes.Of(e));
+                if (state == SqlState.ProtocolViolation) state = SqlState.BadCopyFormat;
                 throw new PgException(state, $"COPY failed at row {Count + 1}, column \"{Columns[i].Name}\": {e.Message}");
             }
         }
@@ -98,32 +100,23 @@ internal sealed partial class CopyRows(IReadOnlyList<ResultColumn> target, Sessi
 
     private string Scalar(PgType type, string text) => type.Name switch
     {
-        "bool" => text.Trim().ToUpperInvariant() switch
-        {
-            "T" or "TRUE" or "Y" or "YES" or "ON" or "1" => "t",
-            "F" or "FALSE" or "N" or "NO" or "OFF" or "0" => "f",
-            _ => throw Invalid(type, text),
-        },
+        "bool" or "date" or "time" or "timestamp" or "interval" => Read(text, type, _zone) ?? throw Invalid(type, text),
+        "timestamptz" => Read(text, type, _zone) ?? InNamedZone(text),
         // DuckDB would round 1.5, and read 0x1F.
         "int2" or "int4" or "int8" => long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out _)
             ? text : throw Invalid(type, text),
         "numeric" => Literals.ParseNumeric(text.Trim()).Plain,
         "bytea" => Literals.HexOf(text),
-        "date" or "timestamp" => Literals.WithDuckDbEra(text),
-        "timestamptz" => InZone(Literals.WithDuckDbEra(text.Trim())),
-        "interval" => text.Replace("+", "", StringComparison.Ordinal),
         _ => text,
     };
 
-    private string InZone(string text)
-    {
-        if (LocalTime().Match(text) is not { Success: true, Groups: [_, var minutes, var seconds] }) return text;
-        return $"{text}{(minutes.Success ? "" : " 00:00")}{(seconds.Success ? "" : ":00")}{zone.Suffix}";
-    }
+    // The constant of a value that needs no clock and no zone's rules; otherwise null.
+    private static string? Read(string text, PgType type, Zone zone) => LiteralReader.Read(text, SqlType.Named(type.Name)!, zone).Constant;
+
+    private string InNamedZone(string text) => Read(text, PgType.TimestampTz, Zone.Utc) is null
+        ? throw PgException.Unsupported("A timestamptz with a word or the name of a zone is not supported. Write its offset.")
+        : $"{Read(text, PgType.Timestamp, Zone.Utc)} {zone.Name}";
 
     private static PgException Invalid(PgType type, string text) =>
         new(SqlState.InvalidText, $"'{text[..Math.Min(text.Length, 60)]}' is not a valid {type.SqlName}.");
-
-    [GeneratedRegex(@"\A[0-9]+[-/ ][0-9]+[-/ ][0-9]+(?: \(BC\))?(?:((?:T|\s+)[0-9]+:[0-9]+)(:[0-9.]+)?)?\z")]
-    private static partial Regex LocalTime();
 }

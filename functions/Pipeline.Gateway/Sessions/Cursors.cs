@@ -29,7 +29,7 @@ internal static class Cursors
         session.Portals.Add(sql.Name(1), cursor, query.Size);
         try
         {
-            await cursor.OpenAsync(session, ct);
+            await cursor.StartAsync(session, ct);
         }
         catch
         {
@@ -44,7 +44,7 @@ internal static class Cursors
         var name = sql.Name(sql.Count - 1);
         var cursor = session.Portals.Get(name) as QueryPortal
             ?? throw new PgException(SqlState.WrongState, $"The portal \"{name}\" is no cursor.");
-        await cursor.OpenAsync(session, ct);
+        await cursor.StartAsync(session, ct);
         return cursor;
     }
 

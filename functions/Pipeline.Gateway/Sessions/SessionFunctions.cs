@@ -11,13 +11,15 @@ internal static class SessionFunctions
     public static async Task<SqlTokenList> InlineAsync(SqlTokenList statement, Session session, CancellationToken ct)
     {
         var calls = Enumerable.Range(0, statement.Count).Select(i => CallAt(statement, i)).OfType<Call>().ToList();
+        // DuckDB has its own functions of these names, and a column may be called user.
+        if (!session.Settings.IsPostgres) calls.RemoveAll(call => call.Name is "version" or "current_setting" or "user");
         if (calls.Count == 0) return statement;
         var settings = session.Settings;
         var sql = statement.Compact();
         var selectList = new SelectLists(statement);
         var isStored = StatementKinds.StoresExpressions(statement);
         if (isStored && !settings.IsPostgres) return statement;
-        foreach (var call in calls.Where(call => settings.IsPostgres || call.Name is not ("version" or "current_setting")))
+        foreach (var call in calls)
         {
             if (isStored) throw PgException.Unsupported($"{call.Name} is not supported in a view, a default or a check. Write its value.");
             var value = call.Name switch
@@ -56,6 +58,7 @@ internal static class SessionFunctions
         var length = name switch
         {
             "current_user" or "session_user" or "current_role" or "current_schema" or "current_catalog" => hasNoArguments ? 3 : 1,
+            "user" when sql[i + 1] != "." && sql.Word(0) is not ("CREATE" or "ALTER" or "DROP") => 1,
             "current_database" or "version" when hasNoArguments => 3,
             "current_setting" when sql[i + 1] == "(" && sql.IsString(i + 2) && sql[i + 3] == ")" => 4,
             _ => 0,

@@ -42,7 +42,10 @@ internal sealed class QueryPortal(SqlTokenList sql, IReadOnlyList<short> formats
 
     public override IReadOnlyList<PgColumn>? Columns => Rows?.Columns;
 
-    public override async Task OpenAsync(Session session, CancellationToken ct)
+    public override Task OpenAsync(Session session, CancellationToken ct) => StartAsync(session, ct);
+
+    /// <summary>Starts the query, unless it has started.</summary>
+    public async Task StartAsync(Session session, CancellationToken ct)
     {
         session.Transaction.EnsureUsable();
         if (Rows is not null) return;

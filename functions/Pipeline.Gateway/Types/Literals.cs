@@ -38,7 +38,7 @@ internal static partial class Literals
     public static string HexOf(string text) => Hex().IsMatch(text) ? text[2..] : throw Invalid(PgType.Bytea, "Use the hex format");
 
     /// <summary>A date or timestamp with its BC, if it has one, where DuckDB reads it.</summary>
-    public static string WithDuckDbEra(string text) => text.EndsWith(" BC", StringComparison.Ordinal)
+    private static string WithDuckDbEra(string text) => text.EndsWith(" BC", StringComparison.Ordinal)
         && BeforeChrist().Match(text) is { Success: true, Groups: [_, var day, var time] } ? $"{day} (BC){time}" : text;
 
     /// <summary>An array of unknown type, such as <c>{a,b}</c>, as a list of strings.</summary>

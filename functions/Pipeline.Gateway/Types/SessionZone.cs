@@ -13,9 +13,6 @@ internal sealed partial record SessionZone(string Name, TimeZoneInfo Rules)
 
     public static SessionZone Utc { get; } = Fixed("UTC", 0);
 
-    /// <summary>What DuckDB reads as this zone at the end of a timestamp.</summary>
-    public string Suffix => Rules.Id == FixedId ? TimeText.Offset((int)Rules.BaseUtcOffset.TotalMinutes) : $" {Name}";
-
     /// <exception cref="PgException">It is no time zone.</exception>
     public static SessionZone Parse(string text)
     {

@@ -91,7 +91,7 @@ internal sealed partial class PackedColumn
     private static partial Regex CastLiteral();
 
     // The first string that is cast, anywhere in an expression without comments, escapes or quoted names.
-    [GeneratedRegex(@"\A(?>[\w\s(),.+]|'[^'\\]*')*?\bCAST\(()('(?>[^']+|'')*') AS ")]
+    [GeneratedRegex(@"\A(?>[\w\s(),.+]|'[^'\\]*')*?\b(?:CAST\((?<1>)(?<2>'(?>[^']+|'')*') AS |(?<1>TIMESTAMP) (?<2>'(?>[^']+|'')*'))")]
     private static partial Regex InnerLiteral();
 
     // The text around a literal, and the literal's type; without a type, the whole expression.

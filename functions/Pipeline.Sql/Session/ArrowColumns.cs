@@ -21,7 +21,7 @@ internal static class ArrowColumns
     public static string Select(string sql, IReadOnlyList<ColumnSchema> columns)
     {
         var values = ParquetCarrier.WithStoredNames(columns)
-            .Select((column, i) => $"CAST(c{i} AS {TypeOf(column.Type)}) AS {SqlText.Name(column.Name)}");
+            .Select((column, i) => $"CAST({InRange($"c{i}", column.Type)} AS {TypeOf(column.Type)}) AS {SqlText.Name(column.Name)}");
         return $"SELECT {string.Join(", ", values)} FROM (\n{sql}\n) AS r({string.Join(", ", columns.Select((_, i) => $"c{i}"))})";
     }
 
@@ -34,6 +34,15 @@ internal static class ArrowColumns
     /// <summary>The column of a field; null without the metadata.</summary>
     public static ColumnSchema? Find(Field field) => field.Metadata?.GetValueOrDefault(TypeKey) is { } type
         ? new ColumnSchema(field.Metadata.GetValueOrDefault(NameKey, field.Name), type) : null;
+
+    // Arrow counts the time of an interval in nanoseconds, and DuckDB lets that number wrap.
+    private static string InRange(string value, string type)
+    {
+        if (type is not ("INTERVAL" or "INTERVAL[]")) return value;
+        var hours = type == "INTERVAL" ? $"abs(hour({value}))" : $"list_max(list_transform({value}, lambda item: abs(hour(item))))";
+        const string Message = "An interval of 2562047 hours or more is out of range here. Cast it to VARCHAR.";
+        return $"CASE WHEN {hours} >= 2562047 THEN error('{Message}') ELSE {value} END";
+    }
 
     // Batches with dictionaries cannot be joined.
     private static bool IsLossy(DuckDbType type) =>

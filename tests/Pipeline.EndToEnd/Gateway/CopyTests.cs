@@ -21,7 +21,8 @@ public sealed class CopyTests(GatewaySite site)
           date '2000-01-01' + g * 99, timestamp '1969-01-01' + random() * interval '900 days',
           timestamptz '2024-01-01' + random() * interval '900 days', array[s, null], array[g, -g]
         from generate_series(1, 200) g, lateral (select coalesce(string_agg(
-          (array['"', chr(39), ',', ';', '\', '\N', '\.', e'\t', e'\n', e'\r', '|', '^', '1', 'é', '😀', 'NULL', ' '])[1 + random() * 16],
+          (array['"', chr(39), ',', ';', '\', '\N', '\.', e'\t', e'\n', e'\r', '|', '^', '1', 'é', '😀',
+            'NULL', ' '])[1 + random() * 16],
           ''), '') as s from generate_series(1, g % 5)) texts;
         insert into source (id, x, a) values (0, 'NaN', '{}'), (-1, '-Infinity', null)
         """;
@@ -71,6 +72,7 @@ public sealed class CopyTests(GatewaySite site)
         await connection.ExecuteAsync("create temp table spelled (i int, n numeric(5, 2), b bool, z timestamptz, s text)");
 
         await WriteAsync(connection, "copy spelled from stdin", "007\t+015e-1\ton\t2026-07-01 10:00\t\\303\\xa9\n\\.\n"u8.ToArray());
+        await Assert.ThrowsAsync<PostgresException>(() => WriteAsync(connection, "copy spelled (z) from stdin", "01/02/03"u8.ToArray()));
 
         Assert.Equal("7|1.50|t|2026-07-01 10:00:00+02|é", await connection.TextAsync("select * from spelled"));
     }

@@ -32,6 +32,20 @@ public sealed class LongStatementTests(GatewaySite site)
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
+    public async Task Values_OfLocalTimesAndInAQuery_AreThoseOfShortLists()
+    {
+        await using var connection = await site.OpenPostgresAsync("submitter", "Timezone=Asia/Tokyo");
+        var rows = string.Join(", ", Enumerable.Range(0, 40_000).Select(i => $"({i}.5, '{DateTime.UnixEpoch.AddSeconds(i):s}')"));
+
+        await connection.ExecuteAsync($"create temp table times (n numeric(9, 1), seen timestamptz); insert into times values {rows}");
+
+        Assert.Equal("800000000.0|1970-01-01 00:00:00+09", await connection.TextAsync($"""
+            select sum(v.n), min(seen) from times join (values {rows}) v(n, t) on v.n = times.n and v.t::timestamptz = seen
+            """));
+    }
+
+    [Fact]
     public async Task Statement_BeyondTheLimit_IsRejectedAndTheConnectionStays()
     {
         await using var connection = await site.OpenAsync();

@@ -22,7 +22,8 @@ public sealed class SessionTests(GatewaySite site)
     [InlineData("begin; set local time zone 'UTC'; show time zone; commit; show time zone", "UTC; America/New_York")]
     [InlineData("begin; set search_path = a, \"B\"; show search_path; rollback; show search_path", "a, \"B\"; public")]
     [InlineData("select set_config('a.b', 'c', false); select current_setting('a.b') from sales limit 1", "c; c")]
-    [InlineData("select current_schema(), current_database(), upper(current_user) from sales limit 1", "public|pipeline|ANALYST")]
+    [InlineData("select current_schema(), current_database(), upper(current_user), user from sales limit 1",
+        "public|pipeline|ANALYST|analyst")]
     [InlineData("select 1e20::float8, 1e-5::float8, 1234567::real, 123456::real", "1e+20|1e-05|1.234567e+06|123456")]
     [InlineData($"{Cursor}; fetch 2 from c; move 3 in c; fetch c; fetch absolute 8 c; fetch all c; fetch c", "0; 1; 5; 7; 8; 9")]
     [InlineData("begin; declare c cursor with hold for select 1; commit; fetch c; close c", "1")]
@@ -42,6 +43,7 @@ public sealed class SessionTests(GatewaySite site)
     [InlineData($"{Cursor}; commit; fetch c", "34000")]
     [InlineData("create view mine as select current_user", "0A000")]
     [InlineData("select 'nowhere'::regclass", "42P01")]
+    [InlineData("select make_interval(hours := 3000000)", "22003")]
     [InlineData("create table sales (n int)", "42P07")]
     [InlineData("create table nowhere.t (n int)", "3F000")]
     [InlineData("update sales set id = 1 / id", "22012")]

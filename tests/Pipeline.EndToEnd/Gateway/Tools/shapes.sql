@@ -107,5 +107,6 @@ where upper(sch.nspname) = upper('shop') and not pg_is_other_temp_schema(sch.oid
   and tbl.relkind in ('r', 'v', 'f', 'p', 'm') and col.attnum > 0 order by tbl.relname, col.attnum
 
 -- Scripts: the names of objects
-select 'shop.orders'::regclass, to_regclass('orders'), to_regclass('nowhere'), 'int4'::regtype::text, g
+select 'shop.orders'::regclass, to_regclass('orders'), to_regclass('nowhere'), 'int4'::regtype::text, cast('pg_class' as regclass),
+  'orders'::regclass::oid > 0, g
 from generate_series(1, 2) g order by g desc
