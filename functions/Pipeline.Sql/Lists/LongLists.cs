@@ -104,7 +104,7 @@ internal sealed class LongLists
                 return null;
         }
 
-        if (columns.Count == 0 || (!isInserted && columns.Exists(column => column is { HasUntyped: true, ShapeCount: > 1 }))) return null;
+        if (columns.Count == 0 || (!isInserted && columns.Exists(column => column.NeedsCoercion))) return null;
         var select = columns.Select((column, i) => isInserted && column.ShapeCount > 1
             ? $"{column.UnpackApart(Name(i))} AS \"{MixedColumn}{i}\"" : $"{column.Unpack(Name(i))} AS col{i}");
         var source = PackedValues.Select(columns.ConvertAll(column => column.Values));
@@ -136,7 +136,7 @@ internal sealed class LongLists
         var column = new PackedColumn();
         if (!Items(open).All(item => column.TryAdd(item, needsLiteral: true))) return null;
         var needsOtherSide = Is(open - 1, "IN") && tokens < MinTokensOfUntyped && column.Values.All(MayBeNoText);
-        return column.HasUntyped && (column.ShapeCount > 1 || needsOtherSide) ? null : column;
+        return column.NeedsCoercion || (column is { HasUntyped: true, ShapeCount: 1 } && needsOtherSide) ? null : column;
     }
 
     // As numbers, times and UUIDs start.

@@ -23,6 +23,10 @@ internal sealed partial class PackedColumn
     /// <summary>Whether it has a string without a cast, which may stand for a value of any type.</summary>
     public bool HasUntyped => _shapes.ContainsKey(s_string);
 
+    /// <summary>Whether such a string stands beside values of another type, which a packed one would not take.</summary>
+    public bool NeedsCoercion =>
+        HasUntyped && _shapes.Keys.Any(shape => shape != s_string && !NameScope.Same(shape.Before, "CAST(NULL AS VARCHAR)"));
+
     public int ShapeCount => _shapes.Count;
 
     /// <summary>Adds an expression; false if the column cannot be packed with it.</summary>
@@ -35,7 +39,8 @@ internal sealed partial class PackedColumn
         }
 
         var (shape, literal) = Analyze(expression, needsLiteral);
-        if (shape.Type is null && (needsLiteral || NameScope.Same(expression, "DEFAULT"))) return false;
+        var isLiteral = shape.Type is not null || TypedNull().IsMatch(expression);
+        if ((needsLiteral && !isLiteral) || NameScope.Same(expression, "DEFAULT")) return false;
         if (!_shapes.TryGetValue(shape, out var number))
         {
             number = _shapes.Count.ToString("x2", CultureInfo.InvariantCulture);
@@ -89,6 +94,9 @@ internal sealed partial class PackedColumn
         (?>\s*(?: \) | (?:AS\s|::)\s*\w+(?:\s+(?:PRECISION|WITHOUT|WITH|TIME|ZONE))*(?:\([0-9,\s]+\))?(?:\[\])? ))* \z
         """, RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex CastLiteral();
+
+    [GeneratedRegex(@"\ACAST\(NULL AS [\w ]+(?:\([0-9, ]+\))?\)\z", RegexOptions.IgnoreCase)]
+    private static partial Regex TypedNull();
 
     // The first string that is cast, anywhere in an expression without comments, escapes or quoted names.
     [GeneratedRegex(@"\A(?>[\w\s(),.+]|'[^'\\]*')*?\b(?:CAST\((?<1>)(?<2>'(?>[^']+|'')*') AS |(?<1>TIMESTAMP) (?<2>'(?>[^']+|'')*'))")]

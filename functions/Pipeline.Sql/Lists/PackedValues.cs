@@ -22,8 +22,11 @@ internal static class PackedValues
     private static string Split(IReadOnlyList<string?> values) =>
         $"string_split({SqlText.Literal(string.Join('|', values.Select(Escape)))}, '|')";
 
-    private static string Unescape(string value) => $"replace(replace(nullif({value}, '^'), '^1', '|'), '^0', '^')";
+    private static string Unescape(string value) =>
+        $"replace(replace(replace(replace(nullif({value}, '^'), '^3', chr(34)), '^2', chr(39)), '^1', '|'), '^0', '^')";
 
-    private static string Escape(string? value) =>
-        value?.Replace("^", "^0", StringComparison.Ordinal).Replace("|", "^1", StringComparison.Ordinal) ?? "^";
+    // DuckDB doubles the quotes of a constant or name that it prints in quadratic time, so there are none.
+    private static string Escape(string? value) => value is null ? "^" : value
+        .Replace("^", "^0", StringComparison.Ordinal).Replace("|", "^1", StringComparison.Ordinal)
+        .Replace("'", "^2", StringComparison.Ordinal).Replace("\"", "^3", StringComparison.Ordinal);
 }

@@ -49,6 +49,7 @@ public sealed class CopyTests(GatewaySite site)
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Rows_OfSeveralBatches_AreOneCommitOrNone()
     {
         await using var connection = await site.OpenPostgresAsync("submitter");

@@ -28,7 +28,7 @@ public sealed class LongStatementTests(GatewaySite site)
         Assert.Equal(count / 2L, await connection.ScalarAsync($"select count(*) from many where id in ({numbers}) and x = id + 0.125"));
         Assert.Equal(0L, await connection.ScalarAsync($"select count(*) from many where id not in ({numbers}, null)"));
         Assert.Equal(5L, await connection.ScalarAsync("select count(*) from sales where id = any($1)", evens[..count]));
-        Assert.Equal(count / 2, await connection.ExecuteAsync($"delete from many where name in ({names})"));
+        Assert.Equal(count / 2, await connection.ExecuteAsync($"delete from many where name in (null, {names})"));
     }
 
     [Fact]
@@ -46,6 +46,7 @@ public sealed class LongStatementTests(GatewaySite site)
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Statement_BeyondTheLimit_IsRejectedAndTheConnectionStays()
     {
         await using var connection = await site.OpenAsync();
