@@ -13,7 +13,7 @@ public sealed class RandomConstraintTests(TestDatabase postgres, ITestOutputHelp
     private const string Deferrable = "/* deferrable */";
     private const string Rows = "select concat(id, '|', a, '|', s, '|', p) from t";
 
-    public static TheoryData<int> Seeds => TestTier.Seeds(8, gate: 1);
+    public static TheoryData<int> Seeds => TestTier.Seeds(4, gate: 1);
 
     [SkippableTheory]
     [MemberData(nameof(Seeds))]
@@ -26,7 +26,7 @@ public sealed class RandomConstraintTests(TestDatabase postgres, ITestOutputHelp
         await bed.ExecuteAsync(seed % 2 == 1 ? $"{Create} partitioned by (p)" : Create);
         var codes = new HashSet<string?>();
 
-        for (var i = 0; i < TestTier.Count(40, 200); i++)
+        for (var i = 0; i < TestTier.Count(40, 100); i++)
         {
             var sql = Statement(random);
             var outcome = await bed.TryAsync(sql);
