@@ -83,12 +83,15 @@ internal sealed class ExpressionTranslator(TranslationContext context, Scope sco
         _ => new PredicateTranslator(this).Translate(expression),
     };
 
-    // DuckDB's list functions and || have no type if an argument is a constant null.
-    private static bool MayLoseType(Value value) => value.Kind is not (Kind.Unknown or Kind.Unresolved or Kind.Other)
-        && value.Type.Element?.Kind is not (Kind.Unknown or Kind.Unresolved or Kind.Other)
-        && !value.Sql.StartsWith("CAST(", StringComparison.Ordinal)
-        && (value.Sql.Contains("list_", StringComparison.Ordinal) || value.Sql.Contains(" || ", StringComparison.Ordinal))
-        && value.Sql[0] is not ('"' or '\'');
+    // In DuckDB, || and the functions of lists and decimals have no type if an argument is a constant null.
+    private static bool MayLoseType(Value value)
+    {
+        if ((value.Type.Element ?? value.Type).Kind is Kind.Unknown or Kind.Unresolved or Kind.Other) return false;
+        if (value.Sql[0] is '"' or '\'' || value.Sql.StartsWith("CAST(", StringComparison.Ordinal)) return false;
+        return Has("list_") || Has(" || ") || (value.Kind == Kind.Numeric && Has("NULL"));
+
+        bool Has(string text) => value.Sql.Contains(text, StringComparison.Ordinal);
+    }
 
     private static SqlException RowAsValue() => Errors.Unsupported("A row as a value", "Use its columns, or to_json().");
 

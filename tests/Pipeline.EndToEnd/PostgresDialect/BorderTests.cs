@@ -1,7 +1,6 @@
 using Pipeline.EndToEnd.Gateway;
 using Pipeline.Sql;
 using Pipeline.Sql.Postgres;
-using Pipeline.TestKit;
 
 namespace Pipeline.EndToEnd.PostgresDialect;
 

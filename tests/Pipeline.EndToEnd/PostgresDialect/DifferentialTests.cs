@@ -5,7 +5,6 @@ using Pipeline.EndToEnd.Gateway;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Sql.Postgres;
-using Pipeline.TestKit;
 using Xunit.Abstractions;
 
 namespace Pipeline.EndToEnd.PostgresDialect;

@@ -59,9 +59,19 @@ internal sealed record SqlResult(IReadOnlyList<(string Name, string Type)> Colum
         "double precision" => IsClose(value, expected, 1e-11),
         "real" => IsClose(value, expected, 1e-6),
         "numeric" => WithoutTrailingZeros(value) == WithoutTrailingZeros(expected),
+        "timestamp with time zone" => IsSameInLocalMeanTime(value, expected),
         "json" => JsonElement.DeepEquals(JsonElement.Parse(value), JsonElement.Parse(expected)),
         _ => false,
     };
+
+    // Before standard time, offsets have seconds. The endpoint prints the same instant with an offset in minutes.
+    private static bool IsSameInLocalMeanTime(string value, string expected)
+    {
+        if (expected is not [.. var local, ('+' or '-') and var sign, _, _, ':', _, _, ':', _, _]) return false;
+        var offset = TimeSpan.Parse(expected[^8..], CultureInfo.InvariantCulture);
+        var instant = DateTime.Parse(local, CultureInfo.InvariantCulture) - (sign == '+' ? offset : -offset);
+        return DateTimeOffset.Parse(value, CultureInfo.InvariantCulture).UtcDateTime == instant;
+    }
 
     // PostgreSQL rounds some numerics to 16 decimal places.
     private static bool IsClose(string value, string expected, double tolerance) =>
