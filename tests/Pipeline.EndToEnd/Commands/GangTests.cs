@@ -78,10 +78,11 @@ public sealed class GangTests
     {
         const string Array =
             """{ "kind": "command", "name": "placed", "command": ["true"], "each": { "count": 3 }, "requires": ["gpu"] }""";
-        await ClusterWorkload.UploadAsync(cluster);
+        if (TestTier.IsLong) await ClusterWorkload.UploadAsync(cluster);
         var training = Shapes.Spec(epochs: 1)
             .Replace("\"name\": \"shapes\"", "\"name\": \"shapes\", \"requires\": [\"gpu\"]", StringComparison.Ordinal);
-        foreach (var (id, spec, task) in new[] { ("array", Array, "run/"), ("training", training, "round") })
+        var jobs = new[] { ("array", Array, "run/"), ("training", training, "round") };
+        foreach (var (id, spec, task) in jobs.Take(TestTier.Count(gate: 1, inLongRun: jobs.Length)))
         {
             using var refused = await cluster.Front.Http.PostAsync(
                 "api/jobs", new StringContent(spec.Replace("gpu", "tpu", StringComparison.Ordinal)), cluster.Token);
