@@ -61,8 +61,6 @@ internal sealed class SelectTranslator
             return;
         }
 
-        if (item is { Alias: null, Value: not ColumnRef } && _expressions.NameOf(item.Value) != "?column?")
-            _context.Differs("A column without an alias is named after its function or type");
         Add(new Column(item.Alias ?? _expressions.NameOf(item.Value), value));
     }
 

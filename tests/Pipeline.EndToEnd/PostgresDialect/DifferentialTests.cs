@@ -127,7 +127,7 @@ public sealed class DifferentialTests(DialectSite site, ITestOutputHelper output
     [InlineData("select f::numeric as x from t where k = 1", "numeric without a scale")]
     [InlineData("select cast(f as float) as x from t order by k", "eight bytes")]
     [InlineData("select k from t order by i desc", "Nulls come first")]
-    [InlineData("select count(*) from t", "without an alias")]
+    [InlineData("select count(*) as n from t", null)]
     [InlineData("select k as Total from t order by k", "lower case")]
     [InlineData("select generate_series(1, k) as g from t order by 1", "returns rows")]
     [InlineData("select extract(second from ts) as x from t order by k", "fraction")]
