@@ -49,8 +49,14 @@ internal sealed class WindowTranslator(ExpressionTranslator expressions)
         return key.IsDateOrTimestamp ? SqlType.Interval : key;
     }
 
-    private string Bound(FrameBound bound, SqlType type) => bound.Offset is null ? bound.Keywords
-        : $"{expressions.Context.Casts.Resolve(expressions.Translate(bound.Offset), type)} {bound.Keywords}";
+    private string Bound(FrameBound bound, SqlType type)
+    {
+        if (bound.Offset is null) return bound.Keywords;
+        var offset = expressions.Context.Casts.Resolve(expressions.Translate(bound.Offset), type);
+        // DuckDB's position of the frame would overflow.
+        if (offset.Integer > long.MaxValue / 2) throw Errors.Unsupported($"The frame offset {offset.Constant}", "Write UNBOUNDED.");
+        return $"{offset} {bound.Keywords}";
+    }
 }
 
 /// <summary>The translated clauses of a call.</summary>

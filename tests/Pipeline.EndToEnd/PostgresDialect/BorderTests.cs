@@ -50,6 +50,7 @@ public sealed class BorderTests(DialectSite site)
     [InlineData("select (select count(*) from u \"T\" where \"T\".i = t.i) from t", "0A000", "their case")]
     [InlineData("select (select count(*) from (select 1 as \"K\") x where k = 1) from t", "0A000", "their case")]
     [InlineData("with \"U\" as (select 1) select count(*) from u x", "0A000", "their case")]
+    [InlineData("select sum(k) over (rows between 9223372036854775807 following and 1 following) from t", "0A000", "UNBOUNDED")]
     [InlineData("select w::char(3) from t", "0A000", "char(n)")]
     [InlineData("select j::jsonb = '{}' from t", "0A000", "JSON")]
     [InlineData("select count(u.*) from t left join u using (i)", "0A000", "A row as a value")]
