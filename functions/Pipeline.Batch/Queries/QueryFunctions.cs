@@ -131,7 +131,8 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     {
         try
         {
-            var sql = await new NameResolver(datasets).ResolveAsync(input.Sql, input.Session, cancellationToken);
+            // Positions in errors count from the query's first word.
+            var sql = await new NameResolver(datasets).ResolveAsync(input.Sql.TrimStart(), input.Session, cancellationToken);
             return await QuerySpec.MakeAsync(sql, "query", input.Parameters, datasetOf: null, cancellationToken);
         }
         catch (SqlException e)

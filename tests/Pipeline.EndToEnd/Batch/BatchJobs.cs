@@ -166,10 +166,10 @@ public abstract class BatchJobs(SalesApp sales) : IAsyncLifetime
     [InlineData("select * from read_csv('/etc/passwd')", "read_csv")]
     [InlineData("select * from '/etc/passwd'", "/etc/passwd")]
     [InlineData("copy sales to 'sales.csv'", "only through a connection")]
-    [InlineData("attach 'x.db'", "SELECT")]
-    [InlineData("set threads = 9", "SELECT")]
-    [InlineData("install httpfs", "SELECT")]
-    [InlineData("select 1; select 2", "one")]
+    [InlineData("attach 'x.db'", "ATTACH is not supported")]
+    [InlineData("set threads = 9", "SET is not supported")]
+    [InlineData("install httpfs", "INSTALL is not supported")]
+    [InlineData("select 1; attach 'x.db'", "ATTACH is not supported")]
     public async Task Submit_QueryThatIsWrongOrForbidden_SaysWhatAndWhere(string query, string expected)
     {
         var problem = await App.RefusedAsync(Spec(query));

@@ -32,7 +32,7 @@ public sealed class TutorialTests
             else if (ShellCommand.In(block) is [{ Pipeline: ["serve", ..] } serve])
             {
                 await newcomer.ServeAsync(serve.Text.Replace(Port, "0", StringComparison.Ordinal));
-                address = (await newcomer.ServedLineAsync("SQL endpoint: ")).Split('/')[2];
+                address = (await newcomer.ServedLineAsync("PostgreSQL endpoint: ")).Split('/')[2];
             }
             else
             {
