@@ -62,6 +62,10 @@ public sealed record BatchPlan(
     [JsonInclude]
     internal PlannedStatement? Statement { get; init; }
 
+    /// <summary>The lineage of what it writes or exports; null if it has only a result.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<DataSource>? Sources { get; init; }
+
     /// <summary>What its output must pass; null for nothing.</summary>
     [JsonInclude]
     internal PlannedChecks? Checks { get; init; }

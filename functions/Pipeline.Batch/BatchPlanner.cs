@@ -79,6 +79,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             Statement = lowered.Statement,
             Checks = spec.Checks,
             Export = spec.Export,
+            Sources = OutputSources.Of(spec, open, plan),
             Notes = lowered.Statement?.Refresh is { } refresh
                 ? [$"Refresh: {refresh.Mode}, because {refresh.Reason}.", .. plan.Notes] : plan.Notes,
             Positions = [.. reads.SelectMany(read => read.Claims.Prepend(read.Position))],

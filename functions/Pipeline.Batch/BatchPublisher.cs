@@ -191,6 +191,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         {
             Added = readsOutput && removed.Count > 0 ? [.. added.Select(AddedRows.AsRestatement)] : added,
             Removed = removed,
+            Sources = plan.Sources,
             Columns = ParquetCarrier.WithStoredNames(plan.Written()),
             PartitionBy = partitionBy,
             ClusterBy = plan.Statement?.ClusterBy,

@@ -12,7 +12,7 @@ public static class JobFiles
     public const string Results = "results";
 
     // What people put into the container of jobs, and the answers to them.
-    private static readonly string[] s_noJobs = ["inbox", "receipts", "subscriptions", "uploads"];
+    private static readonly string[] s_noJobs = ["inbox", "receipts", "subscriptions", "uploads", ExportRecord.Folder];
 
     /// <summary>Whether a folder of <see cref="Container"/> is a job's.</summary>
     internal static bool IsJob(string folder) => !s_noJobs.Contains(folder);

@@ -41,6 +41,7 @@ public static class TrainingServices
             .AddSingleton<ResultPictures>()
             .AddSingleton<TrainingResults>()
             .AddSingleton<ModelStore>()
+            .AddSingleton<IDataUses, ModelUses>()
             .AddSingleton<PretrainedModels>()
             .AddSingleton<TrainingPrograms>()
             .AddSingleton<TrainingHistory>()

@@ -136,6 +136,7 @@ internal sealed class ChangePublisher(
             Id = id,
             Added = changes.Added,
             Removed = changes.Removed,
+            Sources = writesRows ? plan.Sources : null,
             Columns = writesRows ? plan.Statement.Evolved : null,
             Transactions = positions,
         };

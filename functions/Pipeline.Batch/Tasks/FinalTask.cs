@@ -17,6 +17,9 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
         var hasQuery = !plan.StatesAreResult && plan is not { Statement: not null, Output: null };
         var report = hasQuery ? await queries.RunFinalQueryAsync(plan, run, ct) : new TaskReport();
         sessions.Close(run);
+        // First, so that no rows leave without a record.
+        if ((plan.Export?.ToString() ?? plan.Sink?.ToString()) is { } destination && plan.Sources is { Count: > 0 } sources)
+            await new ExportRecord(destination, sources).WriteAsync(store, ct);
         if (returnsCounts)
         {
             await (await CommitStatementAsync(plan, run, ct)).WriteAsync(store, plan, run, ct);

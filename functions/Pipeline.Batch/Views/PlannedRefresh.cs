@@ -46,6 +46,7 @@ internal sealed record PlannedRefresh(string Mode, string Reason, ViewState? Sta
         var change = new TableChange(plan.Statement!.Operation)
         {
             Added = added,
+            Sources = plan.Sources,
             View = State! with { Run = id, Version = (view?.Version ?? -1) + 1 },
         };
         if (Mode == Full)

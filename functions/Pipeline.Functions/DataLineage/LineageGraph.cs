@@ -2,7 +2,7 @@ using Pipeline.Storage;
 
 namespace Pipeline.DataLineage;
 
-/// <summary>Collects the nodes of a lineage, and finds out which are stale. Nothing is stored for it.</summary>
+/// <summary>Collects the nodes of a lineage, and finds out which are stale.</summary>
 internal sealed class LineageGraph
 {
     private readonly Dictionary<string, LineageNode> _nodes = new(StringComparer.Ordinal);

@@ -26,6 +26,7 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
             });
         }
 
+        AddSources(graph, new DatasetGraph(await new Relations(datasets).ListAsync("", ct)));
         var all = await streams.ListAsync(ct);
         foreach (var (name, reason) in all.Unreadable ?? [])
             Add(new LineageNode($"streams/{name}", "stream", name) { State = LineageState.Failed, Detail = reason });
@@ -43,6 +44,16 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
         void Add(LineageNode node)
         {
             lock (graph) graph[node.Id] = node;
+        }
+    }
+
+    // A view names its own inputs. Deleted and temporary tables are no nodes.
+    private static void AddSources(LineageGraph graph, DatasetGraph stored)
+    {
+        foreach (var id in stored.Names.Where(id => graph[id] is { Kind: "dataset", State: not LineageState.Missing }))
+        {
+            var inputs = stored.SourcesOf(id).Where(source => !source.IsReplaced).SelectMany(stored.Resolve);
+            graph.Connect(inputs.Where(input => graph[input].State != LineageState.Missing), id);
         }
     }
 

@@ -12,16 +12,18 @@ internal sealed class DerivedPolicies(PolicyStore policies, Lineage lineage)
     /// <param name="cancellationToken">Gives up.</param>
     public async Task<IReadOnlyList<PolicyChange>> FindAsync(string subject, ResidencyPolicy? before, ResidencyPolicy? after, CancellationToken cancellationToken)
     {
-        var made = await lineage.ReadAsync(cancellationToken);
+        var graph = await lineage.ReadAsync(cancellationToken);
         var known = new Dictionary<string, (ResidencyPolicy? Before, ResidencyPolicy? After)>(StringComparer.Ordinal) { [subject] = (before, after) };
         var changes = new List<PolicyChange>();
-        foreach (var name in Lineage.MadeOf(subject, made))
+        foreach (var name in graph.DerivedFrom([subject]))
         {
+            if (name == subject || name.StartsWith(DerivationGraph.External, StringComparison.Ordinal))
+                continue;
             var found = await policies.FindAsync(name, fresh: true, cancellationToken);
             if (found.Fault is not null)
                 continue; // It allows nothing, and somebody has to correct it.
             var (inherited, inherits) = ((ResidencyPolicy?)null, (ResidencyPolicy?)null);
-            foreach (var source in made[name])
+            foreach (var source in graph.SourcesOf(name))
             {
                 if (!known.TryGetValue(source, out var policy))
                 {

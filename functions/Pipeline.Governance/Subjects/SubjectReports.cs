@@ -121,7 +121,7 @@ public sealed class SubjectReports
     {
         if (datasets.Count == 0) return [];
         var made = await _lineage.ReadAsync(cancellationToken);
-        return [.. datasets.SelectMany(d => Lineage.MadeOf(d, made)).Distinct().Order(StringComparer.Ordinal)];
+        return [.. made.DerivedFrom(datasets).Order(StringComparer.Ordinal)];
     }
 
     // A query may have renamed, hashed or split the value, so that no search finds it.

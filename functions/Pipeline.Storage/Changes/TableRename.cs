@@ -76,6 +76,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
         var change = new TableChange("CLONE")
         {
             Added = files,
+            RenamedFrom = table,
             Columns = [.. table.Columns.Select(column => new ColumnSchema(column.Name, column.SqlType))],
             PartitionBy = table.Metadata.PartitionColumns,
             ClusterBy = Clustering.Of(table),

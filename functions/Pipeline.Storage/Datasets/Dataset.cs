@@ -26,6 +26,9 @@ public sealed record DatasetSnapshot(
     /// <summary>The id in its log, which changes when the dataset is deleted and created again; null for a plain folder.</summary>
     internal string? TableId { get; init; }
 
+    /// <summary>The metadata in its log; null for a plain folder.</summary>
+    internal DeltaMetadata? Metadata { get; init; }
+
     /// <summary>Whether CREATE TABLE has declared its types.</summary>
     internal bool HasDeclaredTypes { get; init; }
 

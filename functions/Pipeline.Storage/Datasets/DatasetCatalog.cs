@@ -224,6 +224,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             }).OrderBy(f => f.Object.Path, StringComparer.Ordinal)])
         {
             TableId = table.Metadata.Id,
+            Metadata = table.Metadata,
             HasDeclaredTypes = DeclaredTypes.AreOf(table),
             ClusterColumns = Clustering.Of(table),
         };

@@ -73,6 +73,15 @@ internal sealed record TableChange(string Operation)
     /// <summary>For the refresh of a materialized view, its new state.</summary>
     public ViewState? View { get; init; }
 
+    /// <summary>What a job has computed the rows from; null for other writers.</summary>
+    public IReadOnlyList<DataSource>? Sources { get; init; }
+
+    /// <summary>For the first commit under a new name, the table under its old one.</summary>
+    public DeltaSnapshot? RenamedFrom { get; init; }
+
+    /// <summary>The table's lineage afterwards; null if it stays as it is. The committer sets it.</summary>
+    public TableLineage? Lineage { get; init; }
+
     /// <summary>Whether it applies a policy to the rows that are there, which a materialized view allows too.</summary>
     public bool AppliesPolicy { get; init; }
 

@@ -251,6 +251,7 @@ public sealed class TableCommitter(
             throw;
         }
 
+        change = change with { Lineage = await new LineageRecorder(catalog).AfterAsync(dataset, before, change, ct) };
         // To make up the change may have taken longer than a deletion waits for.
         if (before?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true && !await listing.Log.HasAsync(before, ct)) return null;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -139,11 +139,17 @@ internal static class TableRules
     public static IEnumerable<DeltaAction> Describe(DeltaSnapshot? before, TableChange change, IReadOnlyList<DeltaColumn> columns, long now)
     {
         foreach (var transaction in change.Transactions) yield return new DeltaAction { Txn = transaction with { LastUpdated = now } };
-        if (before is not null && change is { Columns: null, Repairs: false, View: null, Definition: null }) yield break;
         var settings = new Dictionary<string, string?>(before?.Metadata.Configuration ?? new Dictionary<string, string?>());
+        if (change.Lineage is { } lineage) settings[TableLineage.Setting] = lineage.ToJson();
+        if (before is not null && change is { Columns: null, Repairs: false, View: null, Definition: null })
+        {
+            if (change.Lineage is not null) yield return new DeltaAction { MetaData = before.Metadata with { Configuration = settings } };
+            yield break;
+        }
+
         var protocol = before?.Protocol ?? new DeltaProtocol();
         if (before is null) settings[OfPipeline] = "true";
-        else FormerColumns.Record(before, columns, settings);
+        if ((before ?? change.RenamedFrom) is { } earlier) FormerColumns.Record(earlier, columns, settings);
         if (change.View is { } view) settings[ViewState.Setting] = view.ToJson();
         var partitions = change.PartitionBy ?? before?.Metadata.PartitionColumns ?? [];
         Clustering.Record(settings, change.ClusterBy, columns, partitions);

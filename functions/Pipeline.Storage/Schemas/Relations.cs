@@ -9,14 +9,19 @@ namespace Pipeline.Storage;
 internal sealed record Relation(string Name, DeltaSnapshot? Table = null, ViewDefinition? View = null);
 
 /// <summary>Lists tables and views, temporary ones too, and finds those that depend on others.</summary>
-internal sealed class Relations(DatasetCatalog datasets)
+internal sealed class Relations(IObjectStore store, DeltaLog log)
 {
     private const int ParallelReads = 16;
+
+    public Relations(DatasetCatalog datasets)
+        : this(datasets.Store, datasets.Log)
+    {
+    }
 
     /// <summary>Those whose names start with a prefix, by name.</summary>
     public async Task<List<Relation>> ListAsync(string prefix, CancellationToken ct)
     {
-        var names = await datasets.Store.ListAsync(DatasetFolders.Container, prefix, ct)
+        var names = await store.ListAsync(DatasetFolders.Container, prefix, ct)
             .Select(file => (Name: file.Path.Split('/')[0], file.Path))
             .Where(file => DeltaPath.IsOfLog(file.Path) || DatasetFolders.IsDataFile(file.Path) || file.Path == ViewFiles.PathOf(file.Name))
             .Select(file => file.Name).Distinct().Order(StringComparer.Ordinal).ToListAsync(ct);
@@ -57,8 +62,8 @@ internal sealed class Relations(DatasetCatalog datasets)
     {
         try
         {
-            if (await datasets.Log.FindLastAsync(name, ct) is not { } table)
-                return new Relation(name, View: await ViewFiles.FindAsync(datasets.Store, name, ct));
+            if (await log.FindLastAsync(name, ct) is not { } table)
+                return new Relation(name, View: await ViewFiles.FindAsync(store, name, ct));
             if (table.IsDeleted) return null;
             if (ViewState.Of(table) is not { } state) return new Relation(name, table);
             // What it read through plain views is theirs, and may have changed since.

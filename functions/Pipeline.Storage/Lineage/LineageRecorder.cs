@@ -1,0 +1,33 @@
+namespace Pipeline.Storage;
+
+/// <summary>Computes the <see cref="TableLineage"/> that a commit stores.</summary>
+internal sealed class LineageRecorder(DatasetCatalog datasets)
+{
+    /// <summary>
+    /// Deleted sources are removed whenever the list reaches a multiple of this, or a table that is loaded from a new staging table every
+    /// hour would grow its log without bound.
+    /// </summary>
+    public const int PruneInterval = 128;
+
+    /// <summary>The lineage after a change; null if it stays as it is.</summary>
+    public async Task<TableLineage?> AfterAsync(string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
+    {
+        if (change.RenamedFrom is { } renamed) return TableLineage.AfterRename(renamed);
+        var added = change.Sources ?? (change.AddsRows ? SourcesOfStream(dataset) : []);
+        var replacesAll = change.IsWhole && (change.Sources is not null || change.IsPlainWrite);
+        if (added.Count == 0 && !replacesAll) return null;
+
+        var known = TableLineage.Of(before?.Metadata);
+        var after = known.With(added, replacesAll);
+        if (after.Sources.SequenceEqual(known.Sources)) return null;
+        if (after.Sources.Count / PruneInterval == known.Sources.Count / PruneInterval) return after;
+
+        var graph = new DatasetGraph(await new Relations(datasets).ListAsync("", ct));
+        var kept = after.Sources.Where(source => !graph.IsGone(source)).ToList();
+        return after with { Sources = kept, IsIncomplete = after.IsIncomplete || kept.Count < after.Sources.Count };
+    }
+
+    private static List<DataSource> SourcesOfStream(string dataset) =>
+        DataFlow.Current?.Use is { } use && use.OutputDatasets.Contains(dataset)
+            ? [.. use.Inputs.Where(input => !DataUse.IsHub(input)).Select(input => new DataSource(input))] : [];
+}
