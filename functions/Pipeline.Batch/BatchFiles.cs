@@ -34,5 +34,5 @@ internal static class BatchFiles
     public static string Rewritten(JobRun run, int task) => $"{JobFiles.Work(run.JobId, run.Run)}rewrite/{task:D5}.json";
 
     /// <summary>The result of a statement, in the container of results.</summary>
-    public static string Summary(JobRun run) => $"{Parts(run)}summary.parquet";
+    public static string Summary(JobRun run) => JobFiles.Summary(run.JobId, run.Run);
 }

@@ -37,6 +37,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         if (DeletesHistory(spec) && jobId is null && Caller.Current?.Has(Role.Operator) == false)
             throw new SpecException(
                 "/query", "Dropping or renaming a dataset deletes its history, so it needs the operator role.", ProblemTypes.Forbidden);
+        if (spec.IsErased)
+            throw new SpecException("/query", "An erasure has removed the values from this SQL, so it cannot run. Submit a new job.");
         // A query that names tables can be checked against them only if all of them are there.
         var open = await OpenAsync(spec, jobId is not null, faults, cancellationToken);
         if (spec.Query.Length > 0 && faults.Exists(f => f.Pointer.StartsWith("/tables", StringComparison.Ordinal)))

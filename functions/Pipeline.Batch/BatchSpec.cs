@@ -56,6 +56,9 @@ public sealed record BatchSpec(
     /// <summary>What its output must pass; null for nothing.</summary>
     internal PlannedChecks? Checks { get; init; }
 
+    /// <summary>Whether an erasure has removed the values from its SQL, so that it must not run.</summary>
+    internal bool IsErased { get; init; }
+
     /// <summary>The job's name.</summary>
     internal string Name { get; init; } = "";
 
@@ -111,7 +114,7 @@ public sealed record BatchSpec(
         reader.End();
         var read = new BatchSpec(valid, query ?? "", score, output, options) { Parameters = parameters, Name = spec.Name, Sink = sink };
         read = IncrementalTables.Check(WithStatement(read, values, faults), faults);
-        return read with { Checks = PlannedChecks.Read(read, checks, faults) };
+        return read with { Checks = PlannedChecks.Read(read, checks, faults), IsErased = ErasedSql.Is(query ?? "") };
     }
 
     /// <summary>The dataset behind a table: the one that <see cref="Tables"/> maps it to, or else the one of its name.</summary>

@@ -48,6 +48,9 @@ public static class JobFiles
     /// <summary>The folder of a job's result, in <see cref="Results"/>.</summary>
     public static string Result(string jobId) => $"{jobId}/";
 
+    /// <summary>The result of a statement, in <see cref="Results"/>. It is written after the commit.</summary>
+    internal static string Summary(string jobId, string run) => $"{Result(jobId)}{run}/summary.parquet";
+
     /// <summary>The folders, each with its container, of all that a job has.</summary>
     public static IEnumerable<(string Container, string Folder)> Folders(string jobId) => [(Container, $"{jobId}/"), (Results, Result(jobId))];
 }

@@ -4,8 +4,8 @@ using Pipeline.Storage;
 namespace Pipeline.Jobs;
 
 /// <summary>Finds and erases people in what jobs have: rows of results; specs, plans and errors that name somebody.</summary>
-internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, SubjectMentions mentions, IConfiguration configuration)
-    : ISubjectKeeper
+internal sealed class JobSubjects(
+    IObjectStore store, SubjectObjects objects, SubjectMentions mentions, JobService jobs, IConfiguration configuration) : ISubjectKeeper
 {
     // Ids begin with their day, so that those of one are searched together.
     private const int Together = 8;
@@ -14,6 +14,15 @@ internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, Su
 
     private static readonly string[] s_containers = [JobFiles.Results, JobFiles.Container];
     private static readonly string[] s_documents = [".json", ".jsonl", ".txt"];
+
+    // These specs are only reported. A filter may be what keeps the person out, and a changed file in the inbox would run again.
+    private static readonly (string Container, string Folder, string What)[] s_liveSpecs =
+    [
+        (ScheduleStore.Container, "", "schedule"), (JobFiles.Container, "subscriptions/", "subscription"),
+        (JobFiles.Container, "inbox/", "inbox file"),
+    ];
+
+    private readonly JobDocuments _documents = new(store, jobs);
 
     public string Place => "jobs";
 
@@ -46,6 +55,8 @@ internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, Su
         {
             try
             {
+                if (file.Container == JobFiles.Container && !await _documents.TryEraseAsync(file, subject, cancellationToken))
+                    rest.Add(new SubjectRest($"other values in the spec of job '{file.Path.Split('/')[0]}'", "until the job is deleted"));
                 // Tasks may be reading what their job keeps between its stages.
                 if (file.Container == JobFiles.Results || !file.Path.EndsWith(DatasetFolders.Extension, StringComparison.Ordinal)) await objects.EraseAsync(file, subject, cancellationToken);
                 else if (await objects.FindAsync(file, subject, null, cancellationToken) > 0) rest.Add(Working(file.Path.Split('/')[0]));
@@ -69,10 +80,14 @@ internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, Su
             new("the task hub's history of running jobs, and of all jobs in a cluster or the official worker, which may quote values",
                 $"until {kept} after each job ends ({HistoryPurge.RetentionSetting})"),
         };
-        await foreach (var schedule in store.ListAsync(ScheduleStore.Container, "", cancellationToken))
+        foreach (var (container, folder, what) in s_liveSpecs)
         {
-            if (schedule.Path.EndsWith(".json", StringComparison.Ordinal) && await objects.FindAsync(schedule, subject, null, cancellationToken) > 0)
-                others.Add(new SubjectRest($"the spec of schedule '{Path.GetFileNameWithoutExtension(schedule.Path)}'", "until it is changed or deleted, because it is in use"));
+            await foreach (var spec in store.ListAsync(container, folder, cancellationToken))
+            {
+                if (!IsDocument(spec) || await objects.FindAsync(spec, subject, null, cancellationToken) == 0) continue;
+                others.Add(new SubjectRest($"the spec of {what} '{Path.ChangeExtension(spec.Path[folder.Length..], null)}'",
+                    "until it is changed or deleted, because it is in use"));
+            }
         }
 
         return others;
@@ -107,10 +122,15 @@ internal sealed class JobSubjects(IObjectStore store, SubjectObjects objects, Su
             $"files that the program of job '{job}' wrote, which cannot be searched", $"until you delete it: pipeline jobs delete {job}"))
         .ToListAsync(cancellationToken);
 
+    private static bool IsDocument(ObjectInfo file) => s_documents.Any(ending => file.Path.EndsWith(ending, StringComparison.Ordinal));
+
+    private static bool IsLiveSpec(ObjectInfo file) =>
+        s_liveSpecs.Any(live => file.Container == live.Container && file.Path.StartsWith(live.Folder, StringComparison.Ordinal));
+
     private static SubjectRest Working(string job) => new($"working files of job '{job}'", $"until it ends; if it has ended, delete it: pipeline jobs delete {job}");
 
     private IAsyncEnumerable<ObjectInfo> FilesAsync(string name, DataSubject subject, CancellationToken cancellationToken) => s_containers.ToAsyncEnumerable()
         .SelectMany(container => store.ListAsync(container, name, cancellationToken))
         .Where(file => file.Path.Split('/') is [var job, .., var last] && job[..Math.Min(job.Length, Together)] == name && job != subject.AskedBy && last != DataUse.PolicyFile
-            && (file.Path.EndsWith(DatasetFolders.Extension, StringComparison.Ordinal) || s_documents.Any(extension => file.Path.EndsWith(extension, StringComparison.Ordinal))));
+            && (file.Path.EndsWith(DatasetFolders.Extension, StringComparison.Ordinal) || IsDocument(file)) && !IsLiveSpec(file));
 }

@@ -105,18 +105,26 @@ public sealed class SubjectActivities
             if (request.Action == SubjectJobKind.Export)
             {
                 receipt = new SubjectReceipt(await CopyAsync(run, plan, step.Place, keeper, subject, ct), [], IsDone: true);
+                receipt = receipt with { Trace = await TraceAsync() };
             }
             else
             {
                 // An earlier attempt may have erased some of it.
-                if (receipt is null) await WriteAsync(receipt = new SubjectReceipt(await keeper.FindAsync(place.Name, subject, null, ct), [], IsDone: false));
+                if (receipt is null)
+                {
+                    var rows = await keeper.FindAsync(place.Name, subject, null, ct);
+                    receipt = new SubjectReceipt(rows, [], IsDone: false, await TraceAsync());
+                    await WriteAsync(receipt);
+                }
+
                 receipt = receipt with { Rest = await keeper.EraseAsync(place.Name, subject, ct), IsDone = true };
             }
         }
         catch (StorageException e) when (!e.MayHeal)
         {
             // The others are searched none the less.
-            receipt = new SubjectReceipt(receipt?.Rows ?? 0, [SubjectRest.Unsearched($"{place.Place}/{place.Name}", e)], IsDone: true);
+            receipt = new SubjectReceipt(
+                receipt?.Rows ?? 0, [SubjectRest.Unsearched($"{place.Place}/{place.Name}", e)], IsDone: true, receipt?.Trace);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
@@ -127,6 +135,9 @@ public sealed class SubjectActivities
         // Reasons may quote names of folders, which are values of partitions.
         await WriteAsync(receipt with { Rest = [.. receipt.Rest.Select(r => r with { Where = subject.Redact(r.Where) })] });
         return new SubjectFound(receipt.Rows);
+
+        async Task<SubjectTrace?> TraceAsync() =>
+            keeper is DatasetSubjects datasets ? await datasets.TraceAsync(place.Name, subject, ct) : null;
 
         Task<ObjectInfo> WriteAsync(SubjectReceipt value) =>
             _store.WriteAsync(JobFiles.Container, SubjectWork.Receipt(run, step.Place), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(value, StoredJson.Options)), WriteCondition.None, ct);
@@ -179,4 +190,5 @@ internal sealed record SubjectPlanPlace(string Place, string Name);
 /// <param name="Rows">How many rows, events or documents.</param>
 /// <param name="Rest">What it could not erase.</param>
 /// <param name="IsDone">Whether the place is done, and not only counted.</param>
-internal sealed record SubjectReceipt(long Rows, IReadOnlyList<SubjectRest> Rest, bool IsDone);
+/// <param name="Trace">For a table, what its history showed.</param>
+internal sealed record SubjectReceipt(long Rows, IReadOnlyList<SubjectRest> Rest, bool IsDone, SubjectTrace? Trace = null);

@@ -19,7 +19,7 @@ public sealed record SubjectReport(
     IReadOnlyList<SubjectPlace> Found, IReadOnlyList<SubjectRest> Remains, IReadOnlyList<string> Models);
 
 /// <summary>What a place had of somebody.</summary>
-/// <param name="Place">The kind of place: <c>datasets</c>, <c>uploads</c>, <c>jobs</c>, <c>streams</c>.</param>
+/// <param name="Place">The kind of place: <c>datasets</c>, <c>earlier versions</c>, <c>uploads</c>, <c>jobs</c>, <c>streams</c>.</param>
 /// <param name="Name">Which: a dataset, a stream; of jobs, the beginning of their ids.</param>
 /// <param name="Rows">How many rows, events or documents.</param>
 public sealed record SubjectPlace(string Place, string Name, long Rows);

@@ -11,8 +11,6 @@ public sealed class SubjectReports
 {
     private static readonly ColumnSchema[] s_columns = [new("place", "VARCHAR"), new("name", "VARCHAR"), new("rows", "BIGINT"), new("remains", "VARCHAR"), new("until", "VARCHAR")];
 
-    private const int MaxNames = 100;
-
     /// <summary>What is out of the app's reach.</summary>
     private static readonly SubjectRest[] s_outside =
     [
@@ -20,6 +18,8 @@ public sealed class SubjectReports
         new("query prompt histories (~/.pipeline_history) of other users and machines, and shell histories", "until they are deleted"),
         new("event hubs that no stream reads, and rows that were downloaded or sent to other systems",
             "until they expire or are deleted there"),
+        new("the audit log, where the names of files, datasets and users may contain the value",
+            "for as long as you retain it: its records cannot be changed"),
         new("backups and snapshots", "until they are deleted; erase again after restoring one"),
     ];
 
@@ -59,12 +59,12 @@ public sealed class SubjectReports
         DataFlow.Enter(SubjectWork.Use(run.JobId, plan));
         var found = plan.Places.Zip(receipts).Where(p => p.Second.Rows > 0).Select(p => new SubjectPlace(p.First.Place, subject.Redact(p.First.Name), p.Second.Rows)).ToList();
         var isExport = request.Action == SubjectJobKind.Export;
-        var derived = await DerivedAsync([.. plan.Places.Zip(receipts).Where(p => p.Second.Rows > 0
-            && p.First.Place == DatasetFolders.Container).Select(p => DataUse.Dataset(p.First.Name))], cancellationToken);
-        var rests = receipts.SelectMany(r => r.Rest).Concat(DerivedRests(derived, plan)).Concat(others).ToList();
+        var copies = new SubjectCopies(await _lineage.ReadAsync(cancellationToken), plan, receipts);
+        var rests = receipts.SelectMany(r => r.Rest).Concat(copies.Remains()).Concat(others).ToList();
+        if (!isExport) found.AddRange(copies.EarlierVersions.Select(place => place with { Name = subject.Redact(place.Name) }));
         if (!isExport) await FinishErasureAsync(subject, found, rests, cancellationToken);
         var remains = rests.Distinct().Select(r => new SubjectRest(subject.Redact(r.Where), r.Until)).ToList();
-        var models = Named(derived, DataUse.Model(""));
+        var models = copies.Models;
         var report = new SubjectReport(run.JobId, request.Action, _time.GetUtcNow(), _region.Name, request.Columns, request.References, found, remains, models);
         if (isExport) await PackAsync(run, plan, receipts, report, cancellationToken);
         await WriteTableAsync(run.JobId, report, cancellationToken);
@@ -116,31 +116,6 @@ public sealed class SubjectReports
         if (Versions is not null) rests.AddRange(await Versions.EraseAsync(ct));
         rests.AddRange(s_outside);
     }
-
-    private async Task<IReadOnlyList<string>> DerivedAsync(IReadOnlyList<string> datasets, CancellationToken cancellationToken)
-    {
-        if (datasets.Count == 0) return [];
-        var made = await _lineage.ReadAsync(cancellationToken);
-        return [.. made.DerivedFrom(datasets).Order(StringComparer.Ordinal)];
-    }
-
-    // A query may have renamed, hashed or split the value, so that no search finds it.
-    private static IEnumerable<SubjectRest> DerivedRests(IReadOnlyList<string> derived, SubjectPlan plan)
-    {
-        var existing = plan.Places.Where(p => p.Place == DatasetFolders.Container).Select(p => p.Name);
-        (string What, List<string> Names, string Until)[] kinds =
-        [
-            ("datasets", [.. Named(derived, DataUse.Dataset("")).Intersect(existing)], "until they are recomputed or deleted"),
-            ("results of jobs", Named(derived, DataUse.Result("")), "until the jobs are deleted"),
-        ];
-        return kinds.Where(kind => kind.Names.Count > 0).Select(kind => new SubjectRest(
-            $"derived {kind.What}, which may have the value in another column or form: '{string.Join("', '", kind.Names.Take(MaxNames))}'"
-                + (kind.Names.Count > MaxNames ? $" and {SqlText.Number(kind.Names.Count - MaxNames)} more" : ""),
-            kind.Until));
-    }
-
-    private static List<string> Named(IEnumerable<string> derived, string prefix) =>
-        [.. derived.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(name => name[prefix.Length..])];
 
     // A file of JSON lines for each place, and an index that says where each came from.
     private async Task PackAsync(JobRun run, SubjectPlan plan, IReadOnlyList<SubjectReceipt> receipts, SubjectReport report, CancellationToken cancellationToken)

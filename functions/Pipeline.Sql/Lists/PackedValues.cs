@@ -19,6 +19,9 @@ internal static class PackedValues
     /// <summary>A list of at least one string.</summary>
     public static string List(IReadOnlyList<string?> values) => $"list_transform({Split(values)}, lambda item: {Unescape("item")})";
 
+    /// <summary>Whether SQL may have packed values.</summary>
+    public static bool AreIn(string sql) => sql.Contains("string_split('", StringComparison.Ordinal);
+
     private static string Split(IReadOnlyList<string?> values) =>
         $"string_split({SqlText.Literal(string.Join('|', values.Select(Escape)))}, '|')";
 
@@ -26,7 +29,7 @@ internal static class PackedValues
         $"replace(replace(replace(replace(nullif({value}, '^'), '^3', chr(34)), '^2', chr(39)), '^1', '|'), '^0', '^')";
 
     // DuckDB doubles the quotes of a constant or name that it prints in quadratic time, so there are none.
-    private static string Escape(string? value) => value is null ? "^" : value
+    public static string Escape(string? value) => value is null ? "^" : value
         .Replace("^", "^0", StringComparison.Ordinal).Replace("|", "^1", StringComparison.Ordinal)
         .Replace("'", "^2", StringComparison.Ordinal).Replace("\"", "^3", StringComparison.Ordinal);
 }

@@ -19,6 +19,12 @@ internal sealed class DatasetSubjects(
     public async Task<IReadOnlyList<SubjectRest>> EraseAsync(string name, DataSubject subject, CancellationToken cancellationToken) =>
         [.. await tables.EraseAsync(name, subject, cancellationToken), .. await MentionsAsync(name, subject, cancellationToken)];
 
+    /// <inheritdoc cref="TableEraser.TraceAsync"/>
+    public Task<SubjectTrace?> TraceAsync(string name, DataSubject subject, CancellationToken ct) => tables.TraceAsync(name, subject, ct);
+
+    public async Task<IReadOnlyList<SubjectRest>> OthersAsync(DataSubject subject, CancellationToken cancellationToken) =>
+        [.. (await new SchemaFiles(store).ListAsync(cancellationToken)).SelectMany(schema => SubjectDefinitions.Of(schema, subject))];
+
     // Searches the whole folder, whichever version a file belongs to.
     private async Task<IEnumerable<SubjectRest>> MentionsAsync(string name, DataSubject subject, CancellationToken ct)
     {
@@ -27,7 +33,8 @@ internal sealed class DatasetSubjects(
             .Select(path => DeltaPath.ToObject(name, path)).ToHashSet(StringComparer.Ordinal);
         var (columns, rests) = (new ConcurrentBag<string>(), new ConcurrentBag<SubjectRest>());
         var inHistory = false;
-        var files = store.ListAsync(DatasetFolders.Container, $"{name}/", ct).Where(file => !DatasetFolders.IsPart(file.Path));
+        var files = store.ListAsync(DatasetFolders.Container, $"{name}/", ct)
+            .Where(file => !DatasetFolders.IsPart(file.Path) && file.Path != ViewFiles.PathOf(name));
         await Parallel.ForEachAsync(files, new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct },
             SearchAsync);
 
@@ -41,6 +48,8 @@ internal sealed class DatasetSubjects(
                 "change those rows and erase again"));
         }
 
+        if (table is not null) found.AddRange(SubjectDefinitions.Of(table, subject));
+        else if (await ViewFiles.FindAsync(store, name, ct) is { } view) found.AddRange(SubjectDefinitions.Of(name, view, subject));
         if (inHistory && found.Count == 0)
             found.Add(new SubjectRest($"earlier versions or the log of dataset '{name}'", "until they expire or the dataset is deleted"));
         return found;

@@ -65,6 +65,45 @@ public sealed class TableEraser
         }
     }
 
+    /// <summary>Searches a table's history, and changes nothing. Returns null for a dataset that never had such a column.</summary>
+    internal async Task<SubjectTrace?> TraceAsync(string dataset, DataSubject subject, CancellationToken ct)
+    {
+        try
+        {
+            if (await _listing.Log.FindAsync(dataset, ct) is not { HasSchema: true } table) return null;
+            if (await SearchHistoryAsync(table, subject, ct) is not { } found) return null;
+            var trace = new SubjectTrace
+            {
+                EarlierRows = found.Rows,
+                IsIncomplete = found.Missing.Count > 0 || table.Files.Values.Any(file => file.DeletionVector is not null),
+                LostColumns = [.. SubjectSql.For(subject, FormerColumns.Of(table))?.Columns.Select(column => column.Name) ?? []],
+            };
+            return await AddCommitsAsync(trace, table, ct);
+        }
+        catch (StorageException e) when (!e.MayHeal || e is ObjectNotFoundException or ConditionFailedException)
+        {
+            return new SubjectTrace { IsIncomplete = true }; // The current version is erased nevertheless.
+        }
+    }
+
+    private async Task<SubjectTrace> AddCommitsAsync(SubjectTrace trace, DeltaSnapshot table, CancellationToken ct)
+    {
+        var reachesCreation = false;
+        await foreach (var (version, _, actions) in _listing.Log.HistoryAsync(table.Dataset, ct))
+        {
+            // A rename starts a new log.
+            reachesCreation = version == 0 && !actions.Any(action => action.IsErased || action.CommitInfo?.Operation == "CLONE");
+            if (actions.Any(IsVacuumed)) trace = trace with { IsIncomplete = true };
+            if (actions.Any(action => action.CommitInfo?.Operation is "UPDATE" or "MERGE" || ColumnRemoval.IsIn(action)))
+                trace = trace with { HasUpdates = true };
+        }
+
+        return reachesCreation ? trace : trace with { IsIncomplete = true };
+
+        bool IsVacuumed(DeltaAction action) =>
+            action.Add is { Key: var key } && !table.Files.ContainsKey(key) && !table.Removed.ContainsKey(key);
+    }
+
     // Null if the current version still had such rows: the next attempt checks that they are gone.
     private async Task<IReadOnlyList<SubjectRest>?> TryEraseAsync(
         string dataset, DataSubject subject, ConcurrentDictionary<string, bool> clean, CancellationToken ct)
@@ -150,29 +189,11 @@ public sealed class TableEraser
     private async Task<IReadOnlyList<SubjectRest>> EraseHistoryAsync(string dataset, DataSubject subject, CancellationToken ct)
     {
         if (await _listing.Log.FindAsync(dataset, ct) is not { HasSchema: true } table) return [];
-        var schema = DatasetCatalog.SnapshotOf(table).Table("t");
-        schema = schema with { Columns = [.. schema.Columns, .. FormerColumns.Of(table)] };
-        if (SubjectSql.For(subject, schema.Columns) is not { } sql) return [];
-        var partitions = table.Metadata.PartitionColumns;
-        var logged = await _listing.Log.AllFilesAsync(table, ct);
-        var live = table.Files.Keys.Select(k => k.Path).ToHashSet(StringComparer.Ordinal);
-        var (dead, missing) = (new List<DeltaRemove>(), new List<string>());
-        var statistics = logged.Where(f => f.Stats is not null).DistinctBy(f => f.Path).ToDictionary(f => f.Path, f => f.Stats, StringComparer.Ordinal);
-        var removed = table.Removed.Values.Where(r => !live.Contains(r.Path)).DistinctBy(r => r.Path).ToList();
-        var may = await ScanPruner.KeepRowGroupsAsync(
-            sql.Filter, [.. removed.Select(r => Statistics(statistics.GetValueOrDefault(r.Path), sql, partitions, [.. partitions.Select(p => r.PartitionValues?.GetValueOrDefault(p))]))], ct);
-        foreach (var (index, file) in removed.Index())
+        if (await SearchHistoryAsync(table, subject, ct) is not { } found) return [];
+        if (found is { Holders: [], Missing: [], IsInLog: false }) return [];
+        foreach (var file in found.Holders)
         {
-            var path = DeltaPath.ToObject(dataset, file.Path);
-            if (await _store.FindAsync(DatasetFolders.Container, path, ct) is not { } found) missing.Add(file.Path);
-            else if (may[index] && await HoldsAsync(found, schema, file, sql, ct)) dead.Add(file);
-        }
-
-        var named = await ScanPruner.KeepRowGroupsAsync(sql.Bounds, [.. logged.Select(f => Statistics(f.Stats, sql, partitions, [.. partitions.Select(p => f.PartitionValues.GetValueOrDefault(p))]))], ct);
-        if (dead.Count == 0 && missing.Count == 0 && !named.Contains(true)) return [];
-        foreach (var file in dead)
-        {
-            var path = DeltaPath.ToObject(dataset, file.Path);
+            var path = DeltaPath.ToObject(dataset, file);
             await _store.DeleteAsync(DatasetFolders.Container, path, ct);
             await _store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(dataset, path), ct);
         }
@@ -180,23 +201,92 @@ public sealed class TableEraser
         if (!TableRules.IsMaintained(table))
             return [new SubjectRest($"the log of dataset '{dataset}', whose statistics may contain the value",
                 "until the program that created the table cleans up its log")];
-        await _listing.Upkeep.EraseHistoryAsync(table, dead.Select(f => f.Path).Concat(missing).ToHashSet(StringComparer.Ordinal), ct);
+        await _listing.Upkeep.EraseHistoryAsync(table, found.Holders.Concat(found.Missing).ToHashSet(StringComparer.Ordinal), ct);
         return [];
     }
 
-    // Of a file that left the table the log need not know more than its name.
-    private async Task<bool> HoldsAsync(ObjectInfo file, TableSchema schema, DeltaRemove removed, SubjectSql sql, CancellationToken ct)
+    // Null if no version can have had such rows.
+    private async Task<HistorySearch?> SearchHistoryAsync(DeltaSnapshot table, DataSubject subject, CancellationToken ct)
     {
-        var values = removed.PartitionValues ?? new Dictionary<string, string?>();
-        var partition = schema.PartitionColumns.Select(p => values.GetValueOrDefault(p)).ToList();
+        var schema = DatasetCatalog.SnapshotOf(table).Table("t");
+        schema = schema with { Columns = [.. schema.Columns, .. FormerColumns.Of(table)] };
+        if (!schema.Columns.Any(column => subject.Keys.Any(key => IsIn(key, column)))) return null;
+
+        var sql = SubjectSql.For(subject, schema.Columns);
+        var logged = await _listing.Log.AllFilesAsync(table, ct);
+        var live = table.Files.Keys.Select(k => k.Path).ToHashSet(StringComparer.Ordinal);
+        var statistics = logged.Where(f => f.Stats is not null).DistinctBy(f => f.Path).ToDictionary(f => f.Path, f => f.Stats);
+        var removed = table.Removed.Values.Where(r => !live.Contains(r.Path)).DistinctBy(r => r.Path)
+            .Select(r => new DeltaAdd { Path = r.Path, PartitionValues = r.PartitionValues, Stats = statistics.GetValueOrDefault(r.Path) })
+            .ToList();
+        var mayMatch = await KeepAsync(sql?.Filter, removed);
+        var search = new HistorySearch { IsInLog = (await KeepAsync(sql?.Bounds, logged)).Contains(true) };
+        foreach (var (index, file) in removed.Index())
+        {
+            if (await _store.FindAsync(DatasetFolders.Container, DeltaPath.ToObject(table.Dataset, file.Path), ct) is not { } found)
+            {
+                search.Missing.Add(file.Path);
+                continue;
+            }
+
+            var rows = await CountRetypedAsync(found, schema, subject, ct);
+            if (rows == 0 && mayMatch[index]) rows = await CountRemovedAsync(new SnapshotFile(found, PartitionOf(file)), schema, sql!, ct);
+            if (rows > 0) search.Holders.Add(file.Path);
+            search.Rows += rows;
+        }
+
+        return sql is null && search.Rows == 0 ? null : search;
+
+        List<string?> PartitionOf(DeltaAdd file) => [.. schema.PartitionColumns.Select(p => file.PartitionValues.GetValueOrDefault(p))];
+
+        async Task<IReadOnlyList<bool>> KeepAsync(ScanFilter? filter, IReadOnlyList<DeltaAdd> files) => filter is null
+            ? new bool[files.Count]
+            : await ScanPruner.KeepRowGroupsAsync(
+                filter, [.. files.Select(file => Statistics(file.Stats, sql!, schema.PartitionColumns, PartitionOf(file)))], ct);
+
+        static bool IsIn(SubjectKey key, ColumnSchema column) =>
+            NameScope.Same(key.Column, column.Name) || NameScope.Same(key.Column.Split('.')[0], column.Name);
+    }
+
+    // A column may have been dropped and added again with a type that cannot hold the value.
+    private async Task<long> CountRetypedAsync(ObjectInfo file, TableSchema schema, DataSubject subject, CancellationToken ct)
+    {
         try
         {
-            var loaded = (await _catalog.LoadAsync([new SnapshotFile(file, partition)], ct))[0];
-            return await _files.CountAsync(loaded, schema, sql, ct) > 0;
+            var (loaded, own) = await _files.LoadAsync(file, ct);
+            return SubjectSql.For(subject, own.Columns) is { } sql && sql.Columns.Except(schema.Columns).Any()
+                ? await _files.CountAsync(loaded, own, sql, ct) : 0;
+        }
+        catch (Exception e) when (SubjectMentions.IsUnreadable(e))
+        {
+            return 0; // Its statistics decide.
+        }
+    }
+
+    private async Task<long> CountRemovedAsync(SnapshotFile file, TableSchema schema, SubjectSql sql, CancellationToken ct)
+    {
+        try
+        {
+            return await _files.CountAsync((await _catalog.LoadAsync([file], ct))[0], schema, sql, ct);
         }
         catch (Exception e) when (e is CorruptParquetException or SqlException or SqlExecutionException)
         {
-            return true; // It cannot be read, and nobody needs it.
+            return 1; // It cannot be read, and nobody needs it.
         }
+    }
+
+    /// <summary>What a table's log and its removed files hold of a person.</summary>
+    private sealed class HistorySearch
+    {
+        /// <summary>The removed files with matching rows.</summary>
+        public List<string> Holders { get; } = [];
+
+        /// <summary>The removed files that are already deleted.</summary>
+        public List<string> Missing { get; } = [];
+
+        public long Rows { get; set; }
+
+        /// <summary>Whether statistics or partition values have the value.</summary>
+        public bool IsInLog { get; init; }
     }
 }
