@@ -153,6 +153,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         CancellationToken cancellationToken)
     {
         if (table is not null && Knows(table, $"{run.JobId}~{run.Run}-")) return null; // An earlier attempt has committed.
+        if (!plan.HasNothingNew) await tables.Pseudonyms.CheckOutputAsync(output.Dataset, plan.Written(), cancellationToken);
         if (plan.Statement?.Refresh is { } refresh)
             return await refresh.ChangeAsync(listing.Log, plan, run, added, table, cancellationToken);
         // An INSERT would bring back a column that was dropped or renamed meanwhile, or the table itself.

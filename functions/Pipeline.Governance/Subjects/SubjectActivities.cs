@@ -165,10 +165,11 @@ public sealed class SubjectActivities
         var keys = subject.Keys.ToList();
         foreach (var key in subject.Keys)
         {
-            if (await _pseudonyms.FindAsync(key.Value, ct) is { } pseudonym) keys.Add(key with { Value = pseudonym });
             // Each spelling has its own pseudonym, and addresses are mostly stored in lower case.
-            if (SubjectText.IsEmail(key.Value) && key.Value.ToLowerInvariant() is var lower && lower != key.Value
-                && await _pseudonyms.FindAsync(lower, ct) is { } ofLower) keys.Add(key with { Value = ofLower });
+            string[] spellings = SubjectText.IsEmail(key.Value) ? [key.Value, key.Value.ToLowerInvariant()] : [key.Value];
+            // Copies and results keep the generation that they were written with.
+            foreach (var spelling in spellings.Distinct())
+                keys.AddRange((await _pseudonyms.FindAllAsync(spelling, ct)).Select(pseudonym => key with { Value = pseudonym }));
         }
 
         return subject with { Keys = keys, AskedBy = jobId };

@@ -24,6 +24,22 @@ public sealed class DatasetRetention(IObjectStore store, TableCommitter tables, 
         return (await store.FindJsonAsync<RowRetention>(DatasetFolders.Container, PathOf(dataset), null, ct))?.Value;
     }
 
+    /// <summary>Checks that a table's new columns still tell when its rows expire.</summary>
+    /// <exception cref="IncompatibleColumnsException">They do not.</exception>
+    internal static async Task EnsureKeepsColumnAsync(
+        IObjectStore store, DeltaSnapshot table, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)
+    {
+        var lost = Times(table.Columns).Except(Times(columns), StringComparer.OrdinalIgnoreCase).ToList();
+        if (lost.Count == 0 || await FindAsync(store, table.Dataset, ct) is not { } retention) return;
+        if (lost.Exists(name => Same(name, retention.Column)))
+        {
+            throw new IncompatibleColumnsException($"Cannot replace dataset '{table.Dataset}': its column '{retention.Column}' tells when "
+                + "rows expire. Keep it as a DATE or TIMESTAMP, or remove the dataset's retention first.");
+        }
+
+        static IEnumerable<string> Times(IEnumerable<DeltaColumn> all) => all.Where(c => IsTime(c.SqlType)).Select(c => c.Name);
+    }
+
     /// <summary>Gives a dataset a period, or takes it away.</summary>
     /// <exception cref="DatasetNotFoundException">There is no such dataset.</exception>
     /// <exception cref="SchemaMismatchException">It has no such column, or that has no times.</exception>

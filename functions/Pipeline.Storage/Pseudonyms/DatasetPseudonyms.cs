@@ -118,6 +118,14 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     internal static IReadOnlyList<ColumnSchema> AsText(IReadOnlyList<ColumnSchema> all, IReadOnlyList<string> columns) =>
         [.. all.Select(c => columns.Contains(c.Name, StringComparer.OrdinalIgnoreCase) ? c with { Type = "VARCHAR" } : c)];
 
+    /// <summary>Checks a job's output as an upload is checked: under another name, a column would keep its real values.</summary>
+    /// <exception cref="SchemaMismatchException">A pseudonymised column is missing, or cannot be pseudonymised.</exception>
+    internal async Task CheckOutputAsync(string dataset, IEnumerable<ColumnSchema> output, CancellationToken ct)
+    {
+        var known = output.Select(column => new DatasetColumn(column.Name, column.Type, true)).ToList();
+        foreach (var column in (await FindAsync(dataset, ct)).Columns) Check(column, $"the output for {dataset}", known);
+    }
+
     /// <summary>Makes sure that a file or dataset has a column whose values can become pseudonyms.</summary>
     internal static void Check(string column, string name, IReadOnlyList<DatasetColumn> known)
     {

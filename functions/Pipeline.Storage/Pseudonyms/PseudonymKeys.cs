@@ -48,9 +48,10 @@ public sealed class PseudonymKeys(IObjectStore store, IConfiguration configurati
         }
     }
 
-    /// <summary>The pseudonym of a value; null where the app has no pseudonyms.</summary>
-    internal async Task<string?> FindAsync(string value, CancellationToken cancellationToken) =>
-        _known is null && await store.FindAsync(Container, RingFile, cancellationToken) is null ? null : (await GetAsync(cancellationToken)).Of(value);
+    /// <summary>The pseudonyms of a value in all generations; none if the app has no keys.</summary>
+    internal async Task<IReadOnlyList<string>> FindAllAsync(string value, CancellationToken cancellationToken) =>
+        _known is null && await store.FindAsync(Container, RingFile, cancellationToken) is null
+            ? [] : (await GetAsync(cancellationToken)).InAllGenerations(value);
 
     /// <summary>Checks the secret, and that it opens the ring if there is one.</summary>
     /// <exception cref="StorageException">It does not.</exception>

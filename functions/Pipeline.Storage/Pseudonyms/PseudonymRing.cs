@@ -31,9 +31,16 @@ internal sealed class PseudonymRing
     {
         ref var known = ref _known[text.GetHashCode(StringComparison.Ordinal) & (TextsKept - 1)];
         if (known is { } found && found.Text == text) return found.Pseudonym;
-        var pseudonym = Compute(text, null);
+        var pseudonym = Compute(text, null, Last);
         known = new Known(text, pseudonym);
         return pseudonym;
+    }
+
+    /// <summary>The pseudonyms of a text in all generations. Of a pseudonym, those from its own generation on.</summary>
+    public List<string> InAllGenerations(string text)
+    {
+        var first = PseudonymText.TryRead(text, out var own, stackalloc byte[PseudonymText.Bytes]) && own <= Last ? own : 1;
+        return [.. Enumerable.Range(first, Last - first + 1).Select(generation => Compute(text, null, generation))];
     }
 
     /// <summary>Forgets the key of a text. Nobody else may use the ring meanwhile.</summary>
@@ -41,7 +48,7 @@ internal sealed class PseudonymRing
     public string Forget(string text)
     {
         var places = new List<Place>();
-        var pseudonym = Compute(text, places);
+        var pseudonym = Compute(text, places, Last);
         foreach (var (generation, function, place) in places) generation.Forget(function, place);
         Array.Clear(_known);
         return pseudonym;
@@ -95,7 +102,7 @@ internal sealed class PseudonymRing
         }
     }
 
-    private string Compute(string text, List<Place>? places)
+    private string Compute(string text, List<Place>? places, int last)
     {
         Span<byte> bytes = stackalloc byte[PseudonymText.Bytes];
         var isPseudonym = PseudonymText.TryRead(text, out var before, bytes) && before <= _generations.Count;
@@ -105,8 +112,8 @@ internal sealed class PseudonymRing
             before = 1;
         }
 
-        foreach (var generation in _generations.Skip(before)) generation.Apply(bytes.ToArray(), bytes, places);
-        return PseudonymText.Write(_generations.Count, bytes);
+        foreach (var generation in _generations.Take(last).Skip(before)) generation.Apply(bytes.ToArray(), bytes, places);
+        return PseudonymText.Write(last, bytes);
     }
 
     private sealed record Known(string Text, string Pseudonym);

@@ -21,6 +21,10 @@ internal static partial class PseudonymText
     /// <summary>Whether a text is a pseudonym.</summary>
     public static bool Is(string? text) => text is not null && Pattern().IsMatch(text);
 
+    /// <summary>Whether a minimum or maximum in a log, which is truncated, is a pseudonym of an earlier generation.</summary>
+    public static bool IsOutdatedBound(string? bound, int generation) =>
+        bound is not null && Truncated().IsMatch(bound) && !bound.StartsWith(PrefixOf(generation), StringComparison.Ordinal);
+
     /// <summary>Reads a pseudonym.</summary>
     /// <returns>False where the text is none.</returns>
     public static bool TryRead(string text, out int generation, Span<byte> bytes)
@@ -54,6 +58,9 @@ internal static partial class PseudonymText
 
     [GeneratedRegex(@"^psn[1-9][0-9]{0,3}-[0-9a-f]{32}\z")]
     private static partial Regex Pattern();
+
+    [GeneratedRegex("^psn[1-9][0-9]{0,3}-[0-9a-f]{20}")]
+    private static partial Regex Truncated();
 
     [GeneratedRegex(@"^(-?)([0-9]+)(?:\.([0-9]*))?(?:[eE]([+-]?[0-9]{1,6}))?\z")]
     private static partial Regex Number();

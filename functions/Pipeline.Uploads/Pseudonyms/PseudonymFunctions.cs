@@ -90,7 +90,7 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
     public async Task<IActionResult> ShowAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/pseudonyms")] HttpRequest request,
         CancellationToken cancellationToken) =>
-            Responses.Ok(new PseudonymGeneration((await keys.GetAsync(cancellationToken)).Last, await pseudonyms.ListAsync(cancellationToken)));
+            Responses.Ok(await DescribeAsync((await keys.GetAsync(cancellationToken)).Last, cancellationToken));
 
     /// <summary>Rotates the master key to the next generation, <c>{"generation": 2}</c>, which changes all pseudonyms. New rows get the new ones; PUT
     /// /api/datasets/{name}/pseudonyms converts each dataset listed in the response. Repeating a generation has no effect.</summary>
@@ -113,8 +113,14 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
             }, cancellationToken);
         }
 
-        return Responses.Ok(new PseudonymGeneration(wanted, await pseudonyms.ListAsync(cancellationToken)));
+        return Responses.Ok(await DescribeAsync(wanted, cancellationToken));
     }
+
+    private async Task<PseudonymGeneration> DescribeAsync(int generation, CancellationToken cancellationToken) =>
+        new(generation, await pseudonyms.ListAsync(cancellationToken))
+        {
+            OutdatedCopies = await rewriter.FindOutdatedCopiesAsync(generation, cancellationToken),
+        };
 
     private static async Task<string> ReadValueAsync(HttpRequest request, CancellationToken cancellationToken) =>
         PseudonymText.OfText((await ReadAsync(request,
@@ -146,4 +152,8 @@ public sealed record PseudonymView(string Pseudonym);
 /// <summary>The current master key.</summary>
 /// <param name="Generation">Its generation, which appears in the prefix of its pseudonyms: <c>psn2-</c>.</param>
 /// <param name="Datasets">The pseudonymised datasets.</param>
-public sealed record PseudonymGeneration(int Generation, IReadOnlyList<string>? Datasets = null);
+public sealed record PseudonymGeneration(int Generation, IReadOnlyList<string>? Datasets = null)
+{
+    /// <summary>By dataset, the columns that are not pseudonymised themselves but hold pseudonyms of an earlier generation.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>>? OutdatedCopies { get; init; }
+}

@@ -73,7 +73,14 @@ internal sealed class PseudonymRotateCommand : Verb
             context.Note($"Dataset {Shown.Text(dataset)} was remapped.");
         }
 
-        context.Note($"All pseudonyms now start with psn{Shown.Number(rotated.Generation)}-.");
+        var copies = rotated.OutdatedCopies?.ToList() ?? [];
+        foreach (var (dataset, columns) in copies)
+        {
+            context.Note($"Warning: dataset {Shown.Text(dataset)} keeps old pseudonyms in {Shown.Text(string.Join(", ", columns))}, "
+                + "which no longer join. Refresh or recompute it, or pseudonymise those columns with 'pipeline datasets pseudonyms'.");
+        }
+
+        context.Note($"All {(copies.Count > 0 ? "other " : "")}pseudonyms now start with psn{Shown.Number(rotated.Generation)}-.");
     }
 }
 
