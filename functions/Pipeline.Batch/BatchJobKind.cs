@@ -51,6 +51,7 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
             ],
             [.. new[] { read.Output?.Dataset, renamed }.OfType<string>().Select(DataUse.Dataset)])
         {
+            Action = SqlCommand.Of(read),
             LeavesBy = read.Sink is { } sink ? [$"{sink}"] : read.Export is { } export ? [$"{export}"] : [],
         };
     }

@@ -77,8 +77,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     {
         if (resumed is not null)
             spec.Keep(resumed);
-        var use = await EnsureAllowedAsync(spec, DataFlow.OfJob(id), cancellationToken);
-        await _kinds[spec.Kind].ValidateAsync(spec, cancellationToken);
+        var use = await AdmissionOf(spec).ValidateAsync(DataFlow.OfJob(id), cancellationToken);
 
         // The spec is the claim on the id. A claim without an orchestration is what a host leaves that died right here: the sender
         // was not answered and sends again, which must succeed, but only with the same spec.
@@ -99,8 +98,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     public async Task<JobPlan> PlanAsync(ReadOnlyMemory<byte> json, CancellationToken cancellationToken)
     {
         var (spec, _) = await ExpandAsync(Read(json), cancellationToken);
-        await EnsureAllowedAsync(spec, "plan", cancellationToken);
-        return await _kinds[spec.Kind].PlanAsync(spec, cancellationToken);
+        return await AdmissionOf(spec).PlanAsync(cancellationToken);
     }
 
     /// <summary>Checks a spec as if its job were to start now.</summary>
@@ -113,9 +111,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     internal async Task<DataUse> CheckAsync(ReadOnlyMemory<byte> json, string by, CancellationToken cancellationToken)
     {
         var (spec, _) = await ExpandAsync(Read(json), cancellationToken);
-        var use = await EnsureAllowedAsync(spec, by, cancellationToken);
-        await _kinds[spec.Kind].ValidateAsync(spec, cancellationToken);
-        return use;
+        return await AdmissionOf(spec).ValidateAsync(by, cancellationToken);
     }
 
     /// <summary>Reads a spec as it was sent, as far as all kinds share it.</summary>
@@ -254,6 +250,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     {
         var job = await GetAsync(client, id, cancellationToken);
         SubjectJobs.Authorize(job.Kind);
+        await AuditScope.FlushAsync();
         var isWorkflow = job.Kind == WorkflowSpec.Kind;
         if (job.Status == JobStatus.Canceled)
         {
@@ -285,6 +282,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     {
         var job = await GetAsync(client, id, cancellationToken);
         SubjectJobs.Authorize(job.Kind);
+        await AuditScope.FlushAsync();
         if (job.Status is not (JobStatus.Completed or JobStatus.Failed or JobStatus.Canceled))
             throw new ConflictException($"Job '{id}' is {job.Status}. Cancel it before deleting it.");
         // What a cancellation cleans up, it finds by the spec.
@@ -371,20 +369,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         }
     }
 
-    private async Task<DataUse> EnsureAllowedAsync(JobSpec spec, string by, CancellationToken cancellationToken)
-    {
-        DataUse use;
-        try
-        {
-            use = _kinds[spec.Kind].Use(spec, by);
-        }
-        catch (SpecException)
-        {
-            return new DataUse(by, [], []); // The kind tells this fault together with all others.
-        }
-        await policy.EnsureAsync(use, cancellationToken);
-        return use;
-    }
+    private JobAdmission AdmissionOf(JobSpec spec) => new(KindOf(spec), spec, policy);
 
     private static async Task RefuseExistingAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
     {

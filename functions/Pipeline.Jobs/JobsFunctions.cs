@@ -194,6 +194,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     /// <summary>Cancels a job: 202. With <c>purge=1</c>, deletes a finished job and its result.</summary>
     /// <remarks>An analyst may do so only for their own queries.</remarks>
     [Function("CancelJob")]
+    [DefersAudit]
     [RequiresRole(Role.Analyst)]
     [Query("purge", "1: deletes a finished job and its result. Datasets and models that it created are retained.", 0, 1, 0)]
     [Answers(202, typeof(JobCanceled))]

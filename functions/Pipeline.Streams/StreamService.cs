@@ -49,6 +49,7 @@ public sealed class StreamService
         var document = await _sources.ResolveAsync(SpecJson.Parse(json), cancellationToken);
         document = await _compiler.ResolveDatasetsAsync(document, cancellationToken);
         await using var made = await _compiler.CompileAsync(name, document, null, cancellationToken);
+        await AuditScope.FlushAsync();
         var newHubs = await _sources.PrepareAsync(made, isTrial, cancellationToken);
         var compiled = made.GathersEvents && !(isTrial && newHubs.Count > 0)
             && (await HubPartition.AllAsync(_log, made.Spec.Sources.Select(s => s.Hub), cancellationToken)).Count == 1

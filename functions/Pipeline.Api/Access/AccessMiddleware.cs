@@ -30,8 +30,11 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
         if (await TryFindAsync(http, role, rule) is not { } found)
             return;
         var caller = found.Caller;
+        var denials = audit as IDenialAudit;
         if (caller is null)
         {
+            if (denials is not null && found.Revoked is { } key && !await TryRecordAsync(http, () => denials.RecordRevokedAsync(key)))
+                return;
             // The dashboard offers what this says.
             if (settings.EntraIsOn && role != Role.Volunteer)
                 http.Response.Headers.WWWAuthenticate = "Bearer";
@@ -39,12 +42,17 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
         }
         else if (!caller.Has(role))
         {
+            if (denials is not null
+                && !await TryRecordAsync(http, () => denials.RecordDeniedAsync(caller, rule.Audit, AuditScope.RoleRule, http.Request)))
+                return;
             await RefuseAsync(http, context, caller, StatusCodes.Status403Forbidden, $"This requires the role {role}; you have {caller.Role}. Ask the app's operator for a key or app role that grants it.");
         }
         else
         {
             caller.SetOn(http);
-            if (role == Role.Volunteer || rule.AnswersInOutage || await TryRecordAsync(caller, rule.Audit, http))
+            var what = rule.DefersAudit && denials is not null ? null : rule.Audit;
+            if (role == Role.Volunteer || rule.AnswersInOutage
+                || await TryRecordAsync(http, () => audit.RecordAsync(caller, what, http.Request)))
                 await next(context);
         }
     }
@@ -64,11 +72,11 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
     }
 
     // What cannot be recorded is not done.
-    private async Task<bool> TryRecordAsync(Caller caller, string? what, HttpContext http)
+    private async Task<bool> TryRecordAsync(HttpContext http, Func<Task> record)
     {
         try
         {
-            await audit.RecordAsync(caller, what, http.Request);
+            await record();
             return true;
         }
         catch (StorageException e)

@@ -20,6 +20,9 @@ internal sealed record AccessRule(Role? Role, bool IsOpen, bool HostChecksKeys, 
     /// <inheritdoc cref="AnswersInOutageAttribute"/>
     public bool AnswersInOutage { get; private init; }
 
+    /// <summary>Whether its record waits in an <see cref="AuditScope"/>, as the function itself may deny the request.</summary>
+    public bool DefersAudit { get; private init; }
+
     /// <summary>Whether the function is one that requests set off.</summary>
     public static bool Concerns(FunctionContext context)
     {
@@ -41,13 +44,17 @@ internal sealed record AccessRule(Role? Role, bool IsOpen, bool HostChecksKeys, 
         var role = method?.GetCustomAttribute<RequiresRoleAttribute>()?.Role;
         var trigger = method?.GetParameters().Select(parameter => parameter.GetCustomAttribute<HttpTriggerAttribute>()).FirstOrDefault(trigger => trigger is not null);
         var isOpen = role is null && method?.IsDefined(typeof(OpenToAllAttribute)) == true;
-        return new AccessRule(role, isOpen, trigger?.AuthLevel is not (null or AuthorizationLevel.Anonymous),
-            AuditOf(method, role, trigger))
+        var audit = AuditOf(method, role, trigger);
+        return new AccessRule(role, isOpen, trigger?.AuthLevel is not (null or AuthorizationLevel.Anonymous), audit)
         {
+            DefersAudit = audit is AuditedAttribute.Read or AuditedAttribute.Export || (audit is not null && MayDeny(method!)),
             BuffersBody = method?.IsDefined(typeof(BuffersBodyAttribute)) == true,
             AnswersInOutage = role == Api.Role.Reader && method?.IsDefined(typeof(AnswersInOutageAttribute)) == true,
         };
     }
+
+    private static bool MayDeny(MethodInfo method) => method.IsDefined(typeof(DefersAuditAttribute))
+        || method.GetCustomAttribute<MayFailAttribute>()?.Types.Contains(ProblemTypes.Policy) == true;
 
     // Volunteers have a log of their own, which is the grid's.
     private static string? AuditOf(MethodInfo? method, Role? role, HttpTriggerAttribute? trigger) =>

@@ -25,7 +25,8 @@ public static class AccessServices
         builder.Services.AddSingleton<IFunctionMetadataTransformer, OwnSignIn>();
         builder.Services.ScrubLogs();
         // Activities run by the thousand in a second; only requests go through it.
-        builder.UseWhen<AccessMiddleware>(AccessRule.Concerns).UseWhen<ProblemMiddleware>(AccessRule.Concerns);
+        builder.UseWhen<AccessMiddleware>(AccessRule.Concerns).UseWhen<ProblemMiddleware>(AccessRule.Concerns)
+            .UseWhen<AuditMiddleware>(AccessRule.Concerns);
         return UploadGate.LimitOf(configuration) is null ? builder : builder.UseWhen<UploadGate>(UploadGate.Concerns);
     }
 

@@ -39,6 +39,23 @@ public interface IRequestAudit
     Task RecordAsync(Caller caller, string? what, HttpRequest request);
 }
 
+/// <summary>An <see cref="IRequestAudit"/> that also records denied requests.</summary>
+internal interface IDenialAudit
+{
+    /// <summary>Records a request that gets a 403.</summary>
+    Task RecordDeniedAsync(Caller caller, string? what, string rule, HttpRequest request);
+
+    /// <summary>Records the use of a key that is no longer valid, once an hour for each user.</summary>
+    Task RecordRevokedAsync(RevokedKey key);
+}
+
+/// <summary>Runs an HTTP function in an <see cref="AuditScope"/>, as it checks roles or sets an <see cref="AuditNote"/>.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class DefersAuditAttribute : Attribute;
+
+/// <summary>A feature of a request: what its audit record contains besides the method and the path.</summary>
+internal sealed record AuditNote(string Text);
+
 /// <summary>Records nothing: for apps without an audit log.</summary>
 internal sealed class NoAudit : IRequestAudit
 {

@@ -42,7 +42,8 @@ internal sealed class Callers
             return new KeyFinding(null, header.Length > 0
                 ? "Your account has no role in this app. Ask for one of the app roles Pipeline.Reader, Pipeline.Analyst, "
                     + "Pipeline.Submitter and Pipeline.Operator in Microsoft Entra."
-                : byKey.Why ?? (key is null ? "Sign in with your organisation's Microsoft account, or a key." : Advice(key)));
+                : byKey.Why ?? (key is null ? "Sign in with your organisation's Microsoft account, or a key." : Advice(key)),
+                byKey.Revoked);
         if (_settings.AppSignsIn && key is null)
             return IsFromElsewhere(http.Request) ? new KeyFinding(null, "This request was sent by a page on another site, not by you.") : new KeyFinding(user, null);
         // Both must let the caller in, and neither gives more than the other.

@@ -52,6 +52,15 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
 
     private static bool IsDescribe(HttpRequest request) => Responses.Number(request.Query, "describe", 0, 1) == 1;
 
+    private static DataUse AsDescribe(DataUse use) => use with { Action = "DESCRIBE", IsMetadataOnly = true };
+
+    // In a scope, so that the record of the denial has the command and its data.
+    private Task DenyAsync(DataUse use, CancellationToken ct) => AuditScope.RunAsync(async () =>
+    {
+        await policy.EnsureAsync(use, ct);
+        throw AnalystJobs.Forbidden("/query", "Changing or exporting data");
+    });
+
     private async Task<IActionResult> RunSqlAsync(
         HttpRequest request, DurableTaskClient client, QueryInput input, IReadOnlyList<string> notices, CancellationToken ct)
     {
@@ -66,7 +75,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     private async Task<IReadOnlyList<ColumnSchema>> DescribeAsync(QueryInput input, CancellationToken ct)
     {
         var (spec, json) = await jobs.ExpandAsync(jobs.Read(await SpecAsync(input, ct)), ct, isStep: true);
-        var use = jobs.Use(json, "query");
+        var use = AsDescribe(jobs.Use(json, "query"));
         if (await policy.EnsureAsync(use, ct)) DataFlow.Enter(use with { IsConfidential = true });
         return [.. (await queries.DescribeAsync(spec, ct)).Select(column => new ColumnSchema(column.Name, column.Type))];
     }
@@ -82,9 +91,13 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var sent = json;
         if (spec.Kind == "batch") (spec, json) = await jobs.ExpandAsync((spec, json), cancellationToken, isStep: true);
         var use = jobs.Use(json, "query");
-        if (AnalystJobs.IsAnalyst
-            && (spec.Kind != "batch" || use.Outputs.Count + use.LeavesBy.Count > 0 || BatchSpec.Read(spec).Statement is not null))
-            throw AnalystJobs.Forbidden("/query", "Changing or exporting data");
+        if (IsDescribe(request)) use = AsDescribe(use);
+        var isBatch = spec.Kind == "batch";
+        var isStatement = isBatch && spec.Once(BatchSpec.Read) is { Statement: not null } or { Export: not null };
+        if (AnalystJobs.IsAnalyst && (!isBatch || isStatement || use.Outputs.Count + use.LeavesBy.Count > 0))
+            await DenyAsync(use, cancellationToken);
+        // The admission of its job decides, and records the decision.
+        if (isStatement && !IsDescribe(request)) return await SubmitAsync();
         if (await policy.EnsureAsync(use, cancellationToken)) DataFlow.Enter(use with { IsConfidential = true });
         if (IsDescribe(request))
             return Responses.Ok(new JobResult(await queries.DescribeAsync(spec, cancellationToken), [], 0, []));

@@ -10,7 +10,7 @@ namespace Pipeline.Embedded.Hosting;
 /// </summary>
 internal sealed class EmbeddedFunctionContext(
     HostedFunction function, object triggerData, IServiceScopeFactory scopes, CancellationToken cancellationToken)
-    : FunctionContext, IAsyncDisposable
+    : FunctionContext, IReplaceableResult, IAsyncDisposable
 {
     private AsyncServiceScope? _scope;
     private IServiceProvider? _services;
@@ -31,6 +31,13 @@ internal sealed class EmbeddedFunctionContext(
 
     /// <summary>Whether the function itself was reached; middleware may answer in its place.</summary>
     public bool HasRun { get; private set; }
+
+    public object? ReplaceResult(object? replacement)
+    {
+        var replaced = Result;
+        Result = replacement;
+        return replaced;
+    }
 
     /// <summary>What the function returned.</summary>
     public object? Result { get; private set; }

@@ -68,6 +68,8 @@ internal sealed class FunctionEndpoints(FunctionInvoker invoker, HostKeys keys, 
             var found = await known.FindAsync(key, hostHasChecked: false, http.RequestAborted);
             if (found.Caller is not null)
                 return true;
+            if (found.Revoked is { } revoked && http.RequestServices.GetService<IRequestAudit>() is IDenialAudit audit)
+                await audit.RecordRevokedAsync(revoked);
             await Responses.WriteProblemAsync(http.Response, ProblemTypes.Unauthenticated, StatusCodes.Status401Unauthorized, $"Authentication required. {found.Why ?? Callers.Advice(key)}");
         }
         catch (StorageException e)

@@ -13,6 +13,7 @@ internal static class AuditTable
     [
         new("number", "BIGINT"), new("at", "TIMESTAMP"), new("region", "VARCHAR"), new("who", "VARCHAR"), new("for", "VARCHAR"), new("what", "VARCHAR"), new("allowed", "BOOLEAN"),
         new("rule", "VARCHAR"), new("subjects", "VARCHAR[]"), new("detail", "VARCHAR"), new("previous", "VARCHAR"),
+        new("action", "VARCHAR"), new("reads", "VARCHAR[]"), new("writes", "VARCHAR[]"), new("destinations", "VARCHAR[]"),
     ];
 
     /// <summary>Writes the records to a Parquet file, in the order of their numbers.</summary>
@@ -28,8 +29,12 @@ internal static class AuditTable
                 foreach (var record in page.Records)
                 {
                     var (entry, at) = (record.Entry, record.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.ffffff", CultureInfo.InvariantCulture));
-                    JsonSerializer.Serialize(file, new object?[] { record.Number, at, record.Region, entry.Who, entry.For, entry.What, entry.Allowed, entry.Rule, entry.Subjects, entry.Detail, record.Previous }
-                        .Zip(s_columns).ToDictionary(value => value.Second.Name, value => value.First));
+                    object?[] row =
+                    [
+                        record.Number, at, record.Region, entry.Who, entry.For, entry.What, entry.Allowed, entry.Rule, entry.Subjects,
+                        entry.Detail, record.Previous, entry.Action, entry.Reads, entry.Writes, entry.Destinations,
+                    ];
+                    JsonSerializer.Serialize(file, row.Zip(s_columns).ToDictionary(value => value.Second.Name, value => value.First));
                     file.WriteByte((byte)'\n');
                 }
             }

@@ -3,9 +3,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Pipeline.Governance;
 
-/// <summary>Records what people and programs do over the HTTP API: every change and export, and once an hour that somebody has signed in, or has read the
-/// same thing.</summary>
-internal sealed class RequestAudit(AuditLog audit, TimeProvider time, RecentRecords? shared = null) : IRequestAudit
+/// <summary>Records what people and programs do over the HTTP API: every change, export and denial, and once an hour that somebody
+/// has signed in, or has read the same thing.</summary>
+internal sealed class RequestAudit(AuditLog audit, TimeProvider time, RecentRecords? shared = null) : IRequestAudit, IDenialAudit
 {
     private const string SignIn = "sign-in";
     private const int MostRemembered = 10_000;
@@ -16,26 +16,39 @@ internal sealed class RequestAudit(AuditLog audit, TimeProvider time, RecentReco
 
     public async Task RecordAsync(Caller caller, string? what, HttpRequest request)
     {
-        await RecordOnceAsync(caller, SignIn, "", $"as {AccessSettings.Word(caller.Role)}", request);
+        var aborted = request.HttpContext.RequestAborted;
+        await RecordOnceAsync(new AuditEntry(caller.Name, "", SignIn, true, null, [], $"as {AccessSettings.Word(caller.Role)}"), aborted);
         if (what is null)
             return;
-        var subject = SubjectOf(request.Path);
-        what = what == AuditedAttribute.Read && request.Query.ContainsKey("format") ? AuditedAttribute.Export : what;
-        var detail = $"{request.Method} {request.Path}";
-        await (what == AuditedAttribute.Read
-            ? RecordOnceAsync(caller, what, subject, detail, request)
-            : RecordAsync(caller, what, subject, detail, request));
+        var entry = EntryOf(caller.Name, what, null, request);
+        await (entry.What == AuditedAttribute.Read ? RecordOnceAsync(entry, aborted) : audit.AppendAsync(entry, aborted));
     }
 
-    // The query may hold a key, and is left out.
-    private Task RecordAsync(Caller caller, string what, string subject, string detail, HttpRequest request) =>
-        audit.AppendAsync(new AuditEntry(caller.Name, "", what, true, null, subject.Length == 0 ? [] : [subject], detail), request.HttpContext.RequestAborted);
+    // A caller who disconnects must not avoid the record.
+    public Task RecordDeniedAsync(Caller caller, string? what, string rule, HttpRequest request) =>
+        audit.AppendAsync(EntryOf(caller.Name, what ?? "request", rule, request), CancellationToken.None);
 
-    private async Task RecordOnceAsync(Caller caller, string what, string subject, string detail, HttpRequest request)
+    // Without the path: whoever has such a key must not choose what the log contains.
+    public Task RecordRevokedAsync(RevokedKey key) =>
+        RecordOnceAsync(new AuditEntry(key.Who, "", SignIn, false, key.Rule, [], "the key is no longer valid"), CancellationToken.None);
+
+    // The query may hold a key, and is left out.
+    private static AuditEntry EntryOf(string who, string what, string? deniedBy, HttpRequest request)
     {
-        if (!IsNew(caller, what, subject))
+        if (what == AuditedAttribute.Read && request.Query.ContainsKey("format"))
+            what = AuditedAttribute.Export;
+        var subject = SubjectOf(request.Path);
+        var detail = $"{request.Method} {request.Path}";
+        if (request.HttpContext.Features.Get<AuditNote>() is { } note)
+            detail += $": {note.Text}";
+        return new AuditEntry(who, "", what, deniedBy is null, deniedBy, subject.Length == 0 ? [] : [subject], detail);
+    }
+
+    private async Task RecordOnceAsync(AuditEntry entry, CancellationToken aborted)
+    {
+        var key = (entry.Who, entry.Rule ?? entry.What, string.Concat(entry.Subjects));
+        if (!IsNew(key))
             return;
-        var (key, aborted) = ((caller.Name, what, subject), request.HttpContext.RequestAborted);
         try
         {
             if (shared is not null && await shared.AgeAsync(key, aborted) is { } age && age < s_once)
@@ -43,7 +56,7 @@ internal sealed class RequestAudit(AuditLog audit, TimeProvider time, RecentReco
                 _recorded[key] = time.GetTimestamp() - (long)(age.TotalSeconds * time.TimestampFrequency);
                 return;
             }
-            await RecordAsync(caller, what, subject, detail, request);
+            await audit.AppendAsync(entry, aborted);
         }
         catch
         {
@@ -55,13 +68,13 @@ internal sealed class RequestAudit(AuditLog audit, TimeProvider time, RecentReco
             await shared.AddAsync(key, aborted);
     }
 
-    private bool IsNew(Caller caller, string what, string subject)
+    private bool IsNew((string Who, string What, string Subject) key)
     {
-        if (_recorded.TryGetValue((caller.Name, what, subject), out var at) && time.GetElapsedTime(at) < s_once)
+        if (_recorded.TryGetValue(key, out var at) && time.GetElapsedTime(at) < s_once)
             return false;
         if (_recorded.Count >= MostRemembered)
             _recorded.Clear();
-        _recorded[(caller.Name, what, subject)] = time.GetTimestamp();
+        _recorded[key] = time.GetTimestamp();
         return true;
     }
 

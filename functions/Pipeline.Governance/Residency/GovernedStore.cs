@@ -31,13 +31,15 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : 
         KeepAudit(container);
         if (GovernedSubject.Of(container, path) is { } subject)
             await rules.EnsureWriteAsync(subject, ct);
+        await AuditScope.FlushAsync();
         return await inner.WriteAsync(container, path, content, condition, ct);
     }
 
-    public Task<bool> DeleteAsync(string container, string path, CancellationToken ct)
+    public async Task<bool> DeleteAsync(string container, string path, CancellationToken ct)
     {
         KeepAudit(container);
-        return inner.DeleteAsync(container, path, ct);
+        await AuditScope.FlushAsync();
+        return await inner.DeleteAsync(container, path, ct);
     }
 
     public string? LocalPath(string container, string path)

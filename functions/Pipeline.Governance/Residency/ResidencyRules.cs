@@ -22,10 +22,21 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
     public async Task<bool> EnsureAsync(DataUse use, CancellationToken cancellationToken)
     {
         var verdict = await judge.JudgeAsync(use, cancellationToken);
+        var entry = AdmissionOf(use, verdict);
+        if (verdict.Rule is { } rule)
+        {
+            await audit.AppendAsync(entry, CancellationToken.None);
+            var denial = new DataPolicyException(rule, verdict.Detail);
+            AuditScope.MarkRecorded(denial);
+            throw denial;
+        }
         // What somebody starts is recorded whatever it reads; what the app does by itself, only where a policy has a say.
         if (verdict.Concerned || Caller.Current is not null)
-            await RecordAsync(use.By, "admit", [.. use.Inputs, .. use.Outputs], verdict, cancellationToken);
-        Enforce(verdict);
+        {
+            await AuditScope.RecordAsync(deniedBy => deniedBy is null
+                ? audit.AppendAsync(entry, cancellationToken)
+                : audit.AppendAsync(entry with { Allowed = false, Rule = deniedBy, Detail = "denied" }, CancellationToken.None));
+        }
         return verdict.Concerned;
     }
 
@@ -122,6 +133,15 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
     /// <summary>Keeps a decision that was made elsewhere.</summary>
     public Task RecordAsync(string what, IReadOnlyList<string> subjects, string detail, CancellationToken cancellationToken) =>
         audit.AppendAsync(new AuditEntry(Who(), "", what, true, null, subjects, detail), cancellationToken);
+
+    private static AuditEntry AdmissionOf(DataUse use, Verdict verdict) =>
+        new(Who(), use.By, "admit", verdict.Rule is null, verdict.Rule, [.. use.Inputs.Union(use.Outputs)], verdict.Detail)
+        {
+            Action = use.Action,
+            Reads = use.Inputs.Count > 0 && !use.IsMetadataOnly ? use.Inputs : null,
+            Writes = use.Outputs.Count > 0 && !use.IsMetadataOnly ? use.Outputs : null,
+            Destinations = use.LeavesBy.Count > 0 && !use.IsMetadataOnly ? use.LeavesBy : null,
+        };
 
     private static void Enforce(Verdict verdict)
     {

@@ -33,7 +33,7 @@ internal sealed class WorkflowJobKind(
         var all = graph.Use(by);
         return graph.Faults.Count > 0 || graph.Jobs.Any(job => job.IsFaulty)
             ? throw new SpecException(graph.Faults.Count > 0 ? graph.Faults : [new SpecFault("/steps", "A step is not valid.")])
-            : new DataUse(by, [.. all.Inputs.Union(all.Outputs)], []);
+            : new DataUse(by, [.. all.Inputs.Union(all.Outputs)], []) { IsMetadataOnly = true };
     }
 
     public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken)
@@ -91,7 +91,10 @@ internal sealed class WorkflowJobKind(
                 continue;
             if (job.Nested is null && !job.IsFaulty
                 && admitted.Add($"{step.Group}|{string.Join('|', [.. use.Inputs, "", .. use.Outputs])}"))
-                await policy.EnsureAsync(use with { By = $"step {step.Name} of workflow {name}" }, cancellationToken);
+            {
+                var named = use with { By = $"step {step.Name} of workflow {name}", Action = "VALIDATE", IsMetadataOnly = true };
+                await policy.EnsureAsync(named, cancellationToken);
+            }
             // Where a spec has errors, the order is not known.
             var earlier = graph.Spec.IsBackfill ? []
                 : toRun.Keys.Where(i => job.IsFaulty || graph.Faults.Count > 0 ? i != index : ancestors[index].Contains(i));

@@ -14,6 +14,12 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
     /// <summary>Whether some of the data is known to have a policy.</summary>
     internal bool IsConfidential { get; init; }
 
+    /// <summary>For the audit log: the SQL command, such as <c>COPY</c>, or the kind of job.</summary>
+    internal string? Action { get; init; }
+
+    /// <summary>Whether it only names the data, as a plan does, or a workflow, whose steps do the reading and writing.</summary>
+    internal bool IsMetadataOnly { get; init; }
+
     /// <summary>Ways by which rows leave the app's own store, as errors call them: a webhook, another event hub.</summary>
     public IReadOnlyList<string> LeavesBy { get; init; } = [];
 

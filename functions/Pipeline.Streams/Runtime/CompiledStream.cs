@@ -52,6 +52,7 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
             [.. all.Select(sink => sink.Dataset).OfType<string>().Select(DataUse.Dataset).Concat(all.SelectMany(sink => sink.Hubs).Select(DataUse.Hub)).Distinct(StringComparer.Ordinal)])
         {
             IsConfidential = IsConfidential,
+            Action = "STREAM",
             LeavesBy = [.. all.Select(sink => sink.LeavesBy).OfType<string>().Distinct(StringComparer.Ordinal)],
         };
     }

@@ -8,6 +8,11 @@ namespace Pipeline.Api;
 /// <param name="Users">The people, by name.</param>
 internal sealed record StoredUsers(string Salt, IReadOnlyList<StoredUser> Users)
 {
+    private const int MaxRemovedKeys = 1_000;
+
+    /// <summary>The keys of removed users, newest first, so that the audit log can name who still uses one; null for none.</summary>
+    public IReadOnlyList<RemovedKey>? RemovedKeys { get; init; }
+
     /// <summary>Nobody yet.</summary>
     public static StoredUsers Nobody() => new(Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)), []);
 
@@ -19,6 +24,19 @@ internal sealed record StoredUsers(string Salt, IReadOnlyList<StoredUser> Users)
 
     /// <summary>The same without somebody.</summary>
     public StoredUsers Without(string name) => this with { Users = [.. Users.Where(user => !user.Name.Equals(name, StringComparison.OrdinalIgnoreCase))] };
+
+    /// <summary>The same after a user's removal.</summary>
+    public StoredUsers Remove(StoredUser user) => Without(user.Name) with
+    {
+        RemovedKeys = [.. user.Keys.Select(key => new RemovedKey(key.Hash, user.Name)).Concat(RemovedKeys ?? []).Take(MaxRemovedKeys)],
+    };
+
+    /// <summary>The name of the removed user whose key this was; null if there is none.</summary>
+    public string? RemovedUserOf(string key)
+    {
+        var hash = Hash(key);
+        return RemovedKeys?.FirstOrDefault(removed => removed.Hash == hash)?.User;
+    }
 
     /// <summary>What is kept of a key. A key has 256 random bits, so that one fast hash is enough.</summary>
     public string Hash(string key) => Convert.ToHexStringLower(HMACSHA256.HashData(Convert.FromBase64String(Salt), Encoding.UTF8.GetBytes(key)));
@@ -48,3 +66,6 @@ internal sealed record StoredUser(string Name, string Role, DateTimeOffset Creat
 /// <param name="CreatedAt">When it was made.</param>
 /// <param name="Expires">Its end; null for none.</param>
 internal sealed record StoredKey(string Hash, DateTimeOffset CreatedAt, DateTimeOffset? Expires);
+
+/// <summary>The hash of a removed user's key.</summary>
+internal sealed record RemovedKey(string Hash, string User);

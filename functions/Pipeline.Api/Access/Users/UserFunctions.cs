@@ -19,6 +19,7 @@ public sealed class UserFunctions(UserKeys users)
 
     /// <summary>Adds a user and returns their key, which is shown only once.</summary>
     [Function("AddUser")]
+    [DefersAudit]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(UserRole))]
     [Query("expires", Expires)]
@@ -32,6 +33,7 @@ public sealed class UserFunctions(UserKeys users)
 
     /// <summary>Changes a user's role. The key remains valid.</summary>
     [Function("PutUser")]
+    [DefersAudit]
     [RequiresRole(Role.Operator)]
     [Takes(typeof(UserRole))]
     [Answers(200, typeof(UserView))]
@@ -76,7 +78,10 @@ public sealed class UserFunctions(UserKeys users)
         var reader = SpecReader.Open(SpecJson.Parse(await Responses.ReadBodyAsync(request, MostBytes, cancellationToken), MostBytes), faults);
         var role = reader.Choice("role", AccessSettings.RoleWords, required: true, about: "The user's role.");
         reader.End();
-        return faults.Count == 0 ? role! : throw new SpecException(faults);
+        if (faults.Count > 0)
+            throw new SpecException(faults);
+        request.HttpContext.Features.Set(new AuditNote($"role {role}"));
+        return role!;
     }
 
     private static TimeSpan Grace(string? text) =>

@@ -12,6 +12,9 @@ internal sealed class UserStore(IObjectStore store, TimeProvider time)
     /// <summary>The container of what the app knows of its callers.</summary>
     internal const string Container = "access";
 
+    /// <summary>What precedes a user's name in <see cref="Caller.Name"/>.</summary>
+    internal const string Prefix = "user:";
+
     private const string Document = "users.json";
 
     // Somebody may have got a key a moment ago from another instance. Guesses must not cost a look each.
@@ -32,9 +35,16 @@ internal sealed class UserStore(IObjectStore store, TimeProvider time)
         return known.Expires <= time.GetUtcNow()
             ? new KeyFinding(null,
                 $"This key for {user.Name} expired at {known.Expires:yyyy-MM-dd HH:mm} UTC. "
-                + "Use the newer key, or ask an operator for a new one.")
-            : new KeyFinding(new Caller(AccessSettings.RoleOf(user.Role)!.Value, $"user:{user.Name}"), null);
+                + "Use the newer key, or ask an operator for a new one.",
+                new RevokedKey(Prefix + user.Name, "access/expired-key"))
+            : new KeyFinding(new Caller(AccessSettings.RoleOf(user.Role)!.Value, Prefix + user.Name), null);
     }
+
+    /// <summary>The removed user whose key this was; null if there is none.</summary>
+    public async ValueTask<RevokedKey?> FindRemovedAsync(string key, CancellationToken cancellationToken) =>
+        (await ListAsync(KeptFor, cancellationToken))?.RemovedUserOf(key) is { } name
+            ? new RevokedKey(Prefix + name, "access/removed-user")
+            : null;
 
     /// <summary>Changes the list, whoever else does so at the same time.</summary>
     /// <param name="change">Gives the new list for the present one.</param>

@@ -19,15 +19,30 @@ internal static class AuditText
         records,
         r =>
         [
-            CsvText.Number(r.Number), Shown.Moment(r.At, zone), r.Entry.Who, r.Entry.What, string.Join(", ", r.Entry.Subjects), r.Entry.For, r.Entry.Rule ?? "", r.Entry.Detail,
+            CsvText.Number(r.Number), Shown.Moment(r.At, zone), r.Entry.Who, r.Entry.Action ?? r.Entry.What, Data(r.Entry), r.Entry.For,
+            r.Entry.Rule ?? "", r.Entry.Detail,
         ]);
+
+    private static string Data(AuditEntry entry)
+    {
+        string[] targets = [.. entry.Writes ?? [], .. entry.Destinations ?? []];
+        return targets.Length == 0
+            ? string.Join(", ", entry.Subjects)
+            : $"{string.Join(", ", entry.Reads ?? [])} → {string.Join(", ", targets)}".TrimStart();
+    }
 
     // Times are UTC.
     private static void WriteCsv(TextWriter writer, IEnumerable<AuditRecord> records) => CsvText.Write(
-        writer, ["number", "at", "region", "who", "for", "what", "allowed", "rule", "subjects", "detail"], records,
+        writer,
+        [
+            "number", "at", "region", "who", "for", "what", "allowed", "rule", "subjects", "detail",
+            "action", "reads", "writes", "destinations",
+        ],
+        records,
         r =>
         [
             CsvText.Number(r.Number), r.At.ToString("O", CultureInfo.InvariantCulture), r.Region ?? "", r.Entry.Who, r.Entry.For, r.Entry.What, r.Entry.Allowed ? "true" : "false", r.Entry.Rule ?? "",
-            string.Join(' ', r.Entry.Subjects), r.Entry.Detail,
+            string.Join(' ', r.Entry.Subjects), r.Entry.Detail, r.Entry.Action ?? "", string.Join(' ', r.Entry.Reads ?? []),
+            string.Join(' ', r.Entry.Writes ?? []), string.Join("; ", r.Entry.Destinations ?? []),
         ]);
 }

@@ -10,13 +10,19 @@ const PAGE = 200;
 // The log's own words are for programs.
 const words = { admit: "start", "sign-in": "sign in" };
 
+const action = entry => `${entry.action ?? words[entry.what] ?? entry.what}${entry.allowed ? "" : " denied"}`;
+
+const data = ({ subjects, reads = [], writes = [], destinations = [] }) =>
+  writes.length + destinations.length === 0 ? subjects.join(", ") : `${reads.join(", ")} → ${[...writes, ...destinations].join(", ")}`;
+
 export default (root, context) => {
   let records = null, before = null, broken = null, failure = null, wanted = "";
 
   const ask = from => call(`api/audit?top=${PAGE}${from ? `&before=${from}` : ""}`, { signal: context.signal });
   const isWanted = record => {
     const { entry } = record;
-    return [entry.who, entry.for, entry.what, entry.detail, entry.rule, ...entry.subjects].some(text => text?.toLowerCase().includes(wanted));
+    return [entry.who, entry.for, entry.what, entry.detail, entry.rule, action(entry), data(entry)]
+      .some(text => text?.toLowerCase().includes(wanted));
   };
 
   const more = act(async () => {
@@ -38,13 +44,15 @@ export default (root, context) => {
             h("input", { id: "wanted", type: "search", value: wanted, placeholder: "user, dataset, denied …", oninput: event => { wanted = event.target.value.trim().toLowerCase(); draw(); } })),
           table("Audit log records", [{ text: "Time" }, { text: "User" }, { text: "Action" }, { text: "Data" }, { text: "Details" }], shown.map(({ number, at, entry }) => h("tr", { key: number },
             h("td", { title: moment(at), css: { whiteSpace: "nowrap" } }, ago(at)), h("td", {}, entry.who),
-            h("td", {}, h("span", { class: `pill ${entry.allowed ? "" : "bad"}` }, `${words[entry.what] ?? entry.what}${entry.allowed ? "" : " denied"}`)),
-            h("td", {}, entry.subjects.join(", ")), h("td", {}, entry.rule && h("code", {}, entry.rule), entry.rule && " ", entry.detail)))),
+            h("td", {}, h("span", { class: `pill ${entry.allowed ? "" : "bad"}` }, action(entry))),
+            h("td", {}, data(entry)), h("td", {}, entry.rule && h("code", {}, entry.rule), entry.rule && " ", entry.detail)))),
           before && h("div", { class: "body" }, h("button", { type: "button", onclick: more }, "Load older records")))),
     ]);
   };
 
   context.every(5000, async () => {
+    // Each denied request adds a record.
+    if (failure?.status === 403) return;
     try {
       const page = await ask();
       // Those that were fetched further down stay.

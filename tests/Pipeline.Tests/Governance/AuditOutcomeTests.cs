@@ -1,0 +1,132 @@
+using Pipeline.Governance;
+using Pipeline.Storage;
+using static System.Net.HttpStatusCode;
+
+namespace Pipeline.Tests.Governance;
+
+/// <summary>The audit log has the outcome of a request, and what it did.</summary>
+public sealed class AuditOutcomeTests(TeamApp app) : IClassFixture<TeamApp>
+{
+    private const string Drop = """{ "kind": "batch", "name": "drop", "query": "drop table staff" }""";
+
+    [Theory]
+    [InlineData("reader", "GET datasets/staff/rows?format=csv", null, "export datasets/staff")]
+    [InlineData("reader", "DELETE datasets/staff", null, "change datasets/staff")]
+    [InlineData("reader", "GET audit", null, "request audit")]
+    [InlineData("analyst", "DELETE jobs/other", null, "change jobs/other")]
+    [InlineData("analyst", "POST query", "delete from staff", "DELETE datasets/staff")]
+    [InlineData("submitter", "POST query", "drop table staff", "DROP TABLE datasets/staff")]
+    [InlineData("submitter", "POST jobs", Drop, "DROP TABLE datasets/staff")]
+    [InlineData("submitter", "POST jobs/plan", Drop, "EXPLAIN datasets/staff")]
+    [InlineData("submitter", "PUT subscriptions/s", Drop, "DROP TABLE datasets/staff; change subscriptions/s")]
+    [InlineData("submitter", "POST jobs", """{ "kind": "workflow", "name": "w", "steps": { "a": { "query": "drop table staff" } } }""",
+        "WORKFLOW datasets/staff; VALIDATE datasets/staff")]
+    public async Task Request_BeyondTheRole_IsRecordedOnlyAsDenied(string user, string request, string? body, string expected)
+    {
+        var records = await app.RecordsOfAsync(() => app.SendAsync(user, request, Forbidden, body));
+
+        Assert.Equal(expected, string.Join("; ", records.Select(entry => $"{entry.Action ?? entry.What} {Join(entry.Subjects)}")));
+        Assert.All(records, entry => Assert.Equal(($"user:{user}", false, "access/role"), (entry.Who, entry.Allowed, entry.Rule)));
+    }
+
+    [Fact]
+    public async Task Request_AgainstAPolicy_IsRecordedOnlyAsDenied_EachTime()
+    {
+        await app.RunAsync("operator", "create table abroad as select 1 as id");
+        await app.SendAsync("operator", "PUT datasets/abroad/policy", OK, """{ "regions": ["eastus"] }""");
+        (string, string?)[] requests =
+        [
+            ("GET datasets/abroad/rows", null), ("GET datasets/abroad", null), ("POST query", "from abroad"),
+            ("PUT datasets/abroad/files/more.csv", "id\n2\n"),
+        ];
+
+        foreach (var (request, body) in requests.Concat(requests))
+        {
+            var records = await app.RecordsOfAsync(() => app.SendAsync("submitter", request, Forbidden, body));
+
+            Assert.NotEmpty(records);
+            Assert.DoesNotContain(records, entry => entry.Allowed);
+        }
+    }
+
+    [Fact]
+    public async Task Statements_AreRecorded_WithTheirCommandAndDataButNoValues()
+    {
+        string[] statements =
+        [
+            "select 'secret' from staff", "copy staff to 'lake:staff.csv'", "create table t as from staff",
+            "update t set id = length('secret')", "drop table t",
+        ];
+
+        var records = await app.RecordsOfAsync(async () =>
+        {
+            foreach (var sql in statements)
+                await app.RunAsync("operator", sql);
+        });
+
+        Assert.Equal(
+            [
+                "SELECT|datasets/staff||", "COPY|datasets/staff||the file lake:staff.csv", "CREATE TABLE|datasets/staff|datasets/t|",
+                "UPDATE|datasets/t|datasets/t|", "DROP TABLE|datasets/t|datasets/t|",
+            ],
+            records.Where(e => e.What == "admit").Select(e => $"{e.Action}|{Join(e.Reads)}|{Join(e.Writes)}|{Join(e.Destinations)}"));
+        Assert.Contains("datasets/staff → the file lake:staff.csv", await app.CliAsync("operator", "audit"), StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", await app.SendAsync("operator", "GET audit", OK), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Key_ThatIsNoLongerValid_IsRecordedOnce_AndAStrangersNever()
+    {
+        await app.AddUserAsync("removed", "reader");
+        await app.AddUserAsync("expired", "reader");
+        await app.SendAsync("expired", "GET jobs", OK);
+        await app.CliAsync("operator", "users", "remove", "removed");
+        await app.CliAsync("operator", "users", "renew", "expired", "--grace", "0s");
+
+        var records = await app.RecordsOfAsync(async () =>
+        {
+            foreach (var (index, user) in "removed expired stranger removed expired".Split(' ').Index())
+                await app.SendAsync(user, $"GET jobs/{index}", Unauthorized);
+        });
+
+        Assert.Equal(["user:removed access/removed-user", "user:expired access/expired-key"], records.Select(e => $"{e.Who} {e.Rule}"));
+    }
+
+    [Fact]
+    public async Task Role_ThatIsGiven_IsNamed()
+    {
+        var records = await app.RecordsOfAsync(async () =>
+        {
+            await app.CliAsync("operator", "users", "add", "new", "--role", "analyst");
+            await app.CliAsync("operator", "users", "role", "new", "operator");
+        });
+
+        Assert.Equal(["POST /api/users/new: role analyst", "PUT /api/users/new: role operator"], records.Select(entry => entry.Detail));
+    }
+
+    [Fact]
+    public async Task Request_ThatCannotBeRecorded_IsNotDone()
+    {
+        var store = app.Get<IObjectStore>().Innermost();
+        var log = Path.GetDirectoryName(store.LocalPath(AuditLog.Container, "log/000000000001.json"))!;
+        Directory.Move(log, $"{log}-moved");
+        await File.WriteAllTextAsync(log, "A file in the place of the folder.");
+        try
+        {
+            await app.SendAsync("operator", "GET datasets/staff/rows?format=csv", ServiceUnavailable);
+            await app.SendAsync("operator", "PUT users/reader", ServiceUnavailable, """{ "role": "operator" }""");
+            await app.SendAsync("operator", "PUT datasets/unrecorded/files/a.csv", ServiceUnavailable, "id\n1\n");
+            await app.SendAsync("reader", "GET audit", ServiceUnavailable);
+        }
+        finally
+        {
+            File.Delete(log);
+            Directory.Move($"{log}-moved", log);
+        }
+
+        await app.SendAsync("reader", "GET users", Forbidden);
+        Assert.Empty(await store.ListAsync(DatasetFolders.Container, "unrecorded/", default).ToListAsync());
+    }
+
+    private static string Join(IReadOnlyList<string>? names) => string.Join(' ', names ?? []);
+}
