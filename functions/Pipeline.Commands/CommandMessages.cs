@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 
 namespace Pipeline.Commands;
@@ -9,7 +10,12 @@ namespace Pipeline.Commands;
 /// <param name="Kind">Its kind.</param>
 /// <param name="RunSeed">The seed of its run's id.</param>
 /// <param name="State">Null in the first history.</param>
-public sealed record CommandInput(string Id, string Name, DateTimeOffset? SubmittedAt, string? Kind, string? RunSeed, CommandState? State);
+public sealed record CommandInput(string Id, string Name, DateTimeOffset? SubmittedAt, string? Kind, string? RunSeed, CommandState? State)
+{
+    /// <inheritdoc cref="JobInput.Owner"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Owner? Owner { get; init; }
+}
 
 /// <summary>What the orchestrator must know of a plan.</summary>
 /// <param name="Tasks">All tasks; 1 for a gang.</param>

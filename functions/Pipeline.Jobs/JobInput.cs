@@ -13,4 +13,8 @@ public sealed record JobInput(string Id, string Name, DateTimeOffset? SubmittedA
     /// <summary>The seed of the run id, made at submission; see <c>JobOrchestration.StartRun</c>.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? RunSeed { get; init; }
+
+    /// <summary>Who the job runs as; null if it has no owner.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Owner? Owner { get; init; }
 }

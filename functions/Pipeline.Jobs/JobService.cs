@@ -28,6 +28,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>Completes specs; null for none.</summary>
     internal ISpecExpander? Expander { get; init; }
 
+    /// <summary>Runs schedules and subscriptions as their owners.</summary>
+    internal Owners Owners { get; init; } = new(users: null);
+
     // Serves the requests that wait for a job to change.
     private JobWait Wait => LazyInitializer.EnsureInitialized(ref field, () => new JobWait(Topology, time));
 
@@ -65,6 +68,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         var input = new JobInput(id, spec.Name, time.GetUtcNow(), spec.Kind)
         {
             RunSeed = Topology.IsSingleProcess ? null : Guid.NewGuid().ToString("n"),
+            Owner = Owner.OfCaller(),
         };
         await client.ScheduleNewOrchestrationInstanceAsync(
             _kinds[spec.Kind].Orchestrator, input, new StartOrchestrationOptions(id), cancellationToken);
@@ -83,6 +87,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         // was not answered and sends again, which must succeed, but only with the same spec.
         if (!await specs.AddAsync(id, spec, json, use, cancellationToken))
             throw Exists(id);
+        if (use.OutputDatasets.Any() || spec.Kind == SubjectJobs.Kind)
+            await JobOwnerFile.WriteAsync(store, id, cancellationToken);
         if (resumed is not null)
             await WorkflowFiles.WriteAsync(store, WorkflowFiles.Resumed(id), resumed, cancellationToken);
         if (Observer is not null)
@@ -406,9 +412,13 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             status = JobStatus.Canceled;
         var output = status == JobStatus.Completed ? metadata.ReadOutputAs<JobOutput>() : null;
         var error = status == JobStatus.Failed ? state?.Error ?? new JobError(metadata.FailureDetails?.ErrorMessage ?? metadata.SerializedOutput ?? "The job failed without a message.") : null;
+        var input = metadata.ReadInputAs<JobInput>();
         var job = new JobView(
-            metadata.InstanceId, kind.Kind, metadata.ReadInputAs<JobInput>()?.Name ?? "", status, SubmittedAt(metadata),
-            metadata.LastUpdatedAt, state?.Progress, output, error, state?.Tasks);
+            metadata.InstanceId, kind.Kind, input?.Name ?? "", status, SubmittedAt(metadata),
+            metadata.LastUpdatedAt, state?.Progress, output, error, state?.Tasks)
+        {
+            Owner = input?.Owner?.Name,
+        };
         return status == JobStatus.Running && state?.LiveRun is { } run
             ? await LiveProgress.ApplyAsync(store, job, run, cancellationToken)
             : job;

@@ -18,6 +18,7 @@ public static class JobServices
             Topology = provider.GetService<Topology>() ?? Topology.Distributed,
             Expander = provider.GetService<ISpecExpander>(),
             Observer = provider.GetService<IJobObserver>(),
+            Owners = new Owners(provider.GetService<UserStore>()),
         })
         .AddSingleton<JobSpecs>()
         .AddSingleton<ISpecKinds, JobSpecKinds>()

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 
 namespace Pipeline.Monitoring;
 
@@ -49,11 +50,12 @@ internal static class MonitoringServices
     private static bool IsActivity(FunctionContext context) => context.FunctionDefinition.InputBindings.Values
         .Any(binding => string.Equals(binding.Type, "activityTrigger", StringComparison.OrdinalIgnoreCase));
 
-    private sealed class TaskMiddleware(IJobObserver observer) : IFunctionsWorkerMiddleware
+    private sealed class TaskMiddleware(IJobObserver observer, IObjectStore store) : IFunctionsWorkerMiddleware
     {
         public async Task Invoke(FunctionContext context, FunctionExecutionDelegate next)
         {
             JobTask.SetObserver(observer);
+            CommitUser.Set(token => JobOwnerFile.ReadCurrentAsync(store, token));
             await next(context);
         }
     }

@@ -12,4 +12,8 @@ public sealed record SimulationInput(string Id, string Name, SimulationState? St
     /// <inheritdoc cref="Jobs.JobInput.RunSeed"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? RunSeed { get; init; }
+
+    /// <inheritdoc cref="Jobs.JobInput.Owner"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Jobs.Owner? Owner { get; init; }
 }

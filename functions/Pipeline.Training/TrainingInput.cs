@@ -15,4 +15,8 @@ public sealed record TrainingInput(string Id, string Name, TrainingCursor? At = 
     /// <inheritdoc cref="Jobs.JobInput.RunSeed"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? RunSeed { get; init; }
+
+    /// <inheritdoc cref="Jobs.JobInput.Owner"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Jobs.Owner? Owner { get; init; }
 }

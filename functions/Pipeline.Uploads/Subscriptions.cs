@@ -54,7 +54,7 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
                 return;
             if (subscription.FaultAmong(all) is { } loop)
                 throw new SpecException([loop]);
-            await jobs.SubmitAsync(client, subscription.Json, id, cancellationToken);
+            await new SubscriptionStore(jobs, store).SubmitAsync(client, subscription, id, cancellationToken);
             await receipts.WriteAsync(receipt, id, [], cancellationToken);
         }
         catch (ConflictException)

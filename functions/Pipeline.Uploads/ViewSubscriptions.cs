@@ -54,7 +54,7 @@ public sealed class ViewSubscriptions(
 
         try
         {
-            await jobs.SubmitAsync(client, subscription.Json, id, ct);
+            await new SubscriptionStore(jobs, store).SubmitAsync(client, subscription, id, ct);
         }
         catch (ConflictException)
         {

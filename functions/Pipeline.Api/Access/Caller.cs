@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Pipeline.Storage;
 
 namespace Pipeline.Api;
 
@@ -36,6 +37,13 @@ public sealed record Caller(Role Role, string Name)
     internal void SetOn(HttpContext http)
     {
         http.Items[s_item] = this;
+        Enter();
+    }
+
+    /// <summary>Acts as this caller until the calling asynchronous method ends.</summary>
+    internal void Enter()
+    {
         s_current.Value = this;
+        CommitUser.Set(_ => Task.FromResult<string?>(Name));
     }
 }

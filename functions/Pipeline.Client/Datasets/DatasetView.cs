@@ -48,4 +48,8 @@ public sealed record DatasetView(
 /// <param name="FilesAdded">The number of files added.</param>
 /// <param name="FilesRemoved">The number of files removed.</param>
 /// <param name="RowsAdded">The number of rows in the added files.</param>
-public sealed record DatasetVersionView(long Version, DateTimeOffset At, string Operation, int FilesAdded, int FilesRemoved, long RowsAdded);
+public sealed record DatasetVersionView(long Version, DateTimeOffset At, string Operation, int FilesAdded, int FilesRemoved, long RowsAdded)
+{
+    /// <summary>Who made the commit, such as <c>user:anna</c>; null if the app itself did, or the log does not name a user.</summary>
+    public string? User { get; init; }
+}

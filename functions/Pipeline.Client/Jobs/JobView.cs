@@ -23,7 +23,11 @@ public sealed record JobView(
     JobProgress? Progress,
     JobOutput? Output,
     JobError? Error,
-    JobTasks? Tasks = null);
+    JobTasks? Tasks = null)
+{
+    /// <summary>Who the job runs as, such as <c>user:anna</c>; null if it has no owner.</summary>
+    public string? Owner { get; init; }
+}
 
 /// <summary>The status of a job, serialised by name in JSON.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<JobStatus>))]

@@ -30,6 +30,12 @@ public sealed record ScheduleView(
 {
     /// <summary>Where the expression means something else than in cron; null if it does not.</summary>
     public string? Warning { get; init; }
+
+    /// <summary>Who its jobs run as, such as <c>user:anna</c>; null if it has no owner.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>Why the app has paused it: its owner was removed or lost the role. Null otherwise.</summary>
+    public string? PauseReason { get; init; }
 }
 
 /// <summary>The outcome of one scheduled run.</summary>

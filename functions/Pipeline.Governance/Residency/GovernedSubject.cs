@@ -35,6 +35,7 @@ internal readonly record struct GovernedSubject(string Name, string? Owner)
         return container switch
         {
             DatasetFolders.Container or "models" or JobFiles.Results when first is not null => new($"{container}/{first}", null),
+            JobFiles.Container when first is not null && path == JobOwnerFile.PathOf(first) => null,
             JobFiles.Container when first is not null && JobFiles.IsJob(first) && path != JobFiles.Cancelled(first) && path != JobFiles.LastRun(first) => new($"{container}/{first}", DataFlow.OfJob(first)),
             Streams or "stream-state" or "stream-alerts" or "stream-orders" when first is not null => new($"{Streams}/{first}", $"stream {first}"),
             "quarantine" when path.Split('/', 3) is [Streams, var stream, _] => new($"{Streams}/{stream}", $"stream {stream}"),

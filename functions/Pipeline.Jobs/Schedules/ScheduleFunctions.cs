@@ -48,6 +48,7 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
     [Function("ResumeSchedule")]
     [RequiresRole(Role.Submitter)]
     [Answers(200, typeof(ScheduleView))]
+    [MayFail(ProblemTypes.Conflict)]
     public async Task<IActionResult> ResumeAsync(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/schedules/{name}/resume")] HttpRequest request,
         string name,

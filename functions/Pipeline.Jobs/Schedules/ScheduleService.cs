@@ -38,13 +38,17 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
             throw new SpecException("/id", $"'{name}' is not a valid schedule name (used in job ids such as daily-report-20261223T0600Z). Give the spec an \"id\" of at most {MaxNameLength} letters, digits, '-' or '_'.");
 
         var now = time.GetUtcNow();
+        var owner = await jobs.Owners.OfCallerAsync(cancellationToken);
         var isNew = false;
         var put = await store.ChangeAsync(name, old =>
         {
             isNew = old is null;
-            var made = new StoredSchedule(name, spec.Kind, schedule, spec.Document, ScheduleState.Active, now, now, now);
+            var made = new StoredSchedule(name, spec.Kind, schedule, spec.Document, ScheduleState.Active, now, now, now) { Owner = owner };
+            if (old?.PauseReason is not null)
+                old = old with { Status = ScheduleState.Active, PauseReason = null, Through = now };
             return old is null ? made : old with
             {
+                Owner = owner,
                 Kind = made.Kind,
                 Schedule = schedule,
                 Spec = made.Spec,
@@ -84,12 +88,17 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
 
     /// <summary>Pauses a schedule, or resumes it with the next time that comes.</summary>
     /// <exception cref="NotFoundException">There is none of that name.</exception>
+    /// <exception cref="ConflictException">It is to be resumed, but its owner may no longer start jobs.</exception>
     public async Task<ScheduleView> SetStatusAsync(DurableTaskClient client, string name, ScheduleState status, CancellationToken cancellationToken)
     {
+        if (status == ScheduleState.Active
+            && await jobs.Owners.FindPauseReasonAsync((await FindAsync(name, cancellationToken)).Owner, cancellationToken) is { } reason)
+            throw new ConflictException($"Schedule '{name}' cannot be resumed. {reason} Submit its spec again to become its owner.");
         var now = time.GetUtcNow();
         var changed = await store.ChangeAsync(name, old => old is null || old.Status == status ? old : old with
         {
             Status = status,
+            PauseReason = null,
             UpdatedAt = now,
             Through = status == ScheduleState.Active ? now : old.Through,
         }, cancellationToken);
@@ -163,6 +172,33 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
     {
         if (await store.FindAsync(name, cancellationToken) is not ({ Status: ScheduleState.Active } schedule, var etag))
             return null;
+        try
+        {
+            // Checked even if no run is due, so that the notification comes before one is missed.
+            if (await jobs.Owners.FindPauseReasonAsync(schedule.Owner, cancellationToken) is not { } reason)
+                return await StartRunsAsync(client, schedule, etag, cancellationToken);
+            await PauseAsync(schedule, reason, cancellationToken);
+        }
+        catch (OwnerDeniedException e)
+        {
+            await PauseAsync(schedule, e.Message, cancellationToken);
+        }
+        return null;
+    }
+
+    private async Task PauseAsync(StoredSchedule schedule, string reason, CancellationToken cancellationToken)
+    {
+        // Somebody may have taken it over meanwhile.
+        var paused = await store.ChangeAsync(schedule.Name, old => old is { Status: ScheduleState.Active } && old.Owner == schedule.Owner
+            ? old with { Status = ScheduleState.Paused, PauseReason = reason, UpdatedAt = time.GetUtcNow() }
+            : null, cancellationToken);
+        if (paused is not null)
+            LogPaused(schedule.Name, reason);
+    }
+
+    private async Task<string?> StartRunsAsync(
+        DurableTaskClient client, StoredSchedule schedule, string etag, CancellationToken cancellationToken)
+    {
         var now = time.GetUtcNow();
         foreach (var at in schedule.Schedule.Due(schedule.Through, now, out var skipped))
         {
@@ -190,13 +226,15 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         try
         {
             // A host that died may have left the job's spec without the job. That one counts, though the schedule has another by now.
-            await jobs.SubmitAsync(client, await specs.FindAsync(id, cancellationToken) ?? Json(schedule), id, cancellationToken, at);
+            var json = await specs.FindAsync(id, cancellationToken) ?? Json(schedule);
+            await jobs.Owners.RunAsAsync(
+                schedule.Owner, () => jobs.SubmitAsync(client, json, id, cancellationToken, at), cancellationToken);
         }
         catch (ConflictException)
         {
             // The time has come before, and a host died before it was noted.
         }
-        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception e) when (e is not OwnerDeniedException && !cancellationToken.IsCancellationRequested)
         {
             LogNotStarted(e, schedule.Name, at);
             // What is wrong with the spec or its data would be so in a minute, too; anything else may pass.
@@ -218,6 +256,8 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
             schedule.Name, schedule.Kind, schedule.Schedule.Cron, schedule.Schedule.TimeZone, schedule.Status, next, last, schedule.Skipped, schedule.CreatedAt, schedule.UpdatedAt)
         {
             Warning = schedule.Schedule.Warning,
+            Owner = schedule.Owner?.Name,
+            PauseReason = schedule.PauseReason,
         };
     }
 
@@ -233,4 +273,7 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
 
     [LoggerMessage(2, LogLevel.Error, "Could not check schedule '{Schedule}'")]
     private partial void LogNotRead(Exception error, string schedule);
+
+    [LoggerMessage(3, LogLevel.Warning, "Paused schedule '{Schedule}'. {Reason}")]
+    private partial void LogPaused(string schedule, string reason);
 }

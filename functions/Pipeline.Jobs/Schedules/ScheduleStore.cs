@@ -88,4 +88,11 @@ internal sealed record StoredSchedule(
     DateTimeOffset CreatedAt,
     DateTimeOffset UpdatedAt,
     int Skipped = 0,
-    ScheduledRun? Last = null);
+    ScheduledRun? Last = null)
+{
+    /// <summary>Who its jobs run as; null if it has no owner.</summary>
+    public Owner? Owner { get; init; }
+
+    /// <summary>Why the app has paused it: its owner was removed or lost the role. Null otherwise.</summary>
+    public string? PauseReason { get; init; }
+}

@@ -1,19 +1,48 @@
 using System.Text;
+using Microsoft.DurableTask.Client;
 using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
 
 /// <summary>
 /// Subscriptions: specs in <c>jobs/subscriptions/</c> that run when a dataset that they read changes. The blobs are the only state, so
-/// it makes no difference whether the API or a user put them there.
+/// a user can also upload one. Only those that the API has stored have an owner.
 /// </summary>
 internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
 {
-    private const string Folder = "subscriptions/";
+    public const string Folder = "subscriptions/";
+
     private const string Extension = ".json";
+
+    private readonly SubscriptionOwners _owners = new(jobs.Owners, store);
 
     /// <summary>All subscriptions, by name.</summary>
     public async Task<List<Subscription>> ListAsync(CancellationToken cancellationToken)
+    {
+        var all = new List<Subscription>();
+        foreach (var stored in await ListUnparsedAsync(cancellationToken))
+            all.Add(await ReadAsync(stored.Name, stored.Json, stored.ETag, cancellationToken));
+        return all;
+    }
+
+    /// <summary>The paused subscriptions, whose specs are not parsed.</summary>
+    public async Task<List<(Subscription Subscription, string Reason)>> ListPausedAsync(CancellationToken cancellationToken)
+    {
+        var paused = new List<(Subscription, string)>();
+        foreach (var stored in await ListUnparsedAsync(cancellationToken))
+        {
+            if (await _owners.FindAsync(stored, cancellationToken) is { PauseReason: { } reason })
+                paused.Add((stored, reason));
+        }
+        return paused;
+    }
+
+    /// <summary>Starts a subscription's job, as its owner.</summary>
+    /// <exception cref="SpecException">It is paused, or its spec is not valid.</exception>
+    public Task SubmitAsync(DurableTaskClient client, Subscription subscription, string id, CancellationToken cancellationToken) =>
+        _owners.RunAsync(subscription, () => jobs.SubmitAsync(client, subscription.Json, id, cancellationToken), cancellationToken);
+
+    private async Task<List<Subscription>> ListUnparsedAsync(CancellationToken cancellationToken)
     {
         var all = new List<Subscription>();
         await foreach (var blob in store.ListAsync(JobFiles.Container, Folder, cancellationToken))
@@ -24,7 +53,7 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
             var json = blob.Length > SpecJson.MaxBytes ? Encoding.UTF8.GetBytes(new string(' ', SpecJson.MaxBytes + 1))
                 : await store.TryReadAllAsync(blob.Container, blob.Path, cancellationToken);
             if (json is not null)
-                all.Add(await ReadAsync(blob.Path[Folder.Length..^Extension.Length], json, blob.ETag, cancellationToken));
+                all.Add(new Subscription(blob.Path[Folder.Length..^Extension.Length], blob.Path, blob.ETag, json));
         }
         return all;
     }
@@ -42,6 +71,7 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
         var isNew = all.RemoveAll(other => other.Name == name) == 0;
         if (added.FaultAmong([added, .. all]) is { } loop)
             throw new SpecException([loop]);
+        await _owners.SetAsync(added, cancellationToken);
         await store.WriteAsync(JobFiles.Container, added.Path, new MemoryStream(json.ToArray()), WriteCondition.None, cancellationToken);
         return (await ViewAsync(added, [], cancellationToken), isNew);
     }
@@ -53,6 +83,7 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
         var found = (await ListAsync(cancellationToken)).Find(one => one.Name == name)
             ?? throw new NotFoundException("subscription", name, "/api/subscriptions");
         await store.DeleteAsync(JobFiles.Container, found.Path, cancellationToken);
+        await _owners.DeleteAsync(found, cancellationToken);
         await foreach (var receipt in ReceiptsOf(found, cancellationToken))
             await store.DeleteAsync(JobFiles.Container, receipt.Path, cancellationToken);
     }
@@ -63,8 +94,15 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
         var newest = await ReceiptsOf(one, cancellationToken).MaxByAsync(blob => blob.LastModified, cancellationToken: cancellationToken);
         var last = newest is null ? null : await WorkflowFiles.FindAsync<JobReceipt>(store, newest.Path, cancellationToken);
         var errors = one.Faults.Count > 0 ? one.Faults : one.FaultAmong(all) is { } loop ? [loop] : last?.Errors ?? [];
+        var owner = await _owners.FindAsync(one, cancellationToken);
+        if (owner?.PauseReason is { } reason)
+            errors = [new SpecFault("", SubscriptionOwners.Explain(reason))];
         return new SubscriptionView(
-            one.Name, one.Kind, one.Triggers, last?.At, last?.JobId, errors.Count > 0 ? new SpecException(errors).Message : null);
+            one.Name, one.Kind, one.Triggers, last?.At, last?.JobId, errors.Count > 0 ? new SpecException(errors).Message : null)
+        {
+            Owner = owner?.Owner.Name,
+            PauseReason = owner?.PauseReason,
+        };
     }
 
     private IAsyncEnumerable<ObjectInfo> ReceiptsOf(Subscription one, CancellationToken cancellationToken)
@@ -137,7 +175,14 @@ internal sealed record Subscription(string Name, string Path, string ETag, ReadO
 /// <param name="LastJobId">The job that this started; null if none.</param>
 /// <param name="Error">Why it cannot run, or was rejected last time; null otherwise.</param>
 public sealed record SubscriptionView(
-    string Name, string? Kind, IReadOnlyList<string> Datasets, DateTimeOffset? LastTime, string? LastJobId, string? Error);
+    string Name, string? Kind, IReadOnlyList<string> Datasets, DateTimeOffset? LastTime, string? LastJobId, string? Error)
+{
+    /// <summary>Who its jobs run as, such as <c>user:anna</c>; null if it has no owner.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>Why the app has paused it: its owner was removed or lost the role. Null otherwise.</summary>
+    public string? PauseReason { get; init; }
+}
 
 /// <summary>All subscriptions, sorted by name (<c>GET /api/subscriptions</c>).</summary>
 /// <param name="Subscriptions">The subscriptions.</param>

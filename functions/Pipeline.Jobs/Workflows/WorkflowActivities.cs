@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.Azure.Functions.Worker;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -55,6 +56,7 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
                 var (spec, json) = await jobs.ExpandAsync(
                     jobs.Read(JsonSerializer.SerializeToUtf8Bytes(plan.Jobs[attempt.Step], StoredJson.Options)), token, isStep: true);
                 var id = WorkflowFiles.JobIdOf(attempt.Run.JobId, name, attempt.Attempt);
+                attempt.Owner?.ToCaller().Enter();
                 await jobs.AdmitAsync(id, spec, json, plan.Resumed?.Nested.GetValueOrDefault(name), token);
                 return new StepAdmission(jobs.KindOf(spec).Orchestrator, spec.Kind, spec.Name);
             }
@@ -106,7 +108,12 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
 /// <param name="Run">The workflow's run.</param>
 /// <param name="Step">The step's index.</param>
 /// <param name="Attempt">The attempt, starting at 1.</param>
-public sealed record StepAttempt(JobRun Run, int Step, int Attempt);
+public sealed record StepAttempt(JobRun Run, int Step, int Attempt)
+{
+    /// <inheritdoc cref="JobInput.Owner"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Owner? Owner { get; init; }
+}
 
 /// <summary>How to start a step's job.</summary>
 /// <param name="Orchestrator">The orchestrator of its kind.</param>

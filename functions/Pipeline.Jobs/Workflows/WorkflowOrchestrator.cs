@@ -130,7 +130,8 @@ public sealed class WorkflowOrchestrator
         try
         {
             admitted = await _context.CallActivityAsync<StepAdmission>(
-                nameof(WorkflowActivities.AdmitStep), new StepAttempt(_run, index, attempt), JobOrchestration.Retries);
+                nameof(WorkflowActivities.AdmitStep), new StepAttempt(_run, index, attempt) { Owner = _job.Owner },
+                JobOrchestration.Retries);
         }
         catch (TaskFailedException e)
         {
@@ -142,7 +143,7 @@ public sealed class WorkflowOrchestrator
         var started = _context.CurrentUtcDateTime;
         try
         {
-            var input = new JobInput(id, admitted.Name, started, admitted.Kind) { RunSeed = _job.RunSeed };
+            var input = new JobInput(id, admitted.Name, started, admitted.Kind) { RunSeed = _job.RunSeed, Owner = _job.Owner };
             var output = await _context.CallSubOrchestratorAsync<JobOutput>(
                 admitted.Orchestrator, input, new SubOrchestrationOptions(instanceId: id));
             (_rows[index], _milliseconds[index]) = (output.Rows, (long)(_context.CurrentUtcDateTime - started).TotalMilliseconds);

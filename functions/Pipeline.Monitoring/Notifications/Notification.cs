@@ -5,7 +5,7 @@ namespace Pipeline.Monitoring;
 
 /// <summary>The body of a webhook call.</summary>
 /// <param name="Id">Identifies the event; also the call's idempotency key.</param>
-/// <param name="Type"><c>job.failed</c>, <c>schedule.failed</c>, <c>stream.alarm</c>, <c>member.down</c> or <c>role.unheld</c>.</param>
+/// <param name="Type">The event, such as <c>job.failed</c> or <c>schedule.paused</c>.</param>
 /// <param name="Time">When it happened.</param>
 /// <param name="Text">One line for a chat. It has only validated names, as chats interpret markup.</param>
 /// <param name="Subject">The job's id, or the name of the schedule, stream, member or role.</param>
@@ -33,6 +33,14 @@ internal sealed record Notification(
     public static Notification Of(ScheduleView schedule, ScheduledRun run) => new(
         Fingerprint.Of($"schedule/{schedule.Name}/{run.Time.UtcTicks}"), "schedule.failed", run.Time,
         $"Pipeline schedule {schedule.Name} could not start its job.", schedule.Name, schedule.Kind, run.Error);
+
+    public static Notification OfPaused(ScheduleView schedule) => new(
+        Fingerprint.Of($"schedule/{schedule.Name}/paused/{schedule.UpdatedAt.UtcTicks}"), "schedule.paused", schedule.UpdatedAt,
+        $"Pipeline schedule {schedule.Name} was paused.", schedule.Name, "owner", schedule.PauseReason);
+
+    public static Notification OfPaused(Subscription subscription, string reason, DateTimeOffset now) => new(
+        Fingerprint.Of(subscription.Path, subscription.ETag, reason), "subscription.paused", now,
+        $"Pipeline subscription {subscription.Name} was paused.", subscription.Name, "owner", reason);
 
     public static Notification Of(string stream, StreamAlarm alarm) => new(
         Fingerprint.Of($"stream/{stream}/{alarm.Kind}/{alarm.Since.UtcTicks}"), "stream.alarm", alarm.Since,

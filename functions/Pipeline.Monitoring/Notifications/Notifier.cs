@@ -9,11 +9,12 @@ namespace Pipeline.Monitoring;
 
 /// <summary>
 /// Calls a webhook, at least once, for each failed job, schedule that could not start its job, stream alarm, member that is down and role
-/// that nobody holds.
+/// that nobody holds, and for each schedule or subscription that is paused because of its owner.
 /// </summary>
 /// <remarks>It polls, so a failure is reported even if the instance that saw it has died. A stored cursor says what was sent.</remarks>
 internal sealed partial class Notifier(
-    ScheduleService schedules, WebhookClient webhooks, IObjectStore store, TimeProvider time, ILogger<Notifier> logger)
+    ScheduleService schedules, JobService jobService, WebhookClient webhooks, IObjectStore store, TimeProvider time,
+    ILogger<Notifier> logger)
 {
     /// <summary>The cursor, which every call writes.</summary>
     public const string CursorPath = "notifications.json";
@@ -96,6 +97,13 @@ internal sealed partial class Notifier(
         {
             if (schedule.Last is { JobId: null, Status: JobStatus.Failed } run && Notification.Of(schedule, run) is var failure)
                 found[failure.Id] = failure;
+            if (schedule.PauseReason is not null && Notification.OfPaused(schedule) is var pause)
+                found[pause.Id] = pause;
+        }
+        foreach (var (subscription, reason) in await new SubscriptionStore(jobService, store).ListPausedAsync(cancellationToken))
+        {
+            var pause = Notification.OfPaused(subscription, reason, time.GetUtcNow());
+            found[pause.Id] = pause;
         }
     }
 

@@ -58,7 +58,10 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         {
             versions.Add(new DatasetVersionView(
                 version, at, actions.Select(a => a.CommitInfo?.Operation).FirstOrDefault(o => o is not null) ?? "", actions.Count(a => a.Add is not null), actions.Count(a => a.Remove is not null),
-                actions.Sum(a => a.Add is { } add ? DeltaStatistics.Rows(add.Stats) ?? 0 : 0)));
+                actions.Sum(a => a.Add is { } add ? DeltaStatistics.Rows(add.Stats) ?? 0 : 0))
+            {
+                User = actions.Select(a => a.CommitInfo?.UserName).FirstOrDefault(user => user is not null),
+            });
             if (versions.Count == top) break;
         }
 

@@ -64,6 +64,8 @@ internal sealed record DeltaCommitInfo
     /// <summary>Milliseconds since 1970.</summary>
     public long? Timestamp { get; init; }
 
+    public string? UserName { get; init; }
+
     public string? Operation { get; init; }
 
     /// <summary>What the operation was told; its values are texts, and whatever other writers make of them.</summary>

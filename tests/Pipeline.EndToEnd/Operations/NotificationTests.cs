@@ -77,6 +77,35 @@ public sealed class NotificationTests
     }
 
     [Fact]
+    public async Task ScheduleAndSubscription_OfARemovedUser_AreSentOnce()
+    {
+        const string Spec = """ "kind": "batch", "name": "yearly", "tables": { "t": "t" }, "query": "from t" """;
+        await using var receiver = await Receiver.StartAsync();
+        await using var app = await StartAsync(receiver);
+        var services = app.Test.Host.Services;
+        await app.RunAsync("create", """{ "kind": "batch", "name": "t", "query": "create table t as select 1 as n" }""");
+        UseKey((await services.GetRequiredService<UserKeys>().AddAsync("anna", "submitter", null, default)).Key);
+        await app.SendAsync(HttpMethod.Post, "api/jobs", $$"""{ {{Spec}}, "schedule": "0 0 1 1 *" }""");
+        await app.SendAsync(HttpMethod.Put, "api/subscriptions/watch", $$"""{ {{Spec}} }""");
+        UseKey(app.Test.Host.FunctionKey);
+
+        await app.SendAsync(HttpMethod.Delete, "api/users/anna");
+        // It must start no job, so it needs no task hub.
+        await services.GetRequiredService<ScheduleService>().StartDueAsync(client: null!, default);
+        await app.TickAsync();
+        await app.TickAsync();
+
+        Assert.Equal(["schedule.paused yearly", "subscription.paused watch"], Sent(receiver).Select(n => $"{n.Type} {n.Subject}").Order());
+        Assert.All(Sent(receiver), sent => Assert.Equal("Its owner user:anna was removed.", sent.Message));
+
+        void UseKey(string key)
+        {
+            app.Http.DefaultRequestHeaders.Remove("x-functions-key");
+            app.Http.DefaultRequestHeaders.Add("x-functions-key", key);
+        }
+    }
+
+    [Fact]
     public async Task StreamAlarm_ThatEndsBetweenTwoPolls_IsSentOnce()
     {
         await using var receiver = await Receiver.StartAsync();

@@ -1,10 +1,14 @@
 using System.Net;
-using System.Net.Http.Json;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Azure.Functions.Worker;
+using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Governance;
 using Pipeline.Jobs;
-using Pipeline.Tests.Api;
 using Pipeline.Tests.Cli;
+using Pipeline.Tests.Hosting;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Governance;
@@ -14,37 +18,31 @@ public sealed class TeamApp : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryFolder _lake = new();
     private readonly Dictionary<string, string> _keys = [];
-    private readonly WholeApp _app;
+    private TestHost _app = null!;
 
-    public TeamApp() => _app = new WholeApp
+    public async Task InitializeAsync()
     {
-        Settings = new Dictionary<string, string?>
+        var settings = new Dictionary<string, string?>
         {
             ["PipelineRegion"] = "westeurope",
             ["PipelineConnections:lake:directory"] = _lake.Path,
             ["PipelineConnections:lake:writable"] = "true",
-        },
-    };
-
-    internal Pipeline.Embedded.Hosting.EmbeddedHost Host => _app.Host;
-
-    public async Task InitializeAsync()
-    {
-        await _app.InitializeAsync();
+            ["AzureWebJobs.MinuteTick.Disabled"] = "true",
+        };
+        _app = await TestHost.StartAsync(
+            [typeof(PipelineApp), typeof(ScheduleTick)], PipelineApp.Configure,
+            """{ "version": "2.0", "extensions": { "http": { "routePrefix": "" } } }""",
+            options: options => options with { Settings = settings });
         foreach (var role in AccessSettings.RoleWords)
             await AddUserAsync(role, role);
         await RunAsync("operator", "create table staff as select 1 as id");
     }
 
-    public Task DisposeAsync() => _app.DisposeAsync();
+    public Task DisposeAsync() => _app.DisposeAsync().AsTask();
 
-    public void Dispose()
-    {
-        _app.Dispose();
-        _lake.Dispose();
-    }
+    public void Dispose() => _lake.Dispose();
 
-    internal T Get<T>() where T : notnull => Host.Services.GetRequiredService<T>();
+    internal T Get<T>() where T : notnull => _app.Host.Services.GetRequiredService<T>();
 
     internal async Task AddUserAsync(string name, string role) =>
         _keys[name] = (await Get<UserKeys>().AddAsync(name, role, null, default)).Key;
@@ -52,26 +50,23 @@ public sealed class TeamApp : IAsyncLifetime, IDisposable
     /// <summary>Sends a request such as <c>GET jobs</c>. The name of an unknown user is sent as the key.</summary>
     internal async Task<string> SendAsync(string user, string line, HttpStatusCode expected, string? body = null)
     {
-        using var http = _app.Client(_keys.GetValueOrDefault(user, user));
         using var request = new HttpRequestMessage(new HttpMethod(line.Split(' ')[0]), $"api/{line.Split(' ')[1]}");
+        request.Headers.Add("x-functions-key", _keys.GetValueOrDefault(user, user));
         request.Content = body is null ? null : new StringContent(body);
-        using var response = await http.SendAsync(request);
+        using var response = await _app.Client.SendAsync(request);
         var text = await response.Content.ReadAsStringAsync();
         Assert.True(response.StatusCode == expected, $"{line}: {response.StatusCode} {text}");
         return text;
     }
 
-    internal async Task<T> ReadAsync<T>(string path)
-    {
-        using var http = _app.Client(_keys["operator"]);
-        return (await http.GetFromJsonAsync<T>($"api/{path}", Responses.Json))!;
-    }
+    internal async Task<T> ReadAsync<T>(string path) =>
+        JsonSerializer.Deserialize<T>(await SendAsync("operator", $"GET {path}", HttpStatusCode.OK), Responses.Json)!;
 
     internal Task RunAsync(string user, string sql) => CliAsync(user, "query", sql);
 
     internal async Task<string> CliAsync(string user, params string[] args)
     {
-        var run = await CliRun.OfAsync([.. args, "--url", Host.BaseAddress.ToString(), "--key", _keys[user]]);
+        var run = await CliRun.OfAsync([.. args, "--url", _app.Host.BaseAddress.ToString(), "--key", _keys[user]]);
         Assert.True(run.ExitCode == 0, run.Error);
         return run.Out + run.Error;
     }
@@ -93,5 +88,19 @@ public sealed class TeamApp : IAsyncLifetime, IDisposable
         Assert.Null(page.Broken);
         var added = page.Records.Where(record => record.Number > last).Select(record => record.Entry).Reverse();
         return [.. added.Where(entry => entry is not { What: "sign-in", Allowed: true } and not { Who: "the app" })];
+    }
+}
+
+/// <summary>Runs the timer of schedules on request.</summary>
+public sealed class ScheduleTick(ScheduleService schedules)
+{
+    [Function("ScheduleTick")]
+    [OpenToAll]
+    public async Task<IActionResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Anonymous, "post", Route = "api/tick")] HttpRequest request,
+        [DurableClient] DurableTaskClient client)
+    {
+        await schedules.StartDueAsync(client, default);
+        return new OkResult();
     }
 }

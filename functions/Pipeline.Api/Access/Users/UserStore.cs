@@ -40,6 +40,13 @@ internal sealed class UserStore(IObjectStore store, TimeProvider time)
             : new KeyFinding(new Caller(AccessSettings.RoleOf(user.Role)!.Value, Prefix + user.Name), null);
     }
 
+    /// <summary>A user by name; null if there is none.</summary>
+    /// <param name="name">The name, without <see cref="Prefix"/>.</param>
+    /// <param name="maxAge">How old the cached list may be.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    public async ValueTask<StoredUser?> FindByNameAsync(string name, TimeSpan maxAge, CancellationToken cancellationToken) =>
+        (await ListAsync(maxAge, cancellationToken))?.Find(name);
+
     /// <summary>The removed user whose key this was; null if there is none.</summary>
     public async ValueTask<RevokedKey?> FindRemovedAsync(string key, CancellationToken cancellationToken) =>
         (await ListAsync(KeptFor, cancellationToken))?.RemovedUserOf(key) is { } name

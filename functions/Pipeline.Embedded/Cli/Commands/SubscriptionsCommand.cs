@@ -35,7 +35,8 @@ internal sealed class SubscriptionsCommand : Verb
         (writer, all) => CsvText.Write(writer, ["name", "kind", "datasets", "lastTime", "lastJob", "error"], all.Subscriptions,
             one => Row(one, time => time.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z")),
         TextTable.Of([new("subscription"), new("kind"), new("triggered by"), new("last"), new("job"), new("error")], list.Subscriptions,
-            one => Row(one, time => Shown.Moment(time, context.Time.LocalTimeZone))),
+            one => Row(one, time => Shown.Moment(time, context.Time.LocalTimeZone)))
+            .WithOptional(3, "owner", [.. list.Subscriptions.Select(one => one.Owner)]),
         none: "There are no subscriptions yet; 'subscriptions add SPEC' creates one.");
 
     private static string[] Row(SubscriptionView one, Func<DateTimeOffset, string> moment) =>

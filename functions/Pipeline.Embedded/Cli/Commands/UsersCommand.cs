@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Pipeline.Embedded.Cli.Rendering;
+using Pipeline.Jobs;
 
 namespace Pipeline.Embedded.Cli.Commands;
 
@@ -12,8 +13,7 @@ internal sealed class UsersCommand : Verb
         Subcommands.Add(new UserAddCommand());
         Subcommands.Add(new UserRoleCommand());
         Subcommands.Add(new UserRenewCommand());
-        Subcommands.Add(new ActionCommand(
-            "remove", "Remove a user and revoke their key", User(), "User {0} was removed. The key is no longer accepted.", (client, name, token) => client.RemoveUserAsync(name, token)));
+        Subcommands.Add(new UserRemoveCommand());
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
@@ -23,6 +23,28 @@ internal sealed class UsersCommand : Verb
     {
         await using var app = await context.ConnectAsync();
         UserText.Answer(context, await app.Client.ListUsersAsync(context.Interrupted));
+    }
+
+    /// <summary>A note for each schedule and subscription that pauses when a user may no longer start jobs.</summary>
+    /// <remarks>Read before the change, as operators can remove themselves. A failure must not prevent the change.</remarks>
+    internal static async Task<List<string>> PauseNotesAsync(PipelineClient client, string user, CancellationToken ct)
+    {
+        try
+        {
+            var schedules = (await client.ListSchedulesAsync(ct)).Schedules
+                .Where(one => IsUser(one.Owner) && one.Status == ScheduleState.Active)
+                .Select(one => $"Schedule {Shown.Text(one.Name)} will pause. Submit its spec again to become its owner.");
+            var subscriptions = (await client.ListSubscriptionsAsync(ct)).Subscriptions
+                .Where(one => IsUser(one.Owner) && one.PauseReason is null)
+                .Select(one => $"Subscription {Shown.Text(one.Name)} will pause. Add it again to become its owner.");
+            return [.. schedules, .. subscriptions];
+        }
+        catch (CliException e)
+        {
+            return [$"Cannot list the user's schedules and subscriptions: {Shown.Text(e.Message)}"];
+        }
+
+        bool IsUser(string? owner) => string.Equals(owner, UserStore.Prefix + user, StringComparison.OrdinalIgnoreCase);
     }
 
     internal static Argument<string> User() => new("USER") { Description = "The user" };
@@ -70,8 +92,11 @@ internal sealed class UserRoleCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         await using var app = await context.ConnectAsync();
+        var pauses = await UsersCommand.PauseNotesAsync(app.Client, parsed.GetRequiredValue(_user), context.Interrupted);
         var user = await app.Client.SetUserRoleAsync(parsed.GetRequiredValue(_user), parsed.GetRequiredValue(_role), context.Interrupted);
         context.Note($"User {Shown.Text(user.Name)} now has the role {user.Role}.");
+        if (AccessSettings.RoleOf(user.Role) is Role.Reader or Role.Analyst)
+            pauses.ForEach(note => context.Note(note));
     }
 }
 
@@ -94,5 +119,24 @@ internal sealed class UserRenewCommand : Verb
     {
         await using var app = await context.ConnectAsync();
         UserText.Answer(context, await app.Client.RenewUserAsync(parsed.GetRequiredValue(_user), parsed.GetValue(_expires), parsed.GetValue(_grace), context.Interrupted));
+    }
+}
+
+/// <summary><c>users remove USER</c>: revokes a user's keys, and names what will pause.</summary>
+internal sealed class UserRemoveCommand : Verb
+{
+    private readonly Argument<string> _user = UsersCommand.User();
+
+    public UserRemoveCommand()
+        : base("remove", "Remove a user and revoke their key") => Arguments.Add(_user);
+
+    public override async Task RunAsync(CliContext context, ParseResult parsed)
+    {
+        var name = parsed.GetRequiredValue(_user);
+        await using var app = await context.ConnectAsync();
+        var pauses = await UsersCommand.PauseNotesAsync(app.Client, name, context.Interrupted);
+        await app.Client.RemoveUserAsync(name, context.Interrupted);
+        context.Note($"User {Shown.Text(name)} was removed. The key is no longer accepted.");
+        pauses.ForEach(note => context.Note(note));
     }
 }

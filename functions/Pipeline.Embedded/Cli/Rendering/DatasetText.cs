@@ -55,7 +55,8 @@ internal static class DatasetText
         (writer, all) => CsvText.Write(writer, ["version", "at", "operation", "filesAdded", "filesRemoved", "rowsAdded"], all,
             v => [CsvText.Number(v.Version), v.At.ToString("O", CultureInfo.InvariantCulture), v.Operation, CsvText.Number(v.FilesAdded), CsvText.Number(v.FilesRemoved), CsvText.Number(v.RowsAdded)]),
         TextTable.Of([new("version", true), new("time"), new("operation"), new("files added", true), new("removed", true), new("rows added", true)], versions,
-            v => [v.Version.ToString(CultureInfo.InvariantCulture), v.At.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture), v.Operation, Shown.Number(v.FilesAdded), Shown.Number(v.FilesRemoved), Shown.Number(v.RowsAdded)]),
+            v => [v.Version.ToString(CultureInfo.InvariantCulture), v.At.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture), v.Operation, Shown.Number(v.FilesAdded), Shown.Number(v.FilesRemoved), Shown.Number(v.RowsAdded)])
+            .WithOptional(3, "user", [.. versions.Select(version => version.User)]),
         none: "The dataset has no versions yet: it is a plain folder until a job, a stream or an upload modifies it.");
 
     private static TextTable Table(DatasetView[] datasets)

@@ -39,7 +39,7 @@ internal static class JobText
             IsOver(j) ? Shown.Duration(j.UpdatedAt - j.CreatedAt) : "",
             j.Progress is { TasksTotal: > 0 } p ? string.Create(CultureInfo.InvariantCulture, $"{p.TasksDone} of {p.TasksTotal}") : "",
             j.Output is { } output ? Shown.Number(output.Rows) : "",
-        ]);
+        ]).WithOptional(4, "owner", [.. jobs.Select(job => job.Owner)]);
 
     /// <summary>Jobs as CSV, with a header; times are UTC.</summary>
     public static void WriteCsv(TextWriter writer, IEnumerable<JobView> jobs) => CsvText.Write(
@@ -101,6 +101,8 @@ internal static class JobText
         yield return $"kind      {Shown.Text(job.Kind)}";
         yield return $"name      {Shown.Text(job.Name)}";
         yield return $"status    {job.Status}";
+        if (job.Owner is { } owner)
+            yield return $"owner     {Shown.Text(owner)}";
         yield return $"created   {Shown.Moment(job.CreatedAt, zone)}";
         yield return $"updated   {Shown.Moment(job.UpdatedAt, zone)}{(IsOver(job) ? $", took {Shown.Duration(job.UpdatedAt - job.CreatedAt)}" : "")}";
         if (job.Progress is not null)

@@ -34,8 +34,8 @@ internal static class ScheduleText
             s.Last is { } last ? Shown.Moment(last.Time, zone) : "",
             s.Last?.JobId ?? "",
             s.Last?.Status?.ToString() ?? "",
-            s.Last?.Error ?? "",
-        ]);
+            s.PauseReason ?? s.Last?.Error ?? "",
+        ]).WithOptional(4, "owner", [.. schedules.Select(schedule => schedule.Owner)]);
 
     // Times are UTC.
     private static void WriteCsv(TextWriter writer, IEnumerable<ScheduleView> schedules) => CsvText.Write(
@@ -51,6 +51,10 @@ internal static class ScheduleText
         if (schedule.Warning is { } warning)
             yield return $"warning   {Shown.Text(warning)}";
         yield return $"next      {Next(schedule, zone)}";
+        if (schedule.PauseReason is { } reason)
+            yield return $"reason    {Shown.Text(reason)}";
+        if (schedule.Owner is { } owner)
+            yield return $"owner     {Shown.Text(owner)}";
         if (schedule.Last is { } last)
         {
             yield return $"last      {Shown.Moment(last.Time, zone)}{(last.JobId is { } job ? $", job {Shown.Text(job)}" : "")}{(last.Status is { } status ? $": {status}" : "")}";

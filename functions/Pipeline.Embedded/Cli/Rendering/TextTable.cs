@@ -21,6 +21,11 @@ internal sealed record TextTable(IReadOnlyList<TextTable.Column> Columns, IReadO
     /// <summary>A table with a row for each of the values.</summary>
     public static TextTable Of<T>(IReadOnlyList<Column> columns, IEnumerable<T> values, Func<T, IReadOnlyList<string?>> row) => new(columns, [.. values.Select(row)]);
 
+    /// <summary>The same table with a further column, unless that is null in every row.</summary>
+    public TextTable WithOptional(int index, string name, IReadOnlyList<string?> cells) => cells.All(cell => cell is null) ? this : new(
+        [.. Columns.Take(index), new Column(name), .. Columns.Skip(index)],
+        [.. Rows.Select(IReadOnlyList<string?> (row, i) => [.. row.Take(index), cells[i] ?? "", .. row.Skip(index)])]);
+
     /// <summary>The table.</summary>
     /// <param name="width">The cells that a line has; null where lines may be as long as they like, as in a pipe.</param>
     /// <param name="hidden">How many columns are not shown for want of room.</param>

@@ -15,9 +15,11 @@ const row = (schedule, refresh) => {
   const button = (text, work) => h("button", { type: "button", class: "quiet", key: text, "aria-label": `${text} ${schedule.name}`, onclick: act(async () => { await work(); await refresh(); }) }, text);
   const paused = schedule.status === "Paused";
   return h("tr", { key: schedule.name },
-    h("td", {}, h("b", {}, schedule.name), " ", h("span", { class: "tag" }, schedule.kind)),
+    h("td", {}, h("b", {}, schedule.name), " ", h("span", { class: "tag" }, schedule.kind),
+      schedule.owner && h("div", { class: "small" }, `by ${schedule.owner}`)),
     h("td", {}, h("code", {}, schedule.schedule), " ", schedule.timeZone),
-    h("td", {}, paused ? pill("Paused") : moment(schedule.next)),
+    h("td", {}, paused ? pill("Paused") : moment(schedule.next),
+      schedule.pauseReason && h("div", { class: "small" }, schedule.pauseReason)),
     h("td", {}, last(schedule.last)),
     h("td", { class: "keep" },
       button("Run now", async () => { await call(`${at}/run`, { method: "POST" }); toast("Job submitted."); }), " ",

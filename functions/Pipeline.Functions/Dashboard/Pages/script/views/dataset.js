@@ -44,9 +44,10 @@ export default async (root, context, { id }) => {
   };
 
   const history = () => known.versions?.length ? card("Versions", "select one in a job with \"version\"", table("Versions",
-    [{ text: "Version", num: true }, { text: "Created" }, { text: "Operation" }, { text: "Rows added", num: true },
+    [{ text: "Version", num: true }, { text: "Created" }, { text: "Operation" }, { text: "User" }, { text: "Rows added", num: true },
       { text: "Files added", num: true }, { text: "Files removed", num: true }],
     known.versions.map(one => h("tr", { key: one.version }, h("td", { class: "num" }, one.version), h("td", { title: moment(one.at) }, ago(one.at)), h("td", {}, one.operation.toLowerCase()),
+      h("td", {}, one.user ?? "–"),
       h("td", { class: "num" }, count(one.rowsAdded)), h("td", { class: "num" }, count(one.filesAdded)), h("td", { class: "num" }, count(one.filesRemoved)))))) : null;
 
   const draw = () => {

@@ -70,7 +70,8 @@ export default async (root, context, { id }) => {
     const all = stages(job);
     morph(root, [
       h("p", { class: "crumb" }, h("a", { href: "#/jobs" }, "Jobs")),
-      head(job.name || job.id, h("span", { class: "actions" }, pill(job.status), h("span", { class: "tag" }, job.kind), h("span", { class: "mono" }, job.id)),
+      head(job.name || job.id, h("span", { class: "actions" }, pill(job.status), h("span", { class: "tag" }, job.kind), h("span", { class: "mono" }, job.id),
+        job.owner && h("span", {}, `by ${job.owner}`)),
         !hasEnded(job.status) && h("button", { class: "danger", type: "button", onclick: act(async () => {
           if (!await confirm("Cancel this job?", "Its running tasks will stop, and its temporary data will be deleted.",
             "Cancel job")) return;

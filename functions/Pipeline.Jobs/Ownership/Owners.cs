@@ -1,0 +1,77 @@
+namespace Pipeline.Jobs;
+
+/// <summary>
+/// Runs schedules and subscriptions as their owners. A user has their current role. Other keys and Entra accounts cannot be looked up, and
+/// keep the role that they had at submission.
+/// </summary>
+/// <param name="users">The users; null in an app without any.</param>
+internal sealed class Owners(UserStore? users)
+{
+    /// <summary>The current caller as the owner of something that runs later; null if there is no caller.</summary>
+    public async Task<Owner?> OfCallerAsync(CancellationToken ct)
+    {
+        var owner = Owner.OfCaller();
+        if (owner is null || !IsUser(owner))
+            return owner;
+        return owner with { UserCreatedAt = (await FindUserAsync(owner, UserStore.KeptFor, ct))?.CreatedAt };
+    }
+
+    /// <summary>Why an owner may no longer start jobs; null if they may, or there is no owner.</summary>
+    public async Task<string?> FindPauseReasonAsync(Owner? owner, CancellationToken ct) =>
+        owner is null ? null : PauseReasonOf(owner, await FindCallerAsync(owner, ct));
+
+    /// <summary>Submits a job as an owner; without one, as the app.</summary>
+    /// <exception cref="OwnerDeniedException">The owner was removed, or has lost the role that the job needs.</exception>
+    public async Task RunAsAsync(Owner? owner, Func<Task> submit, CancellationToken ct)
+    {
+        if (owner is null)
+        {
+            await submit();
+            return;
+        }
+
+        var caller = await FindCallerAsync(owner, ct);
+        if (PauseReasonOf(owner, caller) is { } reason)
+            throw new OwnerDeniedException(reason);
+        caller!.Enter();
+        try
+        {
+            await submit();
+        }
+        catch (SpecException e) when (e.Type == ProblemTypes.Forbidden && !caller.Has(owner.Role))
+        {
+            throw new OwnerDeniedException(LostRole(owner, owner.Role));
+        }
+    }
+
+    private static string? PauseReasonOf(Owner owner, Caller? caller)
+    {
+        if (caller is null)
+            return $"Its owner {owner.Name} was removed.";
+        return caller.Has(Role.Submitter) ? null : LostRole(owner, Role.Submitter);
+    }
+
+    private static string LostRole(Owner owner, Role role) => $"Its owner {owner.Name} lost the role {AccessSettings.Word(role)}.";
+
+    // Null for a user who was removed.
+    private async Task<Caller?> FindCallerAsync(Owner owner, CancellationToken ct)
+    {
+        if (!IsUser(owner))
+            return owner.ToCaller();
+        // Nothing pauses because of the cache: another instance may just have added or promoted the user.
+        return await FindAsync(UserStore.KeptFor) is { } cached && cached.Has(owner.Role) ? cached : await FindAsync(TimeSpan.Zero);
+
+        async Task<Caller?> FindAsync(TimeSpan maxAge) =>
+            await FindUserAsync(owner, maxAge, ct) is { } user && user.CreatedAt == owner.UserCreatedAt
+                ? new Caller(AccessSettings.RoleOf(user.Role)!.Value, owner.Name)
+                : null;
+    }
+
+    private bool IsUser(Owner owner) => users is not null && owner.Name.StartsWith(UserStore.Prefix, StringComparison.Ordinal);
+
+    private ValueTask<StoredUser?> FindUserAsync(Owner owner, TimeSpan maxAge, CancellationToken ct) =>
+        users!.FindByNameAsync(owner.Name[UserStore.Prefix.Length..], maxAge, ct);
+}
+
+/// <summary>A schedule or subscription must pause, because its owner may no longer start its job.</summary>
+internal sealed class OwnerDeniedException(string reason) : Exception(reason);
