@@ -9,6 +9,10 @@ public sealed class TaskHubCrashTests(ITestOutputHelper output) : IDisposable
 {
     private const int AllKills = 24;
 
+    // The last of four lives runs more activities than the fan-outs have, and the others start only after a commit. With fewer
+    // lives, every kill can come before the first commit.
+    private const int MinKills = 4;
+
     private static readonly string[] s_trees = ["tree-a", "tree-b"];
 
     private static readonly int s_activities = (CrashWorkload.ActivitiesOfATree * s_trees.Length) + CrashWorkload.Rounds;
@@ -19,7 +23,7 @@ public sealed class TaskHubCrashTests(ITestOutputHelper output) : IDisposable
     public async Task Host_KilledAgainAndAgain_EndsWithExactResultsAndRepeatsNoCommittedActivity()
     {
         var random = new Random(Seeds.Next(output));
-        var kills = Kills.Of(AllKills);
+        var kills = Math.Max(MinKills, Kills.Of(AllKills));
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(5));
         var (root, journal) = (_folder.CreateSubdirectory("root").FullName, Path.Combine(_folder.FullName, "journal"));
         var scratch = _folder.CreateSubdirectory("scratch").FullName;
