@@ -30,6 +30,10 @@ internal static class BatchFiles
     /// <summary>The name of such a file, without its folders.</summary>
     public static string Name(JobRun run, long index) => $"{run.JobId}~{run.Run}-{index:D5}.parquet";
 
+    /// <summary>Whether a job wrote a dataset's file, also under the names that jobs gave before datasets had logs.</summary>
+    public static bool IsOf(string? jobId, string path) => jobId is not null && path[(path.LastIndexOf('/') + 1)..] is var name
+        && (name.StartsWith($"{jobId}~", StringComparison.Ordinal) || name.StartsWith($"{jobId}.", StringComparison.Ordinal));
+
     /// <summary>Names the files that a task has rewritten, in the container of jobs.</summary>
     public static string Rewritten(JobRun run, int task) => $"{JobFiles.Work(run.JobId, run.Run)}rewrite/{task:D5}.json";
 

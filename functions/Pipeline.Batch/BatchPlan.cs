@@ -82,8 +82,8 @@ public sealed record BatchPlan(
     [JsonInclude]
     internal IReadOnlyList<string>? ReplaceablePartitions { get; init; }
 
-    /// <summary>Whether its commit stands once it is made, whatever becomes of the job.</summary>
-    internal bool KeepsCommit => Statement is not null || Positions.Count > 0;
+    /// <summary>What it writes.</summary>
+    internal JobTarget Target => JobTarget.Of(this);
 
     /// <summary>The columns of the result's files: the query's, and those of the model.</summary>
     internal IReadOnlyList<ColumnSchema> Written() => Score is null ? ResultColumns : [.. ResultColumns, .. Score.Columns];

@@ -55,22 +55,10 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             lowered = lowered with { Spec = spec = spec with { Slots = await Slots.CountAsync(cancellationToken) } };
         var query = spec.Query.Length == 0 ? null : await QueryAsync(lowered, faults, cancellationToken);
         var score = query is not null && spec.Score is { } model ? await scoring.PlanAsync(model, query.Result, faults, cancellationToken) : null;
-        if (spec.Output is { } output)
-        {
-            // Without the model, nobody can tell a wrong column from one of the model's.
-            if (query is not null && (spec.Score is null) == (score is null))
-                CheckPartitionBy(output, [.. query.Result.Concat(score?.Columns ?? []).Select(c => c.Name)], faults);
-            IReadOnlyList<ColumnSchema>? columns =
-                query is not null && (spec.Score is null) == (score is null) ? [.. query.Result, .. score?.Columns ?? []] : null;
-            if (spec.Statement is null) await publisher.CheckAsync(output, columns, jobId, faults, cancellationToken);
-            // In other modes, the dataset may have more columns than the result.
-            if (spec.Checks is { } checks && columns is not null && output.Mode is BatchOutputSpec.Replace or BatchOutputSpec.Fail)
-                await publisher.Checks.BindAsync(checks, columns, name => OpenTable.ColumnsOf(open, name), faults, cancellationToken);
-        }
-        if (spec.Sink is { } sink && query is not null && (spec.Score is null) == (score is null))
-            await BatchSink.CheckAsync(
-                datasets.Databases, sink, [.. query.Result, .. score?.Columns ?? []], jobId, faults, cancellationToken);
-        if (spec.Export is { } export) await export.CheckAsync(datasets, faults, cancellationToken);
+        // Without the model, nobody can tell a wrong column from one of the model's.
+        var lacksModel = spec.Score is not null && score is null;
+        IReadOnlyList<ColumnSchema>? columns = query is null || lacksModel ? null : [.. query.Result, .. score?.Columns ?? []];
+        await JobTarget.Of(lowered).CheckAsync(publisher, new TargetCheck(columns, jobId, spec.Checks, open, faults), cancellationToken);
         if (faults.Count > 0)
             throw new SpecException([.. faults.Select(spec.Place).Select(InStatement)]);
         var reads = tables.Select(table => table.Incremental).OfType<IncrementalRead>().ToList();
@@ -78,7 +66,6 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var plan = hasNothingNew ? EmptyPlan(spec, query!, score) : await PlanAsync(spec, tables, query!, score, cancellationToken);
         return StatementStages.AddTo(plan, lowered) with
         {
-            Statement = lowered.Statement,
             Checks = spec.Checks,
             Export = spec.Export,
             Sources = OutputSources.Of(spec, open, plan),
@@ -253,17 +240,6 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             faults.Add(SpecFault.From("/query", e, lowered.Explain(e)));
             return null;
         }
-    }
-
-    private static void CheckPartitionBy(BatchOutputSpec output, List<string> names, List<SpecFault> faults)
-    {
-        var unknown = output.PartitionBy.Index()
-            .Where(p => !names.Contains(p.Item, StringComparer.OrdinalIgnoreCase))
-            .Select(p => new SpecFault($"/output/partitionBy/{p.Index}", $"The result has no column '{p.Item}'.{NearestName.Hint(p.Item, names)}"))
-            .ToList();
-        faults.AddRange(unknown);
-        if (unknown.Count == 0 && output.PartitionBy.Count > 0 && output.PartitionBy.Count >= names.Count)
-            faults.Add(new SpecFault("/output/partitionBy", "Cannot partition by all result columns: none would be left for the data files. Remove one."));
     }
 
     // What stages read of a table whose rows their tasks share out; null where a step reads all of it.

@@ -1,5 +1,4 @@
 using Pipeline.Jobs;
-using Pipeline.Sql;
 
 namespace Pipeline.Batch;
 
@@ -10,13 +9,10 @@ internal sealed class BatchRemains(JobSpecs specs, BatchPublisher publisher) : I
     public async Task RemoveAsync(string jobId, CancellationToken cancellationToken)
     {
         if (await specs.FindAsync(jobId, cancellationToken) is { } json
-            && JobSpec.Parse(json, null) is { Kind: "batch" or ScoringJobKind.Name } spec
-            && BatchSpec.Read(spec) is { Output: { } output } read)
+            && JobSpec.Parse(json, null) is { Kind: "batch" or ScoringJobKind.Name } spec)
         {
-            await publisher.RemoveAsync(
-                output, jobId, keepsCommit: read.IsIncremental || read.Statement is not null, cancellationToken, mayStillRun: true);
-            if (read.Statement is CatalogStatement { Action: CatalogAction.Optimize })
-                await publisher.Optimizer.AbandonAsync(output.Dataset, jobId, mayStillRun: true, cancellationToken);
+            foreach (var target in JobTarget.OfCancelled(BatchSpec.Read(spec)))
+                await target.AbandonAsync(publisher, jobId, mayStillRun: true, cancellationToken);
         }
     }
 }

@@ -1,4 +1,3 @@
-using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Batch;
@@ -13,20 +12,5 @@ internal static class BatchSink
         var sink = DatabaseSinkSpec.Read(reader);
         reader.End();
         return sink;
-    }
-
-    /// <summary>Checks that the table can take the result. A running job retries transient errors.</summary>
-    public static async Task CheckAsync(
-        IDatabases? databases, DatabaseSink sink, IReadOnlyList<ColumnSchema> columns, string? jobId, List<SpecFault> faults,
-        CancellationToken ct)
-    {
-        try
-        {
-            await (databases ?? throw new StorageException("This app has no PostgreSQL connector.")).CheckAsync(sink, columns, ct);
-        }
-        catch (StorageException e) when (jobId is null ? !e.IsOutage : !e.MayHeal)
-        {
-            faults.Add(new SpecFault("/sink", e.Message));
-        }
     }
 }

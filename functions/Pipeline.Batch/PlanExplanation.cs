@@ -98,15 +98,9 @@ internal static class PlanExplanation
         string[] details = plan.StatesAreResult ? ["uses the task outputs as the result"]
             : plan.Stages.Count == 0 ? ["runs the query unchanged"]
             : ["merges the remaining partial results"];
-        string[] output = plan.Output is not { } o ? []
-            : o.Mode == BatchOutputSpec.Change
-                ? [$"rewrites the files of dataset {o.Dataset} whose rows change"]
-            : [$"writes dataset {o.Dataset}{(o.PartitionBy.Count == 0 ? "" : $", partitioned by {string.Join(", ", o.PartitionBy)}")} ({o.Mode})"];
-        if (plan.Export is { } export) output = [$"writes {export}"];
-        if (plan.Sink is { } sink) output = [$"upserts into {sink}", .. output];
         return new PlanStage("final", plan.Graph is [.., WriteStage or SortStage] ? [plan.Stages[^1].Title] : StagesAmong(plan),
             1, read.Sum(f => f.Bytes), read.Sum(f => f.Rows), read.Sum(f => f.RowGroups.Count),
-            [.. details, .. plan.StatesAreResult ? [] : Scores(plan), .. output]);
+            [.. details, .. plan.StatesAreResult ? [] : Scores(plan), .. plan.Target.Description]);
     }
 
     private static IReadOnlyList<string> Scores(BatchPlan plan) =>

@@ -61,7 +61,7 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         if (read.Statement is not null || read.Export is not null) return null;
         spec.Keep(read with { Options = read.Options with { TaskSize = MostBytes } });
         var plan = await planner.CheckAsync(spec, cancellationToken);
-        if (plan.Stages.Count > 0 || plan.Output is not null || plan.Sink is not null || plan.Score is not null) return null;
+        if (plan.Stages.Count > 0 || plan.Target is not ResultTarget || plan.Score is not null) return null;
         var bytes = plan.FilesOf(plan.FinalInputs).Sum(f => f.Bytes);
         if (bytes > MostBytes) return null;
         using var memory = await Memory.TryReserveAsync(bytes, cancellationToken);

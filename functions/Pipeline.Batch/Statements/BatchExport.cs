@@ -29,19 +29,6 @@ internal sealed record BatchExport(ConnectedName File, ResultFormat Format)
             : spec with { Query = copy.Query, Parameters = copy.OfQuery(spec.Parameters), Export = new BatchExport(file, format) };
     }
 
-    /// <summary>Checks that the file may be written. A running job retries transient errors.</summary>
-    public async Task CheckAsync(DatasetCatalog datasets, List<SpecFault> faults, CancellationToken ct)
-    {
-        try
-        {
-            await new ConnectionExports(datasets).CheckAsync(File, ct);
-        }
-        catch (StorageException e) when (!e.MayHeal)
-        {
-            faults.Add(new SpecFault("/query", e.Message));
-        }
-    }
-
     /// <summary>How messages and plans call it.</summary>
     public override string ToString() => $"the file {File.Connection}:{File.Table}";
 

@@ -1,5 +1,3 @@
-using Pipeline.Sql;
-
 namespace Pipeline.Batch;
 
 /// <summary>Plans the stages that write a statement's files, between those of its query and the final task, which commits.</summary>
@@ -7,9 +5,10 @@ internal static class StatementStages
 {
     public static BatchPlan AddTo(BatchPlan plan, LoweredQuery query)
     {
-        if (query.Statement?.Command?.Statement.Action == CatalogAction.Optimize)
-            return plan with { Stages = query.Statement.Command.Sorts ? [new SortRunsStage(), new CompactStage()] : [new CompactStage()] };
-        if (plan.Output?.Mode != BatchOutputSpec.Change || (plan.Stages.Count == 0 && IsSmall(plan, query))) return plan;
+        plan = plan with { Statement = query.Statement };
+        if (plan.Target is OptimizeTarget)
+            return plan with { Stages = plan.Statement!.Command!.Sorts ? [new SortRunsStage(), new CompactStage()] : [new CompactStage()] };
+        if (plan.Target is not ChangeTarget || (plan.Stages.Count == 0 && IsSmall(plan, query))) return plan;
         Stage[] added = plan.StatesAreResult ? [new RewriteStage()] : [new ResultStage(), new RewriteStage()];
         return plan with { Stages = [.. plan.Stages, .. added], StatesAreResult = true };
     }

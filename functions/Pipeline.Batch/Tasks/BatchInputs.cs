@@ -149,7 +149,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     }
 
     /// <summary>Joins the files of a result into the one of an export.</summary>
-    internal async Task<StatementResult> ExportResultAsync(
+    internal async Task<(long Rows, long Bytes)> ExportResultAsync(
         BatchPlan plan, BatchExport export, IReadOnlyList<string> files, ConnectionExports exports, CancellationToken ct)
     {
         var (rows, bytes) = await MeasureAsync(plan.Container(), files, ct);
@@ -157,7 +157,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
             [.. plan.Written().Select(c => new ResultColumn(c.Name, c.Type))], plan.Container(), files, files.Count, rows, bytes,
             new Dictionary<string, long>());
         await using var content = await new JobResultReader(store, footers, fetcher).ExportAsync(result, export.Format, false, null, ct);
-        return new StatementResult(rows, 0, 0, null) { Bytes = await exports.WriteAsync(export.File, content, ct) };
+        return (rows, await exports.WriteAsync(export.File, content, ct));
     }
 
     /// <summary>Makes sure, once a task has read, that every file was all the time as it was planned on.</summary>

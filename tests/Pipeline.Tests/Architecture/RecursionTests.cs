@@ -28,6 +28,9 @@ public sealed partial class RecursionTests
         "SqlParameters.Constant", "StreamQuery.Describe", "StreamQuery.ToWindow", "StreamRuntime.FlushAsync", "StreamTask.Apply",
         "StreamWindow", "TableFile.Is", "UserFunction.Show", "WindowCall.IsMadeOf", "WindowSql", "WorkFiles.FetchAsync",
 
+        // They call their base class, or one target of another kind.
+        "InsertTarget.PlanChangeAsync", "SinkTarget",
+
         // They follow what the app's code has made: schemas, types, commands, exceptions, stages and sub-orchestrations.
         "AppAccounts.Explain", "BatchTaskRunner.WithLostAsync", "BlobObjectStore.IsOfService", "BlobVersions.Account", "Candidates.AddTo",
         "ClientSchemas", "EngineErrors.Cause", "EngineFailures.Details", "FooterGuard.CopyStruct", "FunctionCatalog.Readable",

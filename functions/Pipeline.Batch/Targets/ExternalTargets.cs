@@ -1,0 +1,66 @@
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>A database table that the rows are upserted into, before they go to the job's other target.</summary>
+internal sealed class SinkTarget(DatabaseSink sink, JobTarget next) : JobTarget
+{
+    public override IReadOnlyList<string> Description => [$"upserts into {sink}", .. next.Description];
+
+    public override async Task CheckAsync(BatchPublisher publisher, TargetCheck check, CancellationToken ct)
+    {
+        await next.CheckAsync(publisher, check, ct);
+        if (check.Columns is not { } columns) return;
+        try
+        {
+            var databases = publisher.Datasets.Databases ?? throw new StorageException("This app has no PostgreSQL connector.");
+            await databases.CheckAsync(sink, columns, ct);
+        }
+        // A running job retries transient errors.
+        catch (StorageException e) when (check.JobId is null ? !e.IsOutage : !e.MayHeal)
+        {
+            check.Errors.Add(new SpecFault("/sink", e.Message));
+        }
+    }
+
+    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        await RecordExportAsync(publisher.Store, plan, $"{sink}", ct);
+        // A retry repeats the upsert harmlessly, while a dataset's commit ends the job.
+        await publisher.Inputs.UpsertResultAsync(plan, sink, plan.ResultFiles(run), ct);
+        await next.CommitAsync(publisher, plan, run, ct);
+    }
+
+    public override Task AbandonAsync(BatchPublisher publisher, string jobId, bool mayStillRun, CancellationToken ct) =>
+        next.AbandonAsync(publisher, jobId, mayStillRun, ct);
+}
+
+/// <summary>The file of a COPY TO.</summary>
+internal sealed class ExportTarget(BatchExport export) : JobTarget
+{
+    public override IReadOnlyList<ColumnSchema> SummaryColumns => [new("rows", "BIGINT"), new("bytes", "BIGINT")];
+
+    public override IReadOnlyList<string> Description => [$"writes {export}"];
+
+    public override async Task CheckAsync(BatchPublisher publisher, TargetCheck check, CancellationToken ct)
+    {
+        try
+        {
+            await new ConnectionExports(publisher.Datasets).CheckAsync(export.File, ct);
+        }
+        catch (StorageException e) when (!e.MayHeal)
+        {
+            check.Errors.Add(new SpecFault("/query", e.Message));
+        }
+    }
+
+    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        await RecordExportAsync(publisher.Store, plan, $"{export}", ct);
+        var exports = new ConnectionExports(publisher.Datasets);
+        var (rows, bytes) = await publisher.Inputs.ExportResultAsync(plan, export, plan.ResultFiles(run), exports, ct);
+        await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, StatementSummary.Numbers(rows, bytes), ct);
+    }
+}

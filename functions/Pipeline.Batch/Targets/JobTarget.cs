@@ -1,0 +1,88 @@
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>
+/// What a batch job writes, and the rules for writing it. A target is checked when the job is planned, committed by its final task, and
+/// abandoned if it fails or is cancelled. It is derived from the stored plan, and is not stored itself.
+/// </summary>
+internal abstract class JobTarget
+{
+    /// <summary>The columns of the one row that a statement returns; none if the job's result is the rows of its query.</summary>
+    public virtual IReadOnlyList<ColumnSchema> SummaryColumns => [];
+
+    /// <summary>Whether the commit needs the rows of the plan's query.</summary>
+    public virtual bool NeedsRows => true;
+
+    /// <summary>What the final task does, for a plan's explanation.</summary>
+    public virtual IReadOnlyList<string> Description => [];
+
+    public static JobTarget Of(BatchPlan plan) => plan.Statement is { } statement
+        ? OfStatement(statement, plan.Output)
+        : OfQuery(plan.Output, plan.Sink, plan.Export, isIncremental: plan.Positions.Count > 0);
+
+    /// <summary>The target of a job that is being planned.</summary>
+    public static JobTarget Of(LoweredQuery query)
+    {
+        var spec = query.Spec;
+        if (query.Statement is { } statement) return OfStatement(statement, spec.Output);
+        // A statement that could not be lowered has its errors already.
+        return spec.Statement is null ? OfQuery(spec.Output, spec.Sink, spec.Export, spec.IsIncremental) : new ResultTarget();
+    }
+
+    /// <summary>The targets to abandon for a cancelled job, whose plan may be gone or not yet written.</summary>
+    public static IEnumerable<JobTarget> OfCancelled(BatchSpec spec)
+    {
+        if (spec.Output is not { } output) yield break;
+        yield return new OutputTarget(output, keepsCommit: spec.IsIncremental || spec.Statement is not null);
+        if (spec.Statement is CatalogStatement { Action: CatalogAction.Optimize }) yield return new OptimizeTarget(output.Dataset);
+    }
+
+    /// <summary>Adds the reasons why the job cannot write here to the check's errors.</summary>
+    public virtual Task CheckAsync(BatchPublisher publisher, TargetCheck check, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Makes the job's work visible, and stores its summary if it has one. It may run twice.</summary>
+    public abstract Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct);
+
+    /// <summary>Removes what the job has written. If it may still run, it is first barred from committing that.</summary>
+    public virtual Task AbandonAsync(BatchPublisher publisher, string jobId, bool mayStillRun, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Records the lineage of rows that leave the app. Call it first, so that none leave without a record.</summary>
+    protected static async Task RecordExportAsync(IObjectStore store, BatchPlan plan, string destination, CancellationToken ct)
+    {
+        if (plan.Sources is { Count: > 0 } sources) await new ExportRecord(destination, sources).WriteAsync(store, ct);
+    }
+
+    private static JobTarget OfQuery(BatchOutputSpec? output, DatabaseSink? sink, BatchExport? export, bool isIncremental)
+    {
+        if (export is not null) return new ExportTarget(export);
+        JobTarget target = output is null ? new ResultTarget() : new OutputTarget(output, keepsCommit: isIncremental);
+        return sink is null ? target : new SinkTarget(sink, target);
+    }
+
+    private static JobTarget OfStatement(PlannedStatement statement, BatchOutputSpec? output) => output switch
+    {
+        { Mode: BatchOutputSpec.Change } => new ChangeTarget(output),
+        not null => OutputTarget.Of(output, statement),
+        _ when statement.Refresh is { } refresh => new CurrentViewTarget(refresh),
+        _ when statement.Command?.Statement is { Action: CatalogAction.Optimize } optimize => new OptimizeTarget(optimize.Target),
+        _ => new CatalogTarget(statement),
+    };
+}
+
+/// <summary>A SELECT that has only its result, which its tasks have written.</summary>
+internal sealed class ResultTarget : JobTarget
+{
+    public override Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct) => Task.CompletedTask;
+}
+
+/// <summary>What a target is checked against.</summary>
+/// <param name="Columns">The columns of the job's rows; null if its query or model is invalid.</param>
+/// <param name="JobId">The job; null before there is one.</param>
+/// <param name="Checks">The rules that the rows must pass; null for none.</param>
+/// <param name="Tables">The job's tables.</param>
+/// <param name="Errors">Takes what is wrong.</param>
+internal sealed record TargetCheck(
+    IReadOnlyList<ColumnSchema>? Columns, string? JobId, PlannedChecks? Checks, IReadOnlyList<OpenTable> Tables, List<SpecFault> Errors);

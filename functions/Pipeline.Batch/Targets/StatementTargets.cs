@@ -1,0 +1,101 @@
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>A table that a statement writes the rows of its query to. The job's result has only their number.</summary>
+internal abstract class StatementOutputTarget(BatchOutputSpec output) : OutputTarget(output, keepsCommit: true)
+{
+    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        var (rows, _) = await publisher.Inputs.MeasureAsync(plan.Container(), plan.ResultFiles(run), ct);
+        await base.CommitAsync(publisher, plan, run, ct);
+        var version = (await publisher.Tables.FindLogAsync(Output.Dataset, ct))?.Version;
+        await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, Summarize(rows, version), ct);
+    }
+
+    protected override Task CheckTableAsync(BatchPublisher publisher, TargetCheck check, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>The values of the summary, as SQL.</summary>
+    protected abstract string[] Summarize(long rows, long? version);
+}
+
+/// <summary>The table of an INSERT or a CREATE TABLE.</summary>
+internal sealed class InsertTarget(BatchOutputSpec output, PlannedStatement statement) : StatementOutputTarget(output)
+{
+    public override IReadOnlyList<ColumnSchema> SummaryColumns => StatementResult.Columns;
+
+    protected override string Operation => statement.Operation;
+
+    protected override string[] Summarize(long rows, long? version) => new StatementResult(rows, 0, 0, version).ToSql();
+
+    protected override TableChange Describe(TableChange change) => change with
+    {
+        ClusterBy = statement.ClusterBy,
+        Definition = statement.Definition,
+        DeclaresTypes = change.IsWhole ? statement.DeclaresTypes ?? false : null,
+    };
+
+    protected override Task<TableChange?> PlanChangeAsync(
+        BatchPublisher publisher, OutputWrite write, DeltaSnapshot? table, CancellationToken ct)
+    {
+        // An INSERT would bring back a column that was dropped or renamed meanwhile, or the table itself.
+        if (!write.Plan.HasNothingNew && Output.Mode == BatchOutputSpec.Append
+            && write.Plan.ResultColumns.Select(column => column.Name).Except(table?.Columns.Select(column => column.Name) ?? []).Any())
+            throw new WriteConflictException(Output.Dataset);
+        // Another CREATE TABLE has come first.
+        if (statement.Definition is { } defined && table is not null && Output.Mode == BatchOutputSpec.Fail
+            && !defined.IsSameAs(TableDefinition.Of(table)))
+            throw new WriteConflictException(Output.Dataset);
+        return base.PlanChangeAsync(publisher, write, table, ct);
+    }
+}
+
+/// <summary>The table whose rows a MERGE, UPDATE or DELETE changes.</summary>
+internal sealed class ChangeTarget(BatchOutputSpec output) : TableTarget(output, keepsCommit: true)
+{
+    public override IReadOnlyList<ColumnSchema> SummaryColumns => StatementResult.Columns;
+
+    public override IReadOnlyList<string> Description => [$"rewrites the files of dataset {Output.Dataset} whose rows change"];
+
+    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        var result = await publisher.Changes.PublishAsync(plan, run, ct);
+        await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, result.ToSql(), ct);
+    }
+}
+
+/// <summary>The catalog, for a statement that writes no rows, such as ALTER or DROP.</summary>
+internal sealed class CatalogTarget(PlannedStatement statement) : JobTarget
+{
+    public override IReadOnlyList<ColumnSchema> SummaryColumns => StatementResult.Columns;
+
+    public override bool NeedsRows => false;
+
+    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        await publisher.Checks.GuardAsync(plan, null, ct);
+        var result = await publisher.Commands.RunAsync(statement, run, ct);
+        await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, result.ToSql(), ct);
+    }
+}
+
+/// <summary>The table whose files an OPTIMIZE replaces.</summary>
+internal sealed class OptimizeTarget(string dataset) : JobTarget
+{
+    public override IReadOnlyList<ColumnSchema> SummaryColumns =>
+        [new("files_added", "BIGINT"), new("files_removed", "BIGINT"), new("version", "BIGINT")];
+
+    public override bool NeedsRows => false;
+
+    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        var files = await publisher.Optimizer.CommitAsync(plan, run, ct);
+        await StatementSummary.WriteAsync(
+            publisher.Store, run, SummaryColumns, StatementSummary.Numbers(files.Inserted, files.Deleted, files.Version), ct);
+    }
+
+    public override Task AbandonAsync(BatchPublisher publisher, string jobId, bool mayStillRun, CancellationToken ct) =>
+        publisher.Optimizer.AbandonAsync(dataset, jobId, mayStillRun, ct);
+}
