@@ -88,6 +88,7 @@ internal sealed record Membership(
                 + $"Set it to {shared.Partitions}.");
         }
 
+        shared = shared with { Keys = shared.Keys.WithDerivedAnalyst() };
         if (shared.Keys != own.Keys)
             AtomicFile.Write(keysPath, JsonSerializer.SerializeToUtf8Bytes(shared.Keys, HostKeys.Json));
         if (shared.EventHubsKey != own.EventHubsKey)

@@ -87,11 +87,13 @@ public sealed class EmbeddedHost : IAsyncDisposable
         _keysAreNew |= membership?.KeysAreNew == true;
         SignIn = new SignIn(_keys);
         RoleKeys.Add(builder.Configuration, Role.Submitter, _keys.Submitter);
+        RoleKeys.Add(builder.Configuration, Role.Analyst, _keys.Analyst);
         RoleKeys.Add(builder.Configuration, Role.Reader, _keys.Reader);
         // An app that asks nobody else must know this one, too.
         if (AccessSettings.Read(builder.Configuration) is { AppSignsIn: true, DefaultRole: { } role }) RoleKeys.Add(builder.Configuration, role, _keys.Function);
         _app = builder.Build();
-        Services.GetRequiredService<SecretScrubber>().Know(_keys.Master, _keys.Function, _keys.Submitter, _keys.Reader, _keys.Durable);
+        Services.GetRequiredService<SecretScrubber>()
+            .Know(_keys.Master, _keys.Function, _keys.Submitter, _keys.Analyst, _keys.Reader, _keys.Durable);
         _loggers = Services.GetRequiredService<ILoggerFactory>();
         TorchLibrary.Source ??= NativePackage.Of(NativeRelease.Torch, _loggers.CreateLogger<NativePackage>());
         OnnxRuntimeLibrary.Source ??= NativePackage.Of(NativeRelease.OnnxRuntime, _loggers.CreateLogger<NativePackage>());

@@ -15,6 +15,8 @@ public sealed class WholeApp : IAsyncLifetime, IDisposable
     /// <summary>The host.</summary>
     internal EmbeddedHost Host { get; private set; } = null!;
 
+    internal string Root => _folder.Path;
+
     /// <inheritdoc/>
     public async Task InitializeAsync() => Host = await EmbeddedHost.StartAsync(new EmbeddedHostOptions
     {

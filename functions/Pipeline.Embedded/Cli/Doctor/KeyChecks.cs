@@ -20,7 +20,8 @@ internal static class KeyChecks
         {
             var (keys, fault) = Read(path);
             yield return fault ?? Secret(HostKeys.FileName, path);
-            if (keys is not null && patient.Key is { } given && given != keys.Function && given != keys.Master && given != keys.Submitter && given != keys.Reader)
+            if (keys is not null && patient.Key is { } given && given != keys.Function && given != keys.Master
+                && given != keys.Analyst && given != keys.Submitter && given != keys.Reader)
                 yield return Finding.Fault(Area, "--key", $"the key in --key or PIPELINE_KEY is not in {path}", "Remove it, and commands find the right key automatically. Or specify the app it belongs to with --url.");
         }
 
