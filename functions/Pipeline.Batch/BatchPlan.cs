@@ -66,6 +66,10 @@ public sealed record BatchPlan(
     [JsonInclude]
     internal IReadOnlyList<DataSource>? Sources { get; init; }
 
+    /// <summary>The warnings that come with its result; null for none.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<string>? Warnings { get; init; }
+
     /// <summary>What its output must pass; null for nothing.</summary>
     [JsonInclude]
     internal PlannedChecks? Checks { get; init; }

@@ -66,6 +66,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         var plan = hasNothingNew ? EmptyPlan(spec, query!, score) : await PlanAsync(spec, tables, query!, score, cancellationToken);
         return StatementStages.AddTo(plan, lowered) with
         {
+            Warnings = PseudonymGenerations.Warnings(plan, tables, query!.Reads),
             Checks = spec.Checks,
             Export = spec.Export,
             Sources = OutputSources.Of(spec, open, plan),

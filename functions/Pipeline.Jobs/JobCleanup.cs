@@ -27,7 +27,7 @@ public sealed class JobCleanup(IObjectStore store, IEnumerable<IJobRemains> rema
         string[] keep =
         [
             JobFiles.Spec(jobId), JobFiles.Policy(jobId), JobFiles.Cancelled(jobId),
-            WorkflowFiles.Shape(jobId), WorkflowFiles.Resumed(jobId),
+            WorkflowFiles.Shape(jobId), WorkflowFiles.Resumed(jobId), JobDataAccess.MarkerOf(jobId),
         ];
         foreach (var room in remains)
             await room.RemoveAsync(jobId, cancellationToken);

@@ -89,6 +89,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             throw Exists(id);
         if (use.OutputDatasets.Any() || spec.Kind == SubjectJobs.Kind)
             await JobOwnerFile.WriteAsync(store, id, cancellationToken);
+        await new JobDataAccess(this, store).MarkAsync(id, spec, cancellationToken);
         if (resumed is not null)
             await WorkflowFiles.WriteAsync(store, WorkflowFiles.Resumed(id), resumed, cancellationToken);
         if (Observer is not null)

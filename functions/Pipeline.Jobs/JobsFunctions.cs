@@ -12,6 +12,8 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     /// <summary>Why what starts jobs has no record of its own in the audit log.</summary>
     internal const string AuditedByUse = "Recorded by the data policy checks, with its inputs and outputs.";
 
+    private readonly JobDataAccess _access = new(jobs, store);
+
     /// <summary>Validates a spec and starts its job: 202. A spec with a schedule creates or updates the schedule instead: 201 or
     /// 200.</summary>
     [Function("SubmitJob")]
@@ -55,6 +57,7 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
+        await _access.EnsureSpecAsync(id, cancellationToken);
         var (started, kind) = Responses.Number(request.Query, "corrected", 0, 1) == 1
             ? await jobs.RestartAsync(
                 client, id, await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), cancellationToken)
@@ -70,8 +73,11 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
     public async Task<IActionResult> SpecAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/jobs/{id}/spec")] HttpRequest request,
         string id,
-        CancellationToken cancellationToken) =>
-            new FileContentResult(await jobs.GetSpecAsync(id, cancellationToken), "application/json");
+        CancellationToken cancellationToken)
+    {
+        await _access.EnsureSpecAsync(id, cancellationToken);
+        return new FileContentResult(await jobs.GetSpecAsync(id, cancellationToken), "application/json");
+    }
 
     /// <summary>Returns a job's execution plan without running it.</summary>
     [Function("PlanJob")]
@@ -149,9 +155,19 @@ public sealed class JobsFunctions(JobService jobs, ScheduleService schedules, Jo
         var job = await jobs.GetAsync(client, id, cancellationToken);
         if (job.Output is null)
             throw new ConflictException($"Job '{id}' has no result: it is {job.Status}.{(job.Error is null ? " Try again when it is Completed." : $" {job.Error.Message}")}");
-        return ResultFile.FormatOf(request) is { } format
-            ? ResultFile.Answer(await results.ExportAsync(job.Output, format, ResultFile.IsForExcel(request), Responses.Number(request.Query, "top", 1), cancellationToken), format, job.Name)
-            : Responses.Ok(await results.ReadAsync(job.Output, Responses.Top(request.Query, 1_000, 100_000), cancellationToken, NullIfEmpty(request.Query["continuationToken"])));
+        if (ResultFile.FormatOf(request) is { } format)
+        {
+            await _access.EnsureResultAsync(job, isPreview: false, cancellationToken);
+            var file = await results.ExportAsync(
+                job.Output, format, ResultFile.IsForExcel(request), Responses.Number(request.Query, "top", 1), cancellationToken);
+            return ResultFile.Answer(file, format, job.Name);
+        }
+
+        var top = Responses.Top(request.Query, 1_000, 100_000);
+        var token = NullIfEmpty(request.Query["continuationToken"]);
+        var isPreview = job.Output.Rows <= JobDataAccess.PreviewRows || (token is null && top <= JobDataAccess.PreviewRows);
+        await _access.EnsureResultAsync(job, isPreview, cancellationToken);
+        return Responses.Ok(await results.ReadAsync(job.Output, top, cancellationToken, token));
     }
 
     /// <summary>Returns an artifact of a completed job, for example an image.</summary>

@@ -29,7 +29,7 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
     /// <exception cref="SchemaMismatchException">The rows lack a pseudonymised column.</exception>
     public async Task<TableChange?> ChangeAsync(BatchPublisher publisher, OutputWrite write, DeltaSnapshot? table, CancellationToken ct)
     {
-        if (!write.Plan.HasNothingNew) await publisher.Tables.Pseudonyms.CheckOutputAsync(Output.Dataset, write.Plan.Written(), ct);
+        if (!write.Plan.HasNothingNew) await DatasetPseudonyms.CheckOutputAsync(publisher.Store, Output.Dataset, write.Plan.Written(), ct);
         return await PlanChangeAsync(publisher, write, table, ct);
     }
 

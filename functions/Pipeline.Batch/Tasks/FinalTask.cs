@@ -12,6 +12,7 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
     {
         var target = plan.Target;
         var returnsCounts = target.SummaryColumns.Count > 0;
+        ReadWarnings.Add(plan.Warnings);
         ReadWarnings.Add(plan.Statement?.Notices);
         if (returnsCounts && await EndStatementAsync(plan, run, new TaskReport(), ct) is { } ended)
             return ended;

@@ -23,7 +23,10 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     internal static bool IsSetting(string path) => path.EndsWith($"/{FileName}", StringComparison.Ordinal) && path.IndexOf('/', StringComparison.Ordinal) == path.Length - FileName.Length - 1;
 
     /// <summary>The pseudonymised columns of a dataset; none where it has none.</summary>
-    internal async Task<PseudonymColumns> FindAsync(string dataset, CancellationToken ct)
+    internal Task<PseudonymColumns> FindAsync(string dataset, CancellationToken ct) => FindAsync(store, dataset, ct);
+
+    /// <inheritdoc cref="FindAsync(string, CancellationToken)"/>
+    internal static async Task<PseudonymColumns> FindAsync(IObjectStore store, string dataset, CancellationToken ct)
     {
         ObjectName.CheckSegment(dataset);
         return (await store.FindJsonAsync<PseudonymColumns>(DatasetFolders.Container, PathOf(dataset), null, ct))?.Value ?? new PseudonymColumns([]);
@@ -118,12 +121,12 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     internal static IReadOnlyList<ColumnSchema> AsText(IReadOnlyList<ColumnSchema> all, IReadOnlyList<string> columns) =>
         [.. all.Select(c => columns.Contains(c.Name, StringComparer.OrdinalIgnoreCase) ? c with { Type = "VARCHAR" } : c)];
 
-    /// <summary>Checks a job's output as an upload is checked: under another name, a column would keep its real values.</summary>
+    /// <summary>Checks a job's or stream's output like an upload: under another name, a column would keep its real values.</summary>
     /// <exception cref="SchemaMismatchException">A pseudonymised column is missing, or cannot be pseudonymised.</exception>
-    internal async Task CheckOutputAsync(string dataset, IEnumerable<ColumnSchema> output, CancellationToken ct)
+    internal static async Task CheckOutputAsync(IObjectStore store, string dataset, IEnumerable<ColumnSchema> output, CancellationToken ct)
     {
         var known = output.Select(column => new DatasetColumn(column.Name, column.Type, true)).ToList();
-        foreach (var column in (await FindAsync(dataset, ct)).Columns) Check(column, $"the output for {dataset}", known);
+        foreach (var column in (await FindAsync(store, dataset, ct)).Columns) Check(column, $"the output for {dataset}", known);
     }
 
     /// <summary>Makes sure that a file or dataset has a column whose values can become pseudonyms.</summary>

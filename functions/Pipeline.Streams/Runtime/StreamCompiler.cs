@@ -72,6 +72,12 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         }
         var late = spec.Late.Dataset is { } dataset ? LateSink(name, spec, dataset, sinkReaders.Count, faults) : null;
         if (faults.Count == 0 && generation is null) await CheckOutputNamesAsync(document, faults, cancellationToken);
+        if (faults.Count == 0 && generation is null)
+        {
+            foreach (var (index, sink) in sinks.Index())
+                await CheckPseudonymsAsync(sink, result!, $"/sinks/{index}/dataset", faults, cancellationToken);
+            if (late is not null) await CheckPseudonymsAsync(late, LateColumns(spec), "/late/dataset", faults, cancellationToken);
+        }
         if (faults.Count == 0)
         {
             query = Partitioned(query!, spec, sinks, result!, isSeeded: generation?.CatchUpTo is not null);
@@ -106,6 +112,24 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
             {
                 faults.Add(new SpecFault("/sinks", e.Message));
             }
+        }
+    }
+
+    private async Task CheckPseudonymsAsync(
+        IStreamSink sink, IReadOnlyList<ColumnSchema> columns, string pointer, List<SpecFault> faults, CancellationToken cancellationToken)
+    {
+        if (sink.Dataset is not { } dataset) return;
+        try
+        {
+            await DatasetPseudonyms.CheckOutputAsync(datasets.Store, dataset, columns, cancellationToken);
+        }
+        catch (SchemaMismatchException e)
+        {
+            faults.Add(new SpecFault(pointer, e.Message));
+        }
+        catch (DataPolicyException)
+        {
+            // The stream's admission denies it.
         }
     }
 
@@ -217,13 +241,18 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     private IStreamSink? LateSink(string name, StreamSpec spec, string dataset, int index, List<SpecFault> faults)
     {
         using var document = JsonDocument.Parse(JsonSerializer.Serialize(new Dictionary<string, string> { ["dataset"] = dataset }));
-        var columns = EventDecoder.SchemaOf(spec).Select(c => c.ToColumn())
-            .Concat([new ColumnSchema(EventBatch.EnqueuedTimeColumn, "TIMESTAMP"), new ColumnSchema(EventBatch.SequenceNumberColumn, "BIGINT")]).ToList();
+        var columns = LateColumns(spec);
         var own = new List<SpecFault>();
         var sink = ReadSink(SpecReader.Open(document.RootElement.Clone(), own), new StreamSinkContext(name, spec.Hub, index, false, columns));
         faults.AddRange(own.Select(f => f with { Pointer = "/late/dataset" }));
         return sink;
     }
+
+    private static List<ColumnSchema> LateColumns(StreamSpec spec) =>
+    [
+        .. EventDecoder.SchemaOf(spec).Select(c => c.ToColumn()),
+        new(EventBatch.EnqueuedTimeColumn, "TIMESTAMP"), new(EventBatch.SequenceNumberColumn, "BIGINT"),
+    ];
 
     private static TableSchema Schema(string table, Dataset dataset) =>
         dataset.Table(table);

@@ -18,6 +18,10 @@ public sealed class ProtectedOutputTests : GovernedApp
         await AssertFailsAsync(Missing, "query", $"create or replace table safe as {Renamed}");
         await AssertFailsAsync(Missing, "query", $"create or replace materialized view stored as {Renamed}");
         await AssertFailsAsync(Missing, "run", Spec("append", Renamed, """, "output": { "dataset": "safe", "mode": "append" }"""));
+        await AssertFailsAsync(Missing, "stream", "apply", App.Write("renamed.json", """
+            { "name": "renamed", "hub": "events", "columns": { "email": "VARCHAR" }, "query": "select email as mail from events",
+              "sinks": [{ "dataset": "safe" }] }
+            """));
         await AssertFailsAsync("rows expire", "query", "create or replace table visits as select seen as other from visits");
         await AssertFailsAsync("rows expire", "query", "create or replace table visits as select seen::text as seen from visits");
         await AssertFailsAsync("rows expire", "upload", "people.csv", "visits", "--replace");
@@ -39,6 +43,12 @@ public sealed class ProtectedOutputTests : GovernedApp
         Assert.Contains("copied keeps old pseudonyms in email", notes, StringComparison.Ordinal);
         Assert.Contains("stored keeps old pseudonyms in who", notes, StringComparison.Ordinal);
         Assert.DoesNotContain("safe keeps", notes, StringComparison.Ordinal);
+        const string Join = "select count(*) as n from safe join copied using (email)";
+        const string Warning = "copied.email has pseudonyms of an earlier key";
+        Assert.Contains(Warning, (await App.TryAsync("query", Join)).Error, StringComparison.Ordinal);
+        Assert.Contains(Warning, (await App.TryAsync("run", Spec("joined", Join))).Error, StringComparison.Ordinal);
+        var byId = await App.TryAsync("query", "select safe.name from safe join copied using (id)");
+        Assert.DoesNotContain(Warning, byId.Error, StringComparison.Ordinal);
         await ForgetAsync();
         Assert.Equal("1", await App.QueryAsync("select id from copied"));
 

@@ -1,0 +1,40 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Warns of a query that reads pseudonyms of several key generations, which never match. It uses the planner's footers.</summary>
+internal static class PseudonymGenerations
+{
+    /// <summary>The warnings; null for none.</summary>
+    public static IReadOnlyList<string>? Warnings(BatchPlan plan, IReadOnlyList<OpenTable> tables, IReadOnlyList<TableRead> reads)
+    {
+        var found = plan.Tables.SelectMany(table => Find(
+            tables.First(open => open.Schema.Name == table.Name), table.Files,
+            reads.First(read => NameScope.Same(read.Table, table.Name)))).Distinct().ToList();
+        if (found.Count == 0) return null;
+        var newest = found.MaxBy(column => column.Generation)!;
+        var warnings = found.Where(column => column.Generation < newest.Generation).Select(old =>
+            $"{old.Dataset}.{old.Name} has pseudonyms of an earlier key, which match none in {newest.Dataset}.{newest.Name}. "
+            + $"Refresh or recompute {old.Dataset}, or remap the column with 'pipeline datasets pseudonyms'.");
+        return ReadWarnings.Join(null, [.. warnings]);
+    }
+
+    private static IEnumerable<Column> Find(OpenTable table, IEnumerable<BatchFile> files, TableRead read)
+    {
+        var strings = table.Schema.Columns.Where(column => column.Type == "VARCHAR").Select(column => column.Name)
+            .Intersect(read.Columns, StringComparer.OrdinalIgnoreCase).ToHashSet();
+        if (strings.Count == 0) yield break;
+        foreach (var (name, chunk) in files.SelectMany(file => file.RowGroups.SelectMany(group => table.Chunks(file, group))))
+        {
+            if (!strings.Contains(name)) continue;
+            if (GenerationOf(chunk.Statistics.Min) is { } first) yield return new Column(table.Dataset.Name, name, first);
+            if (GenerationOf(chunk.Statistics.Max) is { } last) yield return new Column(table.Dataset.Name, name, last);
+        }
+    }
+
+    private static int? GenerationOf(string? value) =>
+        value is not null && PseudonymText.TryRead(value, out var generation, stackalloc byte[PseudonymText.Bytes]) ? generation : null;
+
+    private sealed record Column(string Dataset, string Name, int Generation);
+}
