@@ -25,6 +25,7 @@ internal sealed class JobAdmission(IJobKind kind, JobSpec spec, IDataPolicy poli
     public async Task<JobPlan> PlanAsync(CancellationToken cancellationToken)
     {
         JobPlan? plan = null;
+        QueryTrace.Current?.Use = FindUse("plan");
         await AuditScope.RunAsync(async () =>
         {
             if (FindUse("plan") is { } use)

@@ -15,9 +15,14 @@ public sealed partial class JobFileRetention(IObjectStore store, IConfiguration 
     // To look at all jobs takes a listing of the whole container.
     private const int HourOfAll = 4;
 
+    /// <summary>The query history, which is swept at the same time; null for none.</summary>
+    internal IQueryHistory? Queries { get; set; }
+
     /// <summary>Looks at all jobs, once a day.</summary>
     public async Task SweepAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
+        if (Queries is not null && time.GetUtcNow().Hour == HourOfAll)
+            await Queries.SweepAsync(cancellationToken);
         if (RetentionSetting.Read(configuration, Setting) is not { } retention || time.GetUtcNow().Hour != HourOfAll)
             return;
         var before = time.GetUtcNow() - retention;

@@ -31,7 +31,12 @@ public static class JobServices
         .AddSingleton<ScheduleStore>()
         .AddSingleton<ScheduleService>()
         .AddSingleton<JobResultReader>()
-        .AddSingleton<JobFileRetention>()
+        .AddSingleton(provider =>
+        {
+            var retention = ActivatorUtilities.CreateInstance<JobFileRetention>(provider);
+            retention.Queries = provider.GetService<IQueryHistory>();
+            return retention;
+        })
         .AddTransient<InboxFunctions>();
 
     /// <summary>Adds the job kind whose steps are jobs of the other kinds.</summary>

@@ -40,10 +40,11 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         var table = await TryRunAsync(spec, WriteAsync, (folder, path) => OpenResult.Open(folder, columns, [new(path)]), cancellationToken);
         return table is null ? null : (table, columns, rows);
 
-        async Task WriteAsync(DuckDbSession session, BatchPlan plan, string path)
+        async Task<long> WriteAsync(DuckDbSession session, BatchPlan plan, string path)
         {
             columns.AddRange(plan.ResultColumns.Select(c => new ResultColumn(c.Name, c.Type)));
             rows = await session.WriteResultAsync(plan.FinalSql, plan.ResultColumns, path, "snappy", [], cancellationToken);
+            return rows;
         }
     }
 
@@ -53,7 +54,7 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         (folder, path) => new ResultStream(path, 0, folder), cancellationToken);
 
     private async Task<T?> TryRunAsync<T>(
-        JobSpec spec, Func<DuckDbSession, BatchPlan, string, Task> write, Func<TaskFolder, string, T> open,
+        JobSpec spec, Func<DuckDbSession, BatchPlan, string, Task<long>> write, Func<TaskFolder, string, T> open,
         CancellationToken cancellationToken)
         where T : class
     {
@@ -83,7 +84,7 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
     }
 
     private async Task<string> RunAsync(
-        BatchPlan plan, TaskFolder folder, QueryMemory.Reservation memory, Func<DuckDbSession, BatchPlan, string, Task> write,
+        BatchPlan plan, TaskFolder folder, QueryMemory.Reservation memory, Func<DuckDbSession, BatchPlan, string, Task<long>> write,
         CancellationToken cancellationToken)
     {
         using var session = DuckDbSession.Open(new DuckDbSessionOptions
@@ -98,8 +99,9 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         await inputs.AddAsync(input, plan, new JobRun("query", "direct"), plan.FinalInputs, cancellationToken);
         var path = folder.File("result.parquet");
         session.Confine(path);
-        await write(session, plan, path);
+        var rows = await write(session, plan, path);
         await inputs.EnsureUnchangedAsync(input, cancellationToken);
+        QueryTrace.Current?.Rows = rows;
         return path;
     }
 }

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -30,9 +31,23 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
+        var isRecorded = Caller.Current is not null && !IsDescribe(request);
+        return isRecorded && request.HttpContext.RequestServices.GetService<IQueryHistory>() is { } history
+            ? await history.RecordAsync(() => RunRequestAsync(request, client, cancellationToken))
+            : await RunRequestAsync(request, client, cancellationToken);
+    }
+
+    private async Task<IActionResult> RunRequestAsync(HttpRequest request, DurableTaskClient client, CancellationToken cancellationToken)
+    {
         var body = await Responses.ReadBodyAsync(request, SpecJson.MaxBytesWithQuery, cancellationToken);
-        if (QuerySpec.IsWhole(body, out var json)) return await RunSpecAsync(request, client, json, [], cancellationToken);
+        if (QuerySpec.IsWhole(body, out var json))
+        {
+            QueryTrace.Current?.SetSpec(json);
+            return await RunSpecAsync(request, client, json, [], cancellationToken);
+        }
+
         var input = QueryInput.Read(body);
+        QueryTrace.Current?.SetSql(input.Sql, input.Parameters);
         var dialect = new DialectTranslation(
             input, new NameResolver(datasets), new CatalogReader(datasets, queries, jobs),
             sql => DescribeAsync(input with { Sql = sql, Parameters = [] }, cancellationToken));
@@ -91,6 +106,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var sent = json;
         if (spec.Kind == "batch") (spec, json) = await jobs.ExpandAsync((spec, json), cancellationToken, isStep: true);
         var use = jobs.Use(json, "query");
+        QueryTrace.Current?.Use ??= use;
         if (IsDescribe(request)) use = AsDescribe(use);
         var isBatch = spec.Kind == "batch";
         var isStatement = isBatch && spec.Once(BatchSpec.Read) is { Statement: not null } or { Export: not null };
@@ -135,6 +151,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
             if (client is null)
                 return Responses.Ok(new JobAccepted("", "batch", null, null, null, null, null, null), StatusCodes.Status202Accepted);
             var (id, kind) = await jobs.SubmitAsync(client, sent, jobs.NewQueryId(), cancellationToken);
+            QueryTrace.Current?.JobId = id;
             AddHeaders(notices);
             return JobsFunctions.Accepted(request, client, id, kind);
         }

@@ -30,6 +30,7 @@ namespace Pipeline.Embedded.Cli;
 [JsonSerializable(typeof(MemberTaskList))]
 [JsonSerializable(typeof(HubMove))]
 [JsonSerializable(typeof(JobLog))]
+[JsonSerializable(typeof(QueryPage))]
 [JsonSerializable(typeof(AuditPage))]
 [JsonSerializable(typeof(UserList))]
 [JsonSerializable(typeof(UserKey))]

@@ -24,7 +24,7 @@ internal sealed class CommandLine
         Verb[] verbs =
         [
             new ServeCommand(_globals), new RunCommand(), new QueryCommand(), new PlanCommand(), new SubmitCommand(), new JobsCommand(), new JobCommand(),
-            new GatewayCommand(), new ExecCommand(), new LogsCommand(),
+            new GatewayCommand(), new ExecCommand(), new LogsCommand(), new QueriesCommand(),
             new ResultCommand(), new CancelCommand(), new RestartCommand(), new SchedulesCommand(),
             new BackfillCommand(), new SubscriptionsCommand(), new LineageCommand(),
             new TrainCommand(), new PredictCommand(), new ModelsCommand(),

@@ -21,6 +21,7 @@ internal sealed class VersionEraser(IObjectStore store, IConfiguration configura
     private static readonly (string Container, string Prefix)[] s_folders =
     [
         (DatasetFolders.Container, ""), (JobFiles.Container, ""), (JobFiles.Results, ""), ("quarantine", ""), ("stream-alerts", ""),
+        (QuerySegment.Container, ""),
         ("stream-state", ""), ("streams", ""), (ScheduleStore.Container, ""), (SubjectVault.Container, SubjectVault.RequestFolder),
     ];
 

@@ -44,7 +44,9 @@ internal static partial class ErasedSql
 
     private static string Blank(string token) => token switch
     {
-        ['\'', ..] or ['e' or 'E', '\'', ..] or ['$', .., '$'] => SqlText.Literal(DataSubject.Blank),
+        ['\'', ..] or ['e' or 'E', '\'', ..] => SqlText.Literal(DataSubject.Blank),
+        // A dollar-quoted string, which may lack its end.
+        ['$', ..] when token.LastIndexOf('$') > 0 => SqlText.Literal(DataSubject.Blank),
         [>= '0' and <= '9', ..] => "1",
         _ when bool.TryParse(token, out _) => "NULL",
         _ => token,

@@ -16,7 +16,7 @@ public sealed partial class DuckDbSession
     /// <param name="columns">Its result's columns.</param>
     /// <param name="path">The file; replaced if it exists.</param>
     /// <param name="cancellationToken">Interrupts the query; the file is then incomplete.</param>
-    /// <returns>The file's length.</returns>
+    /// <returns>The number of rows.</returns>
     internal Task<long> WriteArrowAsync(string query, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken cancellationToken)
     {
         var sql = ArrowColumns.Select(query, columns);
@@ -39,11 +39,13 @@ public sealed partial class DuckDbSession
             writer.WriteStart();
             var start = file.Position;
             var (batches, rows) = (new List<RecordBatch>(), 0);
+            var totalRows = 0L;
             while (BatchOf(result, options, schema) is { } batch)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 batches.Add(batch);
                 rows += batch.Length;
+                totalRows += batch.Length;
                 if (rows >= RowsPerBatch) Flush();
             }
 
@@ -57,7 +59,7 @@ public sealed partial class DuckDbSession
             }
 
             writer.WriteEnd();
-            return file.Length;
+            return totalRows;
 
             void Flush()
             {

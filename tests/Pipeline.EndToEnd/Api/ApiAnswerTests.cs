@@ -71,6 +71,7 @@ public sealed class ApiAnswerTests(ApiSite site)
         await CallAsync("get", "api/models", "api/models", 200);
         await CallAsync("get", "api/models/{name}", "api/models/none", 404);
         await CallAsync("post", "api/models/{name}/predict", "api/models/none/predict", 404, Json("{}"));
+        await CallAsync("get", "api/queries", "api/queries", 200);
         await CallAsync("get", "api/audit", "api/audit", 200);
         var volunteer = await CallAsync("post", "api/grid/volunteers", "api/grid/volunteers", 201, Json("""{ "name": "Vera" }"""));
         await CallAsync("post", "api/grid/volunteers", "api/grid/volunteers", 400, Json("{}"));

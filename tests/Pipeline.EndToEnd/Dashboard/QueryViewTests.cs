@@ -33,6 +33,23 @@ public sealed class QueryViewTests(DashboardSite site)
     }
 
     [SkippableFact]
+    public async Task History_OfAQuery_OpensItInTheEditor()
+    {
+        const string Sql = "select '<b>recorded</b>' as word";
+        await using var tab = await site.OpenAsync("/query");
+        await Editor(tab).FillAsync(Sql);
+        await Editor(tab).PressAsync("Control+Enter");
+        await tab.SeesAsync("1 row ·");
+        await Editor(tab).FillAsync("");
+
+        await tab.Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = "History" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = Sql }).ClickAsync();
+
+        Assert.Equal(Sql, await Editor(tab).InputValueAsync());
+        await tab.LooksRightAsync("query-history");
+    }
+
+    [SkippableFact]
     public async Task Query_ChartOverDays_NamesThem()
     {
         await using var tab = await site.OpenAsync("/query");

@@ -6,6 +6,7 @@ import { duration, plural } from "../format.js";
 import { act, ask, bar, card, hasEnded, head, pill, tabs, toast } from "../parts/common.js";
 import { queryDraft } from "../parts/draft.js";
 import { queries } from "../parts/queries.js";
+import { queryHistory } from "../parts/query-history.js";
 import { MOST, ofJob, resultBody } from "../parts/result.js";
 import { placeOf, quoted } from "../parts/sql.js";
 import { sqlEditor } from "../parts/sql-editor.js";
@@ -56,6 +57,7 @@ export default (root, context, { query }) => {
     // Who asks for the plan still wants the rows.
     Object.assign(known, { plan: null, failure: null, ...isPlan ? {} : { rows: null, job: null } });
     queries.ran(text);
+    recorded.hide();
     draw();
     try {
       const answer = await send(sql, `top=${MOST}`, { signal: AbortSignal.any([mine.signal, context.signal]) });
@@ -86,6 +88,7 @@ export default (root, context, { query }) => {
     editor.focus();
     draw();
   };
+  const recorded = queryHistory(context, open, () => draw());
   const saveAs = async () => {
     const name = await ask("Save query", "Name", known.name, "Save");
     if (!name) return;
@@ -118,9 +121,10 @@ export default (root, context, { query }) => {
         h("div", { class: "actions" },
           running ? h("button", { type: "button", key: "stop", onclick: () => running?.abort() }, "Stop") : h("button", { type: "button", key: "run", class: "primary", onclick: () => run() }, "Run"),
           h("button", { type: "button", onclick: () => run(true) }, "Show plan"), h("button", { type: "button", onclick: saveAs }, "Save"),
-          h("a", { class: "button", href: "#/query/view" }, "Save as view"),
+          h("a", { class: "button", href: "#/query/view" }, "Save as view"), recorded.button(),
           running && h("span", { class: "hint", role: "status" }, "Running …"))))),
       h("div", { key: "outcome", class: "stack" },
+        recorded.card(),
         known.failure && h("div", { class: "fault", role: "alert" }, h("strong", {}, known.failure.message)),
         known.plan && h("div", { key: "plan" }, card("Plan", null, h("ul", { class: "body plan" }, known.plan.map(line => h("li", {}, line))))),
         known.job && h("div", { key: "job" }, job()),
