@@ -73,6 +73,7 @@ public static class Responses
         ConflictException e => Problem(ProblemTypes.Conflict, StatusCodes.Status409Conflict, e.Message),
         IConflict e => Problem(ProblemTypes.Conflict, StatusCodes.Status409Conflict, $"{exception.Message} {e.Advice}".TrimEnd()),
         NotFoundException or DatasetNotFoundException => ProblemOf(exception, ProblemTypes.NotFound, StatusCodes.Status404NotFound),
+        DataPolicyException { Rule: DataAccess.Rule } e => ProblemOf(e, ProblemTypes.Forbidden, StatusCodes.Status403Forbidden),
         DataPolicyException e => ProblemOf(e, ProblemTypes.Policy, StatusCodes.Status403Forbidden),
         StorageFullException e => ProblemOf(e, ProblemTypes.StorageFull, StatusCodes.Status507InsufficientStorage),
         StorageException e when e.MayHeal || e.IsUnavailable => new Later(

@@ -43,7 +43,7 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
         var inputs = read.Tables.Select(table => table.Value.Name).Union(read.Checks?.Parents.Values ?? []);
         var renamed = read.Statement is CatalogStatement { Renames: true } rename
             ? read.DatasetOf(rename.NewName!) : null;
-        return new DataUse(
+        var use = new DataUse(
             by,
             [
                 .. inputs.Union(readsOutput ? [read.Output!.Dataset] : []).Select(DataUse.Dataset),
@@ -53,6 +53,21 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
         {
             Action = SqlCommand.Of(read),
             LeavesBy = read.Sink is { } sink ? [$"{sink}"] : read.Export is { } export ? [$"{export}"] : [],
+            WrittenConnections = (read.Sink?.Connection ?? read.Export?.File.Connection) is { } to ? [DataUse.Connection(to)] : [],
         };
+        return use with
+        {
+            ViewSources = [.. ViewSourcesOf(read).Select(DataUse.Dataset).Except(use.Outputs)],
+            IsPrivate = read.Statement is UntargetedStatement || ShowGrants.Is(read.Query)
+                || use.InputDatasets.Concat(use.OutputDatasets)
+                    .Any(name => SchemaNames.IsTemporary(name) || InformationSchema.Contains(name)),
+        };
+    }
+
+    private static IEnumerable<string> ViewSourcesOf(BatchSpec spec)
+    {
+        var tables = spec.Tables.ToLookup(table => ViewDefinition.IsSourceName(table.Key), table => table.Value.Name);
+        if (ViewDefinition.MentionsSource(spec.Query)) return [];
+        return tables[true].Except(tables[false]).Except(spec.Checks?.Parents.Values ?? []);
     }
 }

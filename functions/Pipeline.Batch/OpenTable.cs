@@ -22,6 +22,9 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     /// <summary>For a variant, the name of the table that the query refers to.</summary>
     public string? VariantOf { get; init; }
 
+    /// <summary>The user who may read it only with the rights of a view's owner; null if no such rights are needed.</summary>
+    public string? HiddenFrom { get; private init; }
+
     /// <summary>For a plain view, its definition. It has no columns or files of its own.</summary>
     public ViewDefinition? View { get; private init; }
 
@@ -29,19 +32,22 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     /// <inheritdoc cref="DatasetCatalog.FindAsync(DatasetVersion, CancellationToken)" path="/exception"/>
     public static async Task<OpenTable> OpenAsync(DatasetCatalog datasets, DatasetVersion dataset, string name, CancellationToken ct)
     {
+        var isHidden = ViewDefinition.IsSourceName(name) && !await datasets.Access.AllowsAsync(DataUse.Dataset(dataset.Name), ct);
+        var hiddenFrom = isHidden ? (await AccessContext.FindUserAsync(ct))?.Name : null;
         try
         {
-            return new OpenTable(datasets, await datasets.FindAsync(dataset, ct), name) { IsPast = dataset.IsPast };
+            var found = await datasets.FindAsync(dataset, ct);
+            return new OpenTable(datasets, found, name) { IsPast = dataset.IsPast, HiddenFrom = hiddenFrom };
         }
         catch (DatasetNotFoundException e) when (e.View is not null)
         {
-            return OfView(datasets, dataset.Name, name, e.View);
+            return OfView(datasets, dataset.Name, name, e.View, hiddenFrom);
         }
     }
 
     /// <summary>A plain view as a table.</summary>
-    public static OpenTable OfView(DatasetCatalog datasets, string dataset, string name, ViewDefinition view) =>
-        new(datasets, new DatasetSnapshot(dataset, null, [], [], []), name) { View = view };
+    public static OpenTable OfView(DatasetCatalog datasets, string dataset, string name, ViewDefinition view, string? hiddenFrom = null) =>
+        new(datasets, new DatasetSnapshot(dataset, null, [], [], []), name) { View = view, HiddenFrom = hiddenFrom };
 
     /// <summary>The columns of one of some tables; null if it is not among them, or is a view.</summary>
     public static IReadOnlyList<ColumnSchema>? ColumnsOf(IEnumerable<OpenTable> tables, string name) =>

@@ -17,7 +17,8 @@ internal static class OutputSources
         if (plan.Output is { } output && (output.Mode == BatchOutputSpec.Change || spec.Statement is Sql.ViewStatement))
             read.Remove(output.Dataset);
         var sources = open.Where(table => table.View is not null || read.Contains(table.Dataset.Name))
-            .SelectMany(table => DataSource.Of(spec.DatasetOf(table.Schema.Name), table.Dataset.Metadata));
+            .SelectMany(table => DataSource.Of(spec.DatasetOf(table.Schema.Name), table.Dataset.Metadata)
+                .Select(source => source.Via is null ? source with { ReadBy = table.HiddenFrom } : source));
         if (spec.Score is { } score) sources = sources.Append(new DataSource(DataUse.Model(score.Model)));
         return [.. sources.Distinct()];
     }

@@ -30,7 +30,12 @@ public static class GovernanceServices
             .AddSingleton<ResidencyJudge>()
             .AddSingleton(provider => new ResidencyRules(
                 provider.GetRequiredService<PolicyStore>(), provider.GetRequiredService<ResidencyJudge>(), provider.GetRequiredService<AuditLog>(),
-                (id, token) => provider.GetRequiredService<JobService>().FindUseAsync(id, token), provider.GetRequiredService<TimeProvider>()))
+                (id, token) => provider.GetRequiredService<JobService>().FindUseAsync(id, token),
+                provider.GetRequiredService<TimeProvider>())
+            {
+                Access = provider.GetRequiredService<GrantedAccess>(),
+            })
+            .AddGrants(provider => provider.GetRequiredService<Ungoverned>().Store)
             .AddSingleton(provider => new Lineage(provider.GetRequiredService<Ungoverned>().Store, provider.GetServices<IDataUses>()))
             .AddSingleton(provider => new DatasetPolicies(
                 provider.GetRequiredService<PolicyStore>(),
@@ -42,6 +47,17 @@ public static class GovernanceServices
             .AddSingleton<IObjectStore>(provider => new GovernedStore(provider.GetRequiredService<Ungoverned>().Store, provider.GetRequiredService<ResidencyRules>()))
             .Replace(ServiceDescriptor.Singleton<IDataPolicy>(provider => provider.GetRequiredService<ResidencyRules>()));
     }
+
+    private static IServiceCollection AddGrants(
+        this IServiceCollection services, Func<IServiceProvider, IObjectStore> ungoverned) => services
+        .AddSingleton(provider => new GrantStore(ungoverned(provider), provider.GetRequiredService<TimeProvider>()))
+        .AddSingleton(provider => new LineageDocuments(
+            ungoverned(provider), new(provider.GetServices<IDataUses>), provider.GetRequiredService<TimeProvider>()))
+        .AddSingleton(provider => new Principals(provider.GetRequiredService<UserStore>()))
+        .AddSingleton(provider => new GrantedAccess(
+            provider.GetRequiredService<GrantStore>(), provider.GetRequiredService<LineageDocuments>(),
+            new(provider.GetRequiredService<Principals>), new(provider.GetRequiredService<DatasetCatalog>),
+            new(provider.GetRequiredService<Lineage>)));
 
     private static IServiceCollection AddSubjects(
         this IServiceCollection services, IConfiguration configuration, Func<IServiceProvider, IObjectStore> ungoverned) => services

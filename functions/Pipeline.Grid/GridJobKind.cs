@@ -47,7 +47,11 @@ public sealed class GridJobKind(GridEngine engine, IObjectStore store) : IJobKin
         var datasets = files.Where(f => f.Contains('/', StringComparison.Ordinal)).Select(f => f[..f.IndexOf('/', StringComparison.Ordinal)]);
         if (read.Source.Dataset is { } dataset)
             datasets = datasets.Append(dataset);
-        return new DataUse(by, [.. datasets.Distinct(StringComparer.Ordinal).Select(DataUse.Dataset)], []) { LeavesBy = ["volunteers, whose computers may be anywhere"] };
+        return new DataUse(by, [.. datasets.Distinct(StringComparer.Ordinal).Select(DataUse.Dataset)], [])
+        {
+            LeavesBy = ["volunteers, whose computers may be anywhere"],
+            IsPublic = true,
+        };
     }
 
     private async Task<(int Units, double Flops, long MemoryBytes)> CountAsync(GridSpec spec, CancellationToken cancellationToken)

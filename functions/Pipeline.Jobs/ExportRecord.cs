@@ -11,6 +11,19 @@ internal sealed record ExportRecord(string Destination, IReadOnlyList<DataSource
     /// <summary>Their folder in <see cref="JobFiles.Container"/>. No job can have this id.</summary>
     public const string Folder = ".exports";
 
+    /// <summary>Whether reading a file, a folder, a pattern or a database table may read what was exported.</summary>
+    public bool MayBeIn(ConnectedName read)
+    {
+        var connection = $" {read.Connection}:";
+        if (Destination.IndexOf(connection, StringComparison.OrdinalIgnoreCase) is not (>= 0 and var at)) return false;
+        var written = Destination[(at + connection.Length)..];
+        if (Destination[..at].EndsWith("table", StringComparison.Ordinal))
+            return Unqualified(written).Equals(Unqualified(read.Table), StringComparison.OrdinalIgnoreCase);
+        return written.StartsWith(read.Table.Split('*', '?', '[', '{')[0].Trim('/'), StringComparison.OrdinalIgnoreCase);
+
+        static string Unqualified(string table) => table.Split('.')[^1].Trim('"', ' ');
+    }
+
     /// <summary>Stores it. Repeated exports of the same tables to one destination share a record.</summary>
     public Task WriteAsync(IObjectStore store, CancellationToken ct)
     {

@@ -31,6 +31,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>Runs schedules and subscriptions as their owners.</summary>
     internal Owners Owners { get; init; } = new(users: null);
 
+    /// <summary>What the current user may do.</summary>
+    internal DataAccess Access => DataAccess.Of(store);
+
     // Serves the requests that wait for a job to change.
     private JobWait Wait => LazyInitializer.EnsureInitialized(ref field, () => new JobWait(Topology, time));
 
@@ -81,14 +84,14 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     {
         if (resumed is not null)
             spec.Keep(resumed);
+        var now = time.GetUtcNow();
         var use = await AdmissionOf(spec).ValidateAsync(DataFlow.OfJob(id), cancellationToken);
 
         // The spec is the claim on the id. A claim without an orchestration is what a host leaves that died right here: the sender
         // was not answered and sends again, which must succeed, but only with the same spec.
         if (!await specs.AddAsync(id, spec, json, use, cancellationToken))
             throw Exists(id);
-        if (use.OutputDatasets.Any() || spec.Kind == SubjectJobs.Kind)
-            await JobOwnerFile.WriteAsync(store, id, cancellationToken);
+        await JobOwnerFile.WriteAsync(store, id, use, now, cancellationToken);
         await new JobDataAccess(this, store).MarkAsync(id, spec, cancellationToken);
         if (resumed is not null)
             await WorkflowFiles.WriteAsync(store, WorkflowFiles.Resumed(id), resumed, cancellationToken);
@@ -229,6 +232,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         {
             if ((kind is not null && job.Kind != kind) || (status is not null && job.Status != status))
                 continue;
+            if (!await Access.AllowsAsync(DataUse.Result(job.Id), cancellationToken))
+                continue;
             if (jobs.Count == top)
                 return new JobPage(jobs, JobCursor.Of(jobs[^1]).ToString());
             var shown = await ErasedErrors.ShowAsync(store, job with { Tasks = null }, cancellationToken);
@@ -247,6 +252,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             throw new ConflictException($"Job '{id}' has ended: {job.Status}.");
         if (job.Status == JobStatus.Pending && !await PatientlyAsync(token => client.WaitForInstanceStartAsync(id, token), cancellationToken))
             throw new ConflictException($"Job '{id}' has not started yet. Try again when it is Running.");
+        await AuditScope.FlushAsync();
         await client.RaiseEventAsync(id, eventName, payload, cancellationToken);
     }
 

@@ -55,7 +55,7 @@ internal static class MonitoringServices
         public async Task Invoke(FunctionContext context, FunctionExecutionDelegate next)
         {
             JobTask.SetObserver(observer);
-            CommitUser.Set(token => JobOwnerFile.ReadCurrentAsync(store, token));
+            using var access = AccessContext.Enter(token => JobOwnerFile.ReadCurrentAsync(store, token));
             await next(context);
         }
     }

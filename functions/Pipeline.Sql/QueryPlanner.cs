@@ -52,6 +52,7 @@ public sealed class QueryPlanner
     internal static async Task<IReadOnlyList<string>> SpellingsAsync(
         string sql, IReadOnlyList<KeyValuePair<string, string>> parameters, CancellationToken cancellationToken)
     {
+        if (ShowGrants.Parse(sql) is not null) return [];
         if (ShowCreate.Parse(sql) is { } show) return [show.Table];
         if (CopyStatement.Parse(sql) is { } copy) (sql, parameters) = (copy.Query, copy.OfQuery(parameters));
         using var binder = new QueryBinder([]);

@@ -41,7 +41,7 @@ public sealed class StreamFunctions
     [Answers(200, typeof(StreamList))]
     public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/streams")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.Ok(await _streams.ListAsync(cancellationToken));
+        CancellationToken cancellationToken) => Responses.Ok(await _streams.ListVisibleAsync(cancellationToken));
 
     /// <summary>Returns a stream.</summary>
     [Function("GetStream")]

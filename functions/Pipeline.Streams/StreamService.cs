@@ -114,6 +114,17 @@ public sealed class StreamService
         return new StreamList([.. all.Select(definition => View(definition, null))], others.Count > 0 ? others : null);
     }
 
+    /// <summary>Those that the current user may see.</summary>
+    internal async Task<StreamList> ListVisibleAsync(CancellationToken ct)
+    {
+        var all = await ListAsync(ct);
+        var unreadable = await _definitions.Access.FilterAsync(all.Unreadable ?? [], stream => SubjectOf(stream.Name), ct);
+        var streams = await _definitions.Access.FilterAsync(all.Streams, stream => SubjectOf(stream.Name), ct);
+        return new StreamList(streams, unreadable.Count > 0 ? unreadable : null);
+
+        static string SubjectOf(string name) => $"{DefinitionStore.Container}/{name}";
+    }
+
     /// <summary>One stream; null where there is none.</summary>
     public async Task<StreamView?> FindAsync(string name, CancellationToken cancellationToken)
     {

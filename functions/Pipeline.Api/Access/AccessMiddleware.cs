@@ -50,6 +50,7 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
         else
         {
             caller.SetOn(http);
+            using var access = AccessContext.Current;
             var what = rule.DefersAudit && denials is not null ? null : rule.Audit;
             if (role == Role.Volunteer || rule.AnswersInOutage
                 || await TryRecordAsync(http, () => audit.RecordAsync(caller, what, http.Request)))

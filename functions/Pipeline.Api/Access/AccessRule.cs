@@ -20,6 +20,9 @@ internal sealed record AccessRule(Role? Role, bool IsOpen, bool HostChecksKeys, 
     /// <inheritdoc cref="AnswersInOutageAttribute"/>
     public bool AnswersInOutage { get; private init; }
 
+    /// <summary>The object in its route, on which the caller needs a privilege; null for none.</summary>
+    public RouteTarget? Target { get; private init; }
+
     /// <summary>Whether its record waits in an <see cref="AuditScope"/>, as the function itself may deny the request.</summary>
     public bool DefersAudit { get; private init; }
 
@@ -44,10 +47,13 @@ internal sealed record AccessRule(Role? Role, bool IsOpen, bool HostChecksKeys, 
         var role = method?.GetCustomAttribute<RequiresRoleAttribute>()?.Role;
         var trigger = method?.GetParameters().Select(parameter => parameter.GetCustomAttribute<HttpTriggerAttribute>()).FirstOrDefault(trigger => trigger is not null);
         var isOpen = role is null && method?.IsDefined(typeof(OpenToAllAttribute)) == true;
+        var target = RouteTarget.Of(trigger, role);
         var audit = AuditOf(method, role, trigger);
         return new AccessRule(role, isOpen, trigger?.AuthLevel is not (null or AuthorizationLevel.Anonymous), audit)
         {
-            DefersAudit = audit is AuditedAttribute.Read or AuditedAttribute.Export || (audit is not null && MayDeny(method!)),
+            Target = target,
+            DefersAudit = audit is AuditedAttribute.Read or AuditedAttribute.Export
+                || (audit is not null && (MayDeny(method!) || (target is not null && role != Api.Role.Operator))),
             BuffersBody = method?.IsDefined(typeof(BuffersBodyAttribute)) == true,
             AnswersInOutage = role == Api.Role.Reader && method?.IsDefined(typeof(AnswersInOutageAttribute)) == true,
         };

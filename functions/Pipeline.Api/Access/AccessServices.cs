@@ -26,7 +26,7 @@ public static class AccessServices
         builder.Services.ScrubLogs();
         // Activities run by the thousand in a second; only requests go through it.
         builder.UseWhen<AccessMiddleware>(AccessRule.Concerns).UseWhen<ProblemMiddleware>(AccessRule.Concerns)
-            .UseWhen<AuditMiddleware>(AccessRule.Concerns);
+            .UseWhen<AuditMiddleware>(AccessRule.Concerns).UseWhen<GrantMiddleware>(AccessRule.Concerns);
         return UploadGate.LimitOf(configuration) is null ? builder : builder.UseWhen<UploadGate>(UploadGate.Concerns);
     }
 

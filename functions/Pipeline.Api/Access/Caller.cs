@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Api;
@@ -17,6 +18,9 @@ public sealed record Caller(Role Role, string Name)
     /// <summary>Whose request the running code works for, for logs; null where it is nobody's.</summary>
     public static Caller? Current => s_current.Value;
 
+    /// <summary>The object ids of the caller's groups in Microsoft Entra, separated by spaces; null for none.</summary>
+    internal string? EntraGroups { get; init; }
+
     /// <summary>The volunteer's id; null for others.</summary>
     public string? VolunteerId => Role == Role.Volunteer ? Name[VolunteerPrefix.Length..] : null;
 
@@ -34,6 +38,9 @@ public sealed record Caller(Role Role, string Name)
 
     internal static Caller Volunteer(string id) => new(Role.Volunteer, VolunteerPrefix + id);
 
+    internal Identity ToIdentity() =>
+        new(Name, Role == Role.Operator) { Groups = [.. (EntraGroups?.Split(' ') ?? []).Select(id => $"entra:{id}")] };
+
     internal void SetOn(HttpContext http)
     {
         http.Items[s_item] = this;
@@ -44,6 +51,8 @@ public sealed record Caller(Role Role, string Name)
     internal void Enter()
     {
         s_current.Value = this;
-        CommitUser.Set(_ => Task.FromResult<string?>(Name));
+        // A volunteer gets only what a job's owner has published.
+        if (Role != Role.Volunteer)
+            AccessContext.Enter(ToIdentity());
     }
 }

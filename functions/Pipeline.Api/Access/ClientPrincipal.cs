@@ -13,6 +13,7 @@ internal static class ClientPrincipal
     private const string RolePrefix = "Pipeline.";
 
     private static readonly string[] s_roleClaims = ["roles", "http://schemas.microsoft.com/ws/2008/06/identity/claims/role"];
+    private static readonly string[] s_groupClaims = ["groups", "http://schemas.microsoft.com/ws/2008/06/identity/claims/groups"];
     private static readonly string[] s_nameClaims = ["preferred_username", "http://schemas.xmlsoap.org/ws/2005/05/identity/claims/upn", "name", "appid", "azp", "http://schemas.microsoft.com/identity/claims/objectidentifier", "oid"];
 
     /// <summary>The user with the highest of the roles; null where the header is unreadable or gives none.</summary>
@@ -30,7 +31,9 @@ internal static class ClientPrincipal
             var role = claims.Where(claim => s_roleClaims.Contains(claim.Type) || (named is not null && claim.Type == named))
                 .Select(claim => RoleOf(claim.Value)).MaxBy(found => found is { } known ? AccessSettings.Rank(known) : -1);
             var name = s_nameClaims.SelectMany(wanted => claims.Where(claim => claim.Type == wanted)).Select(claim => claim.Value).FirstOrDefault() ?? "?";
-            return role is { } given ? new Caller(given, $"entra:{name}") : null;
+            var ids = claims.Where(claim => s_groupClaims.Contains(claim.Type) && Guid.TryParseExact(claim.Value, "D", out _));
+            var groups = string.Join(' ', ids.Select(claim => claim.Value));
+            return role is { } given ? new Caller(given, $"entra:{name}") { EntraGroups = groups.Length > 0 ? groups : null } : null;
         }
         catch (Exception e) when (e is JsonException or FormatException or KeyNotFoundException or InvalidOperationException)
         {

@@ -16,8 +16,19 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
     // A view of information_schema is described without its rows, which describe that view.
     private static readonly AsyncLocal<bool> s_isDescribing = new();
 
-    public async Task<List<CatalogSchema>> SchemasAsync(CancellationToken ct) =>
-        (await datasets.Schemas.ListAsync(ct)).ConvertAll(schema => new CatalogSchema(schema.Name, schema.Comment));
+    public async Task<List<CatalogSchema>> SchemasAsync(CancellationToken ct)
+    {
+        var all = await datasets.Schemas.ListAsync(ct);
+        var granted = await datasets.Access.FilterAsync(all, schema => DataUse.Schema(schema.Name), ct);
+        if (granted.Count == all.Count) return all.ConvertAll(schema => new CatalogSchema(schema.Name, schema.Comment));
+
+        // A closed schema is listed for the sake of the tables in it that the user may read.
+        var views = await ViewFiles.ListAsync(datasets.Store, ct).ToListAsync(ct);
+        var needed = (await datasets.ListAsync(ct)).Select(table => table.Name).Concat(views).Select(SchemaNames.PrefixOf)
+            .Append(SchemaNames.Public).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        return [.. all.Where(schema => granted.Contains(schema) || needed.Contains(schema.Name))
+            .Select(schema => new CatalogSchema(schema.Name, granted.Contains(schema) ? schema.Comment : null))];
+    }
 
     /// <summary>All tables and views, with the temporary ones of a session.</summary>
     public async Task<IReadOnlyList<CatalogTable>> ListAsync(SqlSession session, CancellationToken ct)
@@ -45,6 +56,7 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
     {
         if (InformationSchema.Has(dataset)) return await DescribeViewAsync(dataset, ct);
         if ((ConnectedName.Is(dataset) ? dataset : await datasets.Names.ResolveAsync(dataset, ct)) is not { } stored) return null;
+        await datasets.Access.EnsureAsync(DataUse.Dataset(stored), Privilege.Select, ct);
         try
         {
             return (await datasets.FindAsync(new DatasetVersion(stored), ct)).Table(stored).Columns;
@@ -61,6 +73,8 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
         s_isDescribing.Value = true;
         var json = await QuerySpec.MakeAsync($"FROM {SqlText.Name(name)}", "query", [], datasetOf: null, ct);
         var (spec, _) = await jobs.ExpandAsync(jobs.Read(json), ct, isStep: true);
+        if (await datasets.Access.AdmitAsync(jobs.KindOf(spec).Use(spec, "query"), ct) is { } denial)
+            throw new DataPolicyException(DataAccess.Rule, denial);
         return [.. (await queries.DescribeAsync(spec, ct)).Select(column => new ColumnSchema(column.Name, column.Type))];
     }
 

@@ -19,7 +19,7 @@ internal sealed class PivotValues(BatchInputs inputs, IDataPolicy policy, TimePr
     {
         // Column names go to plans and the task hub, which no policy covers.
         var read = plan.Tables.Select(table => DataUse.Dataset(table.Dataset)).Distinct();
-        var use = new DataUse(DataFlow.Current?.By ?? "query", [.. read], []) { Action = "PIVOT" };
+        var use = new DataUse(DataFlow.Current?.By ?? "query", [.. read], []) { Action = "PIVOT", IsAdmitted = true };
         if (await policy.EnsureAsync(use, ct))
             throw new SqlException(SqlErrorKind.Forbidden, $"Values of data with a residency policy cannot become column names. {Advice}");
         if (plan.FilesOf(plan.FinalInputs).Sum(file => file.Bytes) > MaxBytes)

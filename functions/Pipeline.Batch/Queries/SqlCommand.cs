@@ -17,6 +17,7 @@ internal static class SqlCommand
         ViewStatement { Action: ViewAction.Replace } => "CREATE OR REPLACE MATERIALIZED VIEW",
         ViewStatement => "CREATE MATERIALIZED VIEW",
         CatalogStatement catalog => Of(catalog.Action) + CascadeOf(catalog),
+        AccessStatement access => access.ToSql(),
         SchemaStatement schema => $"{schema.Operation} {schema.Schema}",
         var other => other.Operation,
     };

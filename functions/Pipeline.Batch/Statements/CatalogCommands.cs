@@ -80,6 +80,7 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
         var id = $"{run.JobId}~{run.Run}";
         var nothing = new StatementResult(0, 0, 0, null);
         foreach (var dependent in planned.Cascaded ?? []) await dependent.DeleteAsync(tables, ct);
+        if (planned.Access is { } access) await datasets.Access.RunAsync(access, id, ct);
         if (planned.Schema is { } schema) await new SchemaCommands(datasets, tables).RunAsync(schema, ct);
         if (planned.Command is not { Statement: var statement } command) return nothing;
         switch (command)

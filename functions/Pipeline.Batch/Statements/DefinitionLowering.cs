@@ -17,6 +17,7 @@ internal sealed class DefinitionLowering(
     public async Task<PlannedStatement> PlanAsync(BatchSpec spec, CancellationToken ct) => spec.Statement switch
     {
         SchemaStatement schema => await new SchemaCommands(datasets, tables).PlanAsync(schema, forJob, ct),
+        AccessStatement access => await AccessAsync(access, ct),
         NoticeStatement notice => await NoticeAsync(notice, ct),
         _ => await CatalogAsync(spec, (CatalogStatement)spec.Statement!, ct),
     };
@@ -60,6 +61,19 @@ internal sealed class DefinitionLowering(
         // Finding views takes a listing of all datasets.
         var planned = new PlannedStatement(statement.Operation) { Command = command };
         return forJob && command is not null ? await DependentViews.PlanAsync(planned, datasets, ct) : planned;
+    }
+
+    private async Task<PlannedStatement> AccessAsync(AccessStatement statement, CancellationToken ct)
+    {
+        var planned = new PlannedStatement(statement.Operation) { Access = statement };
+        try
+        {
+            return planned with { Notices = await datasets.Access.CheckAsync(statement, ct) };
+        }
+        catch (DatasetNotFoundException) when (!forJob)
+        {
+            return planned; // An earlier step of a workflow may create it.
+        }
     }
 
     private async Task<PlannedStatement> NoticeAsync(NoticeStatement notice, CancellationToken ct)

@@ -31,6 +31,8 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
 
             if (spec.Statement is CatalogStatement or UntargetedStatement)
                 return query.WithoutWork() with { Statement = await Definitions(query, ct).PlanAsync(spec, ct) };
+            if (ShowGrants.Parse(spec.Query) is { } grants)
+                return With(query, await IdentityLowering.ShowAsync(grants, datasets.Access, ct)) with { Tables = [] };
             if (spec.Statement is null && ShowCreate.Parse(spec.Query) is { } show) return await ShowAsync(query, show, ct);
             if (spec.Statement is null && await DefinitionWriter.DescribeAsync(query, datasets, ct) is { } described)
                 return With(query, described) with { Tables = [] };
@@ -44,7 +46,7 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
         {
             faults.Add(SpecFault.From("/query", e, query.Explain(e)));
         }
-        catch (StorageException e) when (forJob ? !e.MayHeal : !e.IsOutage)
+        catch (StorageException e) when (forJob ? !e.MayHeal : !e.IsOutage && e is not DataPolicyException { Rule: DataAccess.Rule })
         {
             faults.Add(SpecFault.From("/query", e));
         }
@@ -171,9 +173,10 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
             : await QueryPlanner.FillAsync(spec.Query, spec.Parameters, isGenerated: spec.Statement is not null, ct);
         try
         {
-            var (inlined, _) = await PlainViews.InlineAsync(query with { Spec = spec with { Query = sql } }, ct);
+            var (inlined, views) = await PlainViews.InlineAsync(query with { Spec = spec with { Query = sql } }, ct);
             open = [.. inlined.Tables];
-            (sql, var variants) = await TableVariants.ResolveAsync(inlined.Spec.Query, ct);
+            sql = await IdentityLowering.InlineAsync(inlined, views, datasets.Access, ct);
+            (sql, var variants) = await TableVariants.ResolveAsync(sql, ct);
             foreach (var variant in variants) open.Add(await OpenAsync(variant, inlined.Tables, ct));
         }
         catch (SqlException e) when (spec.Parameters.Count > 0)

@@ -6,7 +6,11 @@ namespace Pipeline.Batch;
 /// <summary>A <see cref="SchemaStatement"/> as a plan records it.</summary>
 /// <param name="Statement">The statement, with the schema's stored name.</param>
 /// <param name="Members">The tables and views that are dropped with the schema.</param>
-internal sealed record SchemaCommand(SchemaStatement Statement, IReadOnlyList<DroppedRelation> Members);
+internal sealed record SchemaCommand(SchemaStatement Statement, IReadOnlyList<DroppedRelation> Members)
+{
+    /// <summary>The owner of a new schema; null for none.</summary>
+    public string? Owner { get; init; }
+}
 
 /// <summary>Checks and runs the statements that create, drop and comment on schemas.</summary>
 internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tables)
@@ -22,12 +26,16 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
     {
         var planned = new PlannedStatement(statement.Operation);
         if (await CheckAsync(statement, ct) is not { } name) return planned;
+        await datasets.Access.EnsureMayAlterAsync(DataUse.Schema(name), ct);
         planned = planned with { Schema = new SchemaCommand(statement with { Schema = name }, []) };
         if (!forJob || statement.Operation == SchemaStatement.CommentOn) return planned;
 
         var all = await new Relations(datasets).ListReadersAsync(name, ct);
         var members = all.FindAll(relation => NameScope.Same(SchemaNames.PrefixOf(relation.Name) ?? "", name));
-        if (members.Count == 0) return planned;
+        // The owner of a schema has ALL on its tables, so one that takes over datasets gets none.
+        if (members.Count == 0)
+            return planned with { Schema = planned.Schema with { Owner = (await AccessContext.FindUserAsync(ct))?.Name } };
+        foreach (var member in members) await datasets.Access.EnsureMayAlterAsync(DataUse.Dataset(member.Name), ct);
         var names = DependentViews.Names(members);
         if (statement.Operation == SchemaStatement.Create)
             return planned with { Notices = [$"By their names, these datasets now belong to schema '{name}': {names}."] };
@@ -49,10 +57,16 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
         await Parallel.ForEachAsync(command.Members, options, async (member, token) => await member.DeleteAsync(tables, token));
         await (statement.Operation switch
         {
-            SchemaStatement.Create => datasets.Schemas.CreateAsync(statement.Schema, ct),
+            SchemaStatement.Create => datasets.Schemas.CreateAsync(statement.Schema, command.Owner, ct),
             SchemaStatement.Drop => datasets.Schemas.DeleteAsync(statement.Schema, ct),
-            _ => datasets.Schemas.WriteAsync(new StoredSchema(statement.Schema, statement.Comment), WriteCondition.None, ct),
+            _ => CommentAsync(statement, ct),
         });
+    }
+
+    private async Task CommentAsync(SchemaStatement statement, CancellationToken ct)
+    {
+        var stored = await datasets.Schemas.FindAsync(statement.Schema, ct) ?? new StoredSchema(statement.Schema);
+        await datasets.Schemas.WriteAsync(stored with { Comment = statement.Comment }, WriteCondition.None, ct);
     }
 
     // The schema's name as it is stored; null if there is nothing to do.

@@ -12,7 +12,8 @@ internal static class PlainViews
     public static async Task<(LoweredQuery Query, IReadOnlyList<OpenTable> Views)> InlineAsync(LoweredQuery query, CancellationToken ct)
     {
         if (!query.Tables.Any(table => table.View is not null)) return (query, []);
-        var (sql, names) = await ViewInliner.InlineAsync(query.Spec.Query, name => Find(name)?.View, ct);
+        var (sql, names) = await ViewInliner.InlineAsync(
+            query.Spec.Query, name => Find(name)?.View, name => Find(name)?.HiddenFrom is not null, ct);
         // Policies judge a job by the tables in its spec.
         if (names.Any(name => ViewDefinition.IsSourceName(name) && Find(name) is null))
             throw new StorageException("A view of the query has been replaced since the job was submitted. Submit it again.");
@@ -31,7 +32,7 @@ internal static class PlainViews
         var sql = await QueryPlanner.FillAsync(query, spec.Parameters, isGenerated: true, ct);
         var tables = (await QueryPlanner.TablesAsync(sql, [], ct)).ToDictionary(name => name, spec.DatasetOf);
         await EnsureNoCycleAsync(spec.Output!.Dataset, tables.Values, datasets, [], ct);
-        return new ViewDefinition(sql, tables);
+        return new ViewDefinition(sql, tables) { Creator = await AccessContext.FindUserAsync(ct) };
     }
 
     /// <summary>Checks that a view of either kind is not among its own sources.</summary>

@@ -10,12 +10,14 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
     /// <exception cref="StorageException">It does not fit.</exception>
     public async Task<CatalogCommand?> PlanAsync(CatalogCommand command, ViewDefinition stored, CancellationToken ct)
     {
+        if (command.Statement.Action is not (CatalogAction.CreateView or CatalogAction.Comment))
+            await datasets.Access.EnsureMayAlterAsync(DataUse.Dataset(command.Statement.Target), ct);
         switch (command.Statement)
         {
             case { Action: CatalogAction.CreateView } create:
                 return create.IsConditional ? null : throw Exists(create.Target);
             case { Action: CatalogAction.ReplaceView }:
-                return command with { View = command.View! with { Comment = stored.Comment, ColumnComments = stored.ColumnComments } };
+                return command with { View = stored with { Query = command.View!.Query, Tables = command.View.Tables } };
             case { Renames: true, NewName: { } name }:
                 if (await datasets.Names.ResolveAsync(name, ct) is { } taken) throw TableRename.Taken(taken);
                 await PlainViews.EnsureNoCycleAsync(name, stored.Tables.Values, datasets, [], ct);
@@ -50,6 +52,7 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
     {
         if (await ViewFiles.HasAsync(datasets.Store, name, view, ct))
         {
+            if (await datasets.Names.ResolveAsync(newName, ct) is null) await datasets.Access.BeforeRenameAsync(name, newName, ct);
             if (await datasets.Log.FindAsync(newName, ct) is not null
                 || !await ViewFiles.TryWriteAsync(datasets.Store, newName, view, replaces: false, ct))
                 throw TableRename.Taken(newName);

@@ -88,6 +88,7 @@ internal sealed class ViewLowering(DatasetCatalog datasets, DatasetPseudonyms ps
     {
         var (spec, output) = (query.Spec, query.Spec.Output!);
         (query, var views) = await PlainViews.InlineAsync(query, ct);
+        await IdentityLowering.InlineAsync(query, views, datasets.Access, ct); // Rejects a query that depends on its user.
         var names = statement.Query is null && views.Count == 0 ? [.. stored!.Sources.Select(source => source.Table)]
             : await QueryPlanner.TablesAsync(query.Spec.Query, [], ct);
         // A writer may have committed between the opening of two names of one dataset.

@@ -61,7 +61,7 @@ internal static class QueryFile
                 return new SpecFile(job, SpecJson.Parse(job), folder) { LocalTables = files, IsQuery = true, Script = script };
             }
 
-            if (explained is null && IsQuery(sql) && ShowCreate.Parse(sql) is null
+            if (explained is null && IsQuery(sql) && ShowCreate.Parse(sql) is null && ShowGrants.Parse(sql) is null
                 && await LiveQuery.ReadAsync(sql, QuerySpec.Constants(parameters), cancellationToken) is not null)
             {
                 var live = Encoding.UTF8.GetBytes(new JsonObject { ["query"] = sql, ["parameters"] = parameters.DeepClone() }.ToJsonString());

@@ -9,6 +9,9 @@ internal sealed class LineageGraph
 
     public IReadOnlyCollection<LineageNode> Nodes => _nodes.Values;
 
+    /// <summary>The ids of the nodes and of their inputs.</summary>
+    public IEnumerable<string> Ids => _nodes.Keys.Union(Nodes.SelectMany(node => node.Inputs));
+
     /// <summary>When the last successful job of a node started. It may have found nothing to write.</summary>
     public Dictionary<string, DateTimeOffset> RanAt { get; } = [];
 
@@ -30,6 +33,16 @@ internal sealed class LineageGraph
 
     public void Connect(IEnumerable<string> inputs, string id) =>
         this[id] = this[id] with { Inputs = [.. this[id].Inputs.Union(inputs).Where(input => input != id).Order(StringComparer.Ordinal)] };
+
+    /// <summary>Removes all other nodes, and the edges from them.</summary>
+    public void Retain(HashSet<string> ids)
+    {
+        foreach (var node in Nodes.ToList())
+        {
+            if (ids.Contains(node.Id)) this[node.Id] = node with { Inputs = [.. node.Inputs.Where(ids.Contains)] };
+            else _nodes.Remove(node.Id);
+        }
+    }
 
     public LineageView ToView()
     {

@@ -27,7 +27,7 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
         }
 
         AddSources(graph, new DatasetGraph(await new Relations(datasets).ListAsync("", ct)));
-        var all = await streams.ListAsync(ct);
+        var all = await streams.ListVisibleAsync(ct);
         foreach (var (name, reason) in all.Unreadable ?? [])
             Add(new LineageNode($"streams/{name}", "stream", name) { State = LineageState.Failed, Detail = reason });
         await Parallel.ForEachAsync(all.Streams, options, async (stream, _) =>

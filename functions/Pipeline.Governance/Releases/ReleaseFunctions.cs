@@ -71,6 +71,7 @@ public sealed class ReleaseFunctions(ReleaseApprovals releases, ReleaseTotals to
     {
         var region = totals.RegionOf(VolunteerToken.Of(request));
         new Caller(Role.Submitter, $"region:{region}").SetOn(request.HttpContext);
+        Storage.AccessContext.Leave(); // An operator has approved the release.
         return await totals.AnswerAsync(new HubJobs(jobs, client), name, region, cancellationToken) is { } answer ? Responses.Ok(answer) : new StatusCodeResult(StatusCodes.Status202Accepted);
     }
 }

@@ -1,12 +1,15 @@
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Governance;
 
 /// <summary>The store as rooms see it: every opening and writing of what has a policy asks the rules first, and the audit log only
 /// grows.</summary>
-internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : IObjectStore, IObjectStoreLayer
+internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : IObjectStore, IObjectStoreLayer, IGuardedStore
 {
     public IObjectStore Inner => inner;
+
+    public DataAccess Access => rules.Access;
 
     public Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct) => inner.FindAsync(container, path, ct);
 
@@ -15,14 +18,14 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : 
     public async Task<Stream> OpenReadAsync(string container, string path, CancellationToken ct)
     {
         if (GovernedSubject.Of(container, path) is { } subject)
-            await rules.EnsureReadAsync(subject, ct);
+            await EnsureReadAsync(subject, path, ct);
         return await inner.OpenReadAsync(container, path, ct);
     }
 
     public async Task<int> ReadRangeAsync(string container, string path, long offset, Memory<byte> buffer, string? ifMatch, CancellationToken ct)
     {
         if (GovernedSubject.Of(container, path) is { } subject)
-            await rules.EnsureReadAsync(subject, ct);
+            await EnsureReadAsync(subject, path, ct);
         return await inner.ReadRangeAsync(container, path, offset, buffer, ifMatch, ct);
     }
 
@@ -30,7 +33,11 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : 
     {
         KeepAudit(container);
         if (GovernedSubject.Of(container, path) is { } subject)
+        {
+            if (!subject.IsOfJob && NeedsGrant(subject, path))
+                await Access.EnsureFileAsync(subject.Name, Privilege.Modify, ct);
             await rules.EnsureWriteAsync(subject, ct);
+        }
         await AuditScope.FlushAsync();
         return await inner.WriteAsync(container, path, content, condition, ct);
     }
@@ -48,9 +55,21 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : 
             return null;
         // Only a store on this machine's own disk has local paths, so that nobody waits for a network here.
         if (GovernedSubject.Of(container, path) is { } subject)
-            rules.EnsureReadAsync(subject, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+            EnsureReadAsync(subject, path, CancellationToken.None).AsTask().GetAwaiter().GetResult();
         return local;
     }
+
+    private async ValueTask EnsureReadAsync(GovernedSubject subject, string path, CancellationToken ct)
+    {
+        if (NeedsGrant(subject, path))
+            await Access.EnsureFileAsync(subject.Name, Privilege.Select, ct);
+        await rules.EnsureReadAsync(subject, ct);
+    }
+
+    // Logs, settings and definitions are read to resolve names, before the admission. Routes guard what is kept aside.
+    private static bool NeedsGrant(GovernedSubject subject, string path) =>
+        !subject.IsAside && AccessContext.Current is { IsOperator: false } && subject.Name != DataUse.Result(DataFlow.Current?.JobId ?? "")
+        && path.Split('/', 3) is not [_, ['_', ..], ..];
 
     private static void KeepAudit(string container)
     {

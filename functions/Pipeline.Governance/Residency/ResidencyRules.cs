@@ -19,9 +19,13 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
     private readonly ConcurrentDictionary<string, long> _recorded = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, DataUse> _uses = new(StringComparer.Ordinal);
 
+    /// <summary>The grants, which are the other kind of rule in the same decision.</summary>
+    public DataAccess Access { get; init; } = DataAccess.Unrestricted;
+
     public async Task<bool> EnsureAsync(DataUse use, CancellationToken cancellationToken)
     {
-        var verdict = await judge.JudgeAsync(use, cancellationToken);
+        var verdict = await Access.AdmitAsync(use, cancellationToken) is { } reason
+            ? Verdict.Forbidden(DataAccess.Rule, reason) : await judge.JudgeAsync(use, cancellationToken);
         var entry = AdmissionOf(use, verdict);
         if (verdict.Rule is { } rule)
         {

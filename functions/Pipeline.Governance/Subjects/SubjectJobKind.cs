@@ -65,7 +65,7 @@ internal sealed class SubjectJobKind(SubjectVault vault) : IJobKind
         Task.FromResult(new JobPlan(Kind, spec.Name, "Searches all stored data.", [new PlanStage("search", [], 1, 0, 0, 0, [])], [], []));
 
     /// <inheritdoc/>
-    public DataUse Use(JobSpec spec, string by) => new(by, [], []);
+    public DataUse Use(JobSpec spec, string by) => new(by, [], []) { IsPrivate = true };
 }
 
 /// <summary>What is asked of the app about somebody.</summary>

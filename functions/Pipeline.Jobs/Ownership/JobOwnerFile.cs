@@ -1,26 +1,46 @@
-using System.Text;
+using System.Text.Json;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
 
-/// <summary>Passes the name of a job's owner to the tasks that commit to tables: they cannot read the orchestration's input.</summary>
+/// <summary>Who submitted a job.</summary>
+/// <param name="Owner">The user.</param>
+/// <param name="At">When.</param>
+/// <param name="Hidden">The inputs that the user could read only through views.</param>
+internal sealed record JobSubmission(Identity Owner, DateTimeOffset At, IReadOnlyList<string> Hidden);
+
+/// <summary>Stores a job's owner for its tasks and for grants, neither of which can read the orchestration's input.</summary>
 internal static class JobOwnerFile
 {
     /// <summary>Its path in the container of jobs.</summary>
     public static string PathOf(string jobId) => $"{jobId}/owner";
 
-    /// <summary>Stores the current caller's name, if there is a caller.</summary>
-    public static async Task WriteAsync(IObjectStore store, string jobId, CancellationToken ct)
+    /// <summary>Stores the current user, if there is one.</summary>
+    public static async Task WriteAsync(IObjectStore store, string jobId, DataUse use, DateTimeOffset now, CancellationToken ct)
     {
         if (Caller.Current is not { } caller)
             return;
-        using var name = new MemoryStream(Encoding.UTF8.GetBytes(caller.Name));
-        await store.WriteAsync(JobFiles.Container, PathOf(jobId), name, WriteCondition.None, ct);
+        var readable = await DataAccess.Of(store).FilterAsync(use.ViewSources, source => source, ct);
+        var submission = new JobSubmission(caller.ToIdentity(), now, [.. use.ViewSources.Except(readable)]);
+        using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(submission, StoredJson.Options));
+        try
+        {
+            await store.WriteAsync(JobFiles.Container, PathOf(jobId), json, WriteCondition.IfAbsent, ct);
+        }
+        catch (ConditionFailedException)
+        {
+            // The same spec may be sent twice, but another user's job must not become one's own by that.
+            if ((await FindAsync(store, jobId, ct))?.Owner.Is(caller.Name) == false)
+                throw new ConflictException($"Another user has a job with the id '{jobId}'. Choose another id.");
+        }
     }
 
+    /// <summary>The submission of a job; null if it has no owner.</summary>
+    public static async Task<JobSubmission?> FindAsync(IObjectStore store, string jobId, CancellationToken ct) =>
+        (await store.FindJsonAsync<JobSubmission>(JobFiles.Container, PathOf(jobId), StoredJson.Options, ct))?.Value;
+
     /// <summary>The owner of the running task's job; null if there is none.</summary>
-    public static async Task<string?> ReadCurrentAsync(IObjectStore store, CancellationToken ct) =>
-        DataFlow.Current?.JobId is { } jobId && await store.TryReadAllAsync(JobFiles.Container, PathOf(jobId), ct) is { } name
-            ? Encoding.UTF8.GetString(name)
-            : null;
+    public static async Task<Identity?> ReadCurrentAsync(IObjectStore store, CancellationToken ct) =>
+        DataFlow.Current?.JobId is { } jobId ? (await FindAsync(store, jobId, ct))?.Owner : null;
 }

@@ -6,8 +6,12 @@ namespace Pipeline.Jobs;
 /// <param name="UserCreatedAt">For a schedule or subscription of a user: distinguishes them from a later user of the same name.</param>
 internal sealed record Owner(string Name, Role Role, DateTimeOffset? UserCreatedAt = null)
 {
-    /// <summary>The current caller; null if there is none.</summary>
-    public static Owner? OfCaller() => Caller.Current is { } caller ? new Owner(caller.Name, caller.Role) : null;
+    /// <summary>The <see cref="Caller.EntraGroups"/> at submission.</summary>
+    public string? EntraGroups { get; init; }
 
-    public Caller ToCaller() => new(Role, Name);
+    /// <summary>The current caller; null if there is none.</summary>
+    public static Owner? OfCaller() =>
+        Caller.Current is { } caller ? new Owner(caller.Name, caller.Role) { EntraGroups = caller.EntraGroups } : null;
+
+    public Caller ToCaller() => new(Role, Name) { EntraGroups = EntraGroups };
 }

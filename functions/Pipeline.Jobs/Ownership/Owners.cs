@@ -1,3 +1,5 @@
+using Pipeline.Storage;
+
 namespace Pipeline.Jobs;
 
 /// <summary>
@@ -37,6 +39,10 @@ internal sealed class Owners(UserStore? users)
         try
         {
             await submit();
+        }
+        catch (DataPolicyException e) when (e.Rule == DataAccess.Rule)
+        {
+            throw new OwnerDeniedException($"Its owner {owner.Name} lost a privilege. {e.Message}");
         }
         catch (SpecException e) when (e.Type == ProblemTypes.Forbidden && !caller.Has(owner.Role))
         {

@@ -35,6 +35,7 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
 
     /// <summary>Pauses a schedule: it starts no jobs until it is resumed.</summary>
     [Function("PauseSchedule")]
+    [DefersAudit]
     [RequiresRole(Role.Submitter)]
     [Answers(200, typeof(ScheduleView))]
     public async Task<IActionResult> PauseAsync(
@@ -46,6 +47,7 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
 
     /// <summary>Resumes a paused schedule from its next scheduled time.</summary>
     [Function("ResumeSchedule")]
+    [DefersAudit]
     [RequiresRole(Role.Submitter)]
     [Answers(200, typeof(ScheduleView))]
     [MayFail(ProblemTypes.Conflict)]
@@ -74,6 +76,7 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
 
     /// <summary>Deletes a schedule. Its jobs are retained.</summary>
     [Function("DeleteSchedule")]
+    [DefersAudit]
     [RequiresRole(Role.Submitter)]
     [Answers(204)]
     public async Task<IActionResult> DeleteAsync(

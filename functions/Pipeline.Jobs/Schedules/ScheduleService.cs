@@ -38,6 +38,7 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
             throw new SpecException("/id", $"'{name}' is not a valid schedule name (used in job ids such as daily-report-20261223T0600Z). Give the spec an \"id\" of at most {MaxNameLength} letters, digits, '-' or '_'.");
 
         var now = time.GetUtcNow();
+        await EnsureOwnsAsync(name, cancellationToken);
         var owner = await jobs.Owners.OfCallerAsync(cancellationToken);
         var isNew = false;
         var put = await store.ChangeAsync(name, old =>
@@ -67,7 +68,8 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         {
             try
             {
-                if (await store.FindAsync(name, cancellationToken) is var (schedule, _))
+                if (await store.FindAsync(name, cancellationToken) is var (schedule, _)
+                    && await new SpecAccess(jobs).IsVisibleAsync(Json(schedule), schedule.Owner?.Name, cancellationToken))
                     views.Add(await ViewAsync(client, schedule, cancellationToken));
             }
             catch (StorageException e) when (!e.MayHeal)
@@ -91,6 +93,7 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
     /// <exception cref="ConflictException">It is to be resumed, but its owner may no longer start jobs.</exception>
     public async Task<ScheduleView> SetStatusAsync(DurableTaskClient client, string name, ScheduleState status, CancellationToken cancellationToken)
     {
+        await EnsureOwnsAsync(name, cancellationToken);
         if (status == ScheduleState.Active
             && await jobs.Owners.FindPauseReasonAsync((await FindAsync(name, cancellationToken)).Owner, cancellationToken) is { } reason)
             throw new ConflictException($"Schedule '{name}' cannot be resumed. {reason} Submit its spec again to become its owner.");
@@ -109,6 +112,7 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
     /// <exception cref="NotFoundException">There is none of that name.</exception>
     public async Task DeleteAsync(string name, CancellationToken cancellationToken)
     {
+        await EnsureOwnsAsync(name, cancellationToken);
         if (!await store.DeleteAsync(name, cancellationToken))
             throw Unknown(name);
     }
@@ -250,7 +254,10 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
     {
         var last = schedule.Last;
         if (last?.JobId is { } id && await jobs.FindAsync(client, id, cancellationToken) is { } job)
-            last = last with { Status = job.Status, Error = job.Error?.Message };
+        {
+            var showsError = job.Error is not null && await jobs.Access.AllowsAsync(DataUse.Result(id), cancellationToken);
+            last = last with { Status = job.Status, Error = showsError ? job.Error!.Message : null };
+        }
         var next = schedule.Status == ScheduleState.Active ? schedule.Schedule.Next(schedule.Through) : null;
         return new ScheduleView(
             schedule.Name, schedule.Kind, schedule.Schedule.Cron, schedule.Schedule.TimeZone, schedule.Status, next, last, schedule.Skipped, schedule.CreatedAt, schedule.UpdatedAt)
@@ -261,8 +268,18 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         };
     }
 
-    private async Task<StoredSchedule> FindAsync(string name, CancellationToken cancellationToken) =>
-        await store.FindAsync(name, cancellationToken) is var (schedule, _) ? schedule : throw Unknown(name);
+    private async Task<StoredSchedule> FindAsync(string name, CancellationToken cancellationToken)
+    {
+        var (schedule, _) = await store.FindAsync(name, cancellationToken) ?? throw Unknown(name);
+        await new SpecAccess(jobs).EnsureVisibleAsync($"schedule '{name}'", Json(schedule), schedule.Owner?.Name, cancellationToken);
+        return schedule;
+    }
+
+    private async Task EnsureOwnsAsync(string name, CancellationToken cancellationToken)
+    {
+        if (await jobs.Access.RestrictsAsync(cancellationToken) && await store.FindAsync(name, cancellationToken) is var (schedule, _))
+            await jobs.Access.EnsureOwnsAsync($"schedule '{name}'", schedule.Owner?.Name, cancellationToken);
+    }
 
     private static byte[] Json(StoredSchedule schedule) => JsonSerializer.SerializeToUtf8Bytes(schedule.Spec, StoredJson.Options);
 

@@ -20,7 +20,11 @@ public sealed class SubscriptionFunctions(JobService jobs, IObjectStore store)
     {
         var (all, views) = (await _subscriptions.ListAsync(cancellationToken), new List<SubscriptionView>());
         foreach (var subscription in all)
-            views.Add(await _subscriptions.ViewAsync(subscription, all, cancellationToken));
+        {
+            var view = await _subscriptions.ViewAsync(subscription, all, cancellationToken);
+            if (await new SpecAccess(jobs).IsVisibleAsync(subscription.Json, view.Owner, cancellationToken))
+                views.Add(view);
+        }
         return Responses.Ok(new SubscriptionList(views));
     }
 
@@ -43,6 +47,7 @@ public sealed class SubscriptionFunctions(JobService jobs, IObjectStore store)
 
     /// <summary>Deletes a subscription. Its jobs are retained.</summary>
     [Function("DeleteSubscription")]
+    [DefersAudit]
     [RequiresRole(Role.Submitter)]
     [Answers(204)]
     public async Task<IActionResult> DeleteAsync(

@@ -68,6 +68,8 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
             throw new SpecException("", $"'{SpecValue.Shorten(name)}' cannot name a subscription. {fault}", ProblemTypes.InvalidRequest);
         await jobs.CheckAsync(json, $"subscription {name}", cancellationToken);
         var (added, all) = (await ReadAsync(name, json, "", cancellationToken), await ListAsync(cancellationToken));
+        if (all.Find(other => other.Name == name) is { } replaced)
+            await EnsureOwnsAsync(replaced, cancellationToken);
         var isNew = all.RemoveAll(other => other.Name == name) == 0;
         if (added.FaultAmong([added, .. all]) is { } loop)
             throw new SpecException([loop]);
@@ -82,6 +84,7 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
     {
         var found = (await ListAsync(cancellationToken)).Find(one => one.Name == name)
             ?? throw new NotFoundException("subscription", name, "/api/subscriptions");
+        await EnsureOwnsAsync(found, cancellationToken);
         await store.DeleteAsync(JobFiles.Container, found.Path, cancellationToken);
         await _owners.DeleteAsync(found, cancellationToken);
         await foreach (var receipt in ReceiptsOf(found, cancellationToken))
@@ -104,6 +107,9 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
             PauseReason = owner?.PauseReason,
         };
     }
+
+    private async Task EnsureOwnsAsync(Subscription one, CancellationToken ct) =>
+        await jobs.Access.EnsureOwnsAsync($"subscription '{one.Name}'", (await _owners.FindAsync(one, ct))?.Owner.Name, ct);
 
     private IAsyncEnumerable<ObjectInfo> ReceiptsOf(Subscription one, CancellationToken cancellationToken)
     {

@@ -38,6 +38,20 @@ internal static class OutputPrefix
             foreach (var path in s_outputs) Rename(job.Json, path, prefix, outputs.Contains);
         }
 
+        foreach (var job in jobs)
+        {
+            if (job.Statement is not AccessStatement { On: var on } access) continue;
+            var isRenamed = on.Type switch
+            {
+                SecurableType.Table => datasets.Contains(on.Name),
+                SecurableType.Model => models.Contains(on.Name),
+                SecurableType.Schema => !SchemaNames.IsPublic(on.Name),
+                _ => false,
+            };
+            job.Json["query"] = isRenamed ? (access with { On = on with { Name = prefix + on.Name } }).ToSql()
+                : throw new SpecException("/prefix", $"A step would change the grants of the real {on}. Run it without that step.");
+        }
+
         foreach (var job in jobs.Select(job => job.Json))
         {
             foreach (var (name, table) in (job["tables"] as JsonObject ?? []).ToList())

@@ -12,7 +12,13 @@ internal sealed record WorkflowGraph(WorkflowSpec Spec, IReadOnlyList<StepJob> J
 {
     /// <summary>All that the steps read and write.</summary>
     public DataUse Use(string by) =>
-        new(by, [.. Used.SelectMany(use => use.Inputs).Distinct()], [.. Used.SelectMany(use => use.Outputs).Distinct()]);
+        new(by, [.. Used.SelectMany(use => use.Inputs).Distinct()], [.. Used.SelectMany(use => use.Outputs).Distinct()])
+        {
+            ViewSources =
+                [.. Used.SelectMany(use => use.ViewSources).Except(Used.SelectMany(use => use.Subjects.Except(use.ViewSources)))],
+            WrittenConnections = [.. Used.SelectMany(use => use.WrittenConnections).Distinct()],
+            IsPrivate = Used.Any(use => use.IsPrivate),
+        };
 
     // The runs of a backfill are alike, and each is admitted when it starts.
     private IEnumerable<DataUse> Used => (Spec.IsBackfill ? Jobs.Take(1) : Jobs).Select(job => job.Use);

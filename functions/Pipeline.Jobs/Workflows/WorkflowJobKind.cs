@@ -33,7 +33,7 @@ internal sealed class WorkflowJobKind(
         var all = graph.Use(by);
         return graph.Faults.Count > 0 || graph.Jobs.Any(job => job.IsFaulty)
             ? throw new SpecException(graph.Faults.Count > 0 ? graph.Faults : [new SpecFault("/steps", "A step is not valid.")])
-            : new DataUse(by, [.. all.Inputs.Union(all.Outputs)], []) { IsMetadataOnly = true };
+            : all with { Inputs = [.. all.Inputs.Union(all.Outputs)], Outputs = [], IsMetadataOnly = true };
     }
 
     public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken)

@@ -18,7 +18,7 @@ internal sealed partial class TableReferences
     {
         _sql = sql;
         var tokens = new SqlTokens(sql);
-        var isShow = ShowCreate.Parse(tokens) is not null;
+        var isShow = ShowCreate.Parse(tokens) is not null || new AccessParser(tokens).Show() is not null;
         Statement = isShow ? null : StatementParser.Parse(tokens);
         var own = tokens.Tables.ToList();
         // The keywords before the name of what is defined are no query's.

@@ -102,7 +102,7 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
     public static string Outline(WriteStatement statement) => statement switch
     {
         NoticeStatement notice => notice.Query,
-        SchemaStatement => "SELECT 1",
+        SchemaStatement or AccessStatement => "SELECT 1",
         CreateStatement create => create.Query,
         ViewStatement view => view.Query?.ToString() ?? "SELECT 1",
         CatalogStatement catalog => catalog.Query ?? "SELECT 1",

@@ -129,7 +129,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         var drops = operation == SchemaStatement.Drop;
         var isConditional = tokens.Accept(drops ? "IF EXISTS" : "IF NOT EXISTS");
         var name = tokens.At("AUTHORIZATION") ? "" : tokens.Name("a schema");
-        if (tokens.At("AUTHORIZATION")) throw tokens.Unsupported("AUTHORIZATION", "Schemas have no owners. Remove it.");
+        if (tokens.At("AUTHORIZATION")) throw tokens.Unsupported("AUTHORIZATION", "Write ALTER SCHEMA … OWNER TO afterwards.");
         RejectList(operation);
         return new SchemaStatement(operation, name)
         {

@@ -45,7 +45,7 @@ internal sealed class StatementParser(SqlTokens tokens)
         : tokens.Accept("UPDATE") ? Update()
         : tokens.Accept("DELETE") ? Delete()
         : tokens.Accept("INSERT") ? Insert()
-        : new DefinitionParser(tokens).Statement();
+        : new AccessParser(tokens).Statement() ?? new DefinitionParser(tokens).Statement();
 
     private InsertStatement Insert()
     {

@@ -17,7 +17,7 @@ internal static class UnsupportedStatements
     private static readonly Dictionary<string, string> s_verbs = ByWord(
         ("BEGIN START COMMIT END ROLLBACK ABORT SAVEPOINT RELEASE LOCK",
             "Each statement is a transaction of its own. Remove it, and use MERGE for changes that belong together."),
-        ("GRANT REVOKE REASSIGN", "Access follows a user's role: see 'pipeline users'."),
+        ("REASSIGN", "Write ALTER TABLE … OWNER TO for each object."),
         ("SET RESET USE PRAGMA", "The only setting is search_path, which lasts for a .sql file, a prompt or a connection."),
         ("VACUUM CLUSTER REINDEX CHECKPOINT", "Old files are deleted automatically. To compact a table, write OPTIMIZE."),
         ("PREPARE EXECUTE DEALLOCATE", "Send the query itself, with parameters such as $day."),
@@ -29,7 +29,9 @@ internal static class UnsupportedStatements
     private static readonly Dictionary<string, string> s_objects = ByWord(
         ("FUNCTION MACRO PROCEDURE AGGREGATE", "Use a view, or register a C# function with the app."),
         ("SEQUENCE", ColumnParser.InsteadOfSequence),
-        ("ROLE USER GROUP POLICY PRIVILEGES", s_verbs["GRANT"]),
+        ("ROLE USER GROUP", "An operator manages them with 'pipeline users' and 'pipeline groups'."),
+        ("POLICY", "Filter the rows in a view with current_user or is_member, and grant SELECT on that."),
+        ("PRIVILEGES", "A GRANT ON SCHEMA covers its later tables too."),
         ("TRIGGER RULE", "Use a materialized view, or a subscription that runs a job when a dataset changes."),
         ("TYPE DOMAIN", "Use a built-in type with a CHECK constraint."),
         ("DATABASE", "An app is one database. Use CREATE SCHEMA."),

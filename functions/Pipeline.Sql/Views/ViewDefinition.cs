@@ -9,6 +9,10 @@ internal sealed record ViewDefinition(string Query, IReadOnlyDictionary<string, 
 {
     private const string SourceSuffix = " (for a view)";
 
+    /// <summary>Who created it; null if that is unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Identity? Creator { get; init; }
+
     /// <summary>Its comment; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Comment { get; init; }
@@ -19,6 +23,9 @@ internal sealed record ViewDefinition(string Query, IReadOnlyDictionary<string, 
 
     /// <summary>The name under which a job reads a dataset on behalf of a view. No name in the job's own query hides it.</summary>
     public static string SourceName(string dataset) => dataset + SourceSuffix;
+
+    /// <summary>Whether a text contains a <see cref="SourceName"/>, in any case.</summary>
+    public static bool MentionsSource(string text) => text.Contains(SourceSuffix, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether a table's name is a <see cref="SourceName"/>.</summary>
     public static bool IsSourceName(string table) => table.EndsWith(SourceSuffix, StringComparison.Ordinal);

@@ -63,6 +63,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
     private async Task<DeltaSnapshot> CopyAsync(DeltaSnapshot table, string name, string run, CancellationToken ct)
     {
         await CheckAsync(table, name, ct);
+        await datasets.Access.BeforeRenameAsync(table.Dataset, name, ct);
         var files = table.Files.Values.ToArray();
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelCopies, CancellationToken = ct };
         await Parallel.ForAsync(

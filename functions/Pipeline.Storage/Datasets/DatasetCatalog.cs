@@ -31,6 +31,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
                 views.Add(new DatasetView(name, 1, file.Length, KeysOf(file.Path)));
         }
 
+        views = await Access.FilterAsync(views, view => DataUse.Dataset(view.Name), ct);
         // What a log says counts, and not what lies in the folder.
         await Parallel.ForAsync(0, views.Count, new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct }, async (i, token) =>
         {
@@ -173,6 +174,9 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
 
     /// <summary>The store that has the datasets.</summary>
     internal IObjectStore Store => store;
+
+    /// <summary>What the current user may do.</summary>
+    internal DataAccess Access { get; } = DataAccess.Of(store);
 
     /// <summary>Resolves and reserves names.</summary>
     internal DatasetNames Names { get; } = new(store);

@@ -190,7 +190,7 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
         var info = new DeltaCommitInfo
         {
             Timestamp = now.ToUnixTimeMilliseconds(),
-            UserName = await CommitUser.FindAsync(ct),
+            UserName = (await AccessContext.FindUserAsync(ct))?.Name,
             Operation = operation,
             OperationParameters = JsonSerializer.SerializeToElement(new Dictionary<string, string>()),
             EngineInfo = "Pipeline",

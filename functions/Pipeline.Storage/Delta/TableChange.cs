@@ -79,6 +79,9 @@ internal sealed record TableChange(string Operation)
     /// <summary>For the first commit under a new name, the table under its old one.</summary>
     public DeltaSnapshot? RenamedFrom { get; init; }
 
+    /// <summary>For a table's first commit, the user who owns it; null for none. The committer sets it.</summary>
+    public string? Creator { get; init; }
+
     /// <summary>The table's lineage afterwards; null if it stays as it is. The committer sets it.</summary>
     public TableLineage? Lineage { get; init; }
 

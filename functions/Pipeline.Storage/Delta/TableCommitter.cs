@@ -183,6 +183,7 @@ public sealed class TableCommitter(
             if (!isMeant(table)) return false;
             if (table is null && !await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).AnyAsync(ct)) return false;
             if (table?.IsDeleted == true) _deletion.EnsureIsOver(table);
+            if (table?.IsDeleted == false) await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(dataset), ct);
             if (await _deletion.MarkAsync(dataset, table, ct) is not { } mine) continue; // Somebody has just written to it.
             await _deletion.RemoveAsync(mine, SettlesFor, ct);
             return true;
@@ -251,6 +252,7 @@ public sealed class TableCommitter(
             throw;
         }
 
+        if (before is null) change = change with { Creator = await CreatorOfAsync(change, ct) };
         change = change with { Lineage = await new LineageRecorder(catalog).AfterAsync(dataset, before, change, ct) };
         // To make up the change may have taken longer than a deletion waits for.
         if (before?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == true && !await listing.Log.HasAsync(before, ct)) return null;
@@ -273,6 +275,14 @@ public sealed class TableCommitter(
 
         return after;
     }
+
+    // Whoever happens to give a plain folder its log has not created it.
+    private static async Task<string?> CreatorOfAsync(TableChange first, CancellationToken ct) => first switch
+    {
+        { RenamedFrom: { } renamed } => TableRules.CreatorOf(renamed),
+        { Operation: "CONVERT" } => null,
+        _ => (await AccessContext.FindUserAsync(ct))?.Name,
+    };
 
     private async Task<TableChange> ValidateAndConformAsync(
         string dataset, DeltaSnapshot? before, TableChange change, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)

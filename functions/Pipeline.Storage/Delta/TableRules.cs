@@ -133,6 +133,9 @@ internal static class TableRules
         return [.. Merge(dataset, [], added).Select(c => earlier[c.Name].FirstOrDefault() is { } old ? c.Inheriting(old) : c)];
     }
 
+    /// <summary>The user who created a table; null if that is unknown.</summary>
+    public static string? CreatorOf(DeltaSnapshot table) => table.Metadata.Configuration.GetValueOrDefault(Creator);
+
     /// <summary>The actions that create a table or change its metadata; none if it stays as it is.</summary>
     /// <remarks>Without constraints, tables use reader version 1 and writer version 2, which every engine has. Version 1.0 enabled column
     /// mapping for names with spaces; the physical names equal the logical ones, so the next write drops it.</remarks>
@@ -149,6 +152,7 @@ internal static class TableRules
 
         var protocol = before?.Protocol ?? new DeltaProtocol();
         if (before is null) settings[OfPipeline] = "true";
+        if (change.Creator is { } creator) settings[Creator] = creator;
         if ((before ?? change.RenamedFrom) is { } earlier) FormerColumns.Record(earlier, columns, settings);
         if (change.View is { } view) settings[ViewState.Setting] = view.ToJson();
         var partitions = change.PartitionBy ?? before?.Metadata.PartitionColumns ?? [];
@@ -189,6 +193,9 @@ internal static class TableRules
 
     /// <summary>The setting of a table that is being deleted: nobody reads it any more, and the next writer begins anew.</summary>
     public const string Deleted = "pipeline.deleted";
+
+    /// <summary>The table property with the user who created the table.</summary>
+    public const string Creator = "pipeline.creator";
 
     /// <summary>The setting of tables that Pipeline has made, and so looks after: their old files, logs and uploads.</summary>
     public const string OfPipeline = "pipeline.table";

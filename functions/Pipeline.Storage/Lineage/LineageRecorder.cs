@@ -24,6 +24,12 @@ internal sealed class LineageRecorder(DatasetCatalog datasets)
 
         var graph = new DatasetGraph(await new Relations(datasets).ListAsync("", ct));
         var kept = after.Sources.Where(source => !graph.IsGone(source)).ToList();
+        // The grants on a deleted source still apply to the rows that came from it.
+        foreach (var gone in after.Sources.Where(graph.IsGone).OrderBy(source => source.Via is not null).DistinctBy(source => source.Name))
+        {
+            if (await datasets.Access.IsClosedAsync(gone.Name, ct)) kept.Add(gone with { ReadBy = null });
+        }
+
         return after with { Sources = kept, IsIncomplete = after.IsIncomplete || kept.Count < after.Sources.Count };
     }
 

@@ -11,6 +11,9 @@ internal sealed record DataSource(string Name, string? Id = null)
     /// <summary>For a source of a source, the id of the table in between. It stands in for that table once that is deleted.</summary>
     public string? Via { get; init; }
 
+    /// <summary>The user who read it with the rights of a view's owner, and may therefore read the result; null for none.</summary>
+    public string? ReadBy { get; init; }
+
     /// <summary>Whether only earlier versions have such rows.</summary>
     public bool IsReplaced { get; init; }
 
@@ -19,7 +22,8 @@ internal sealed record DataSource(string Name, string? Id = null)
     {
         if (table is null || ConnectedName.Is(name)) return [new(DataUse.Dataset(name))];
         var id = TableLineage.IdOf(table);
-        return [new(DataUse.Dataset(name), id), .. TableLineage.Of(table).Sources.Select(source => source with { Via = id })];
+        var inherited = TableLineage.Of(table).Sources.Select(source => source with { Via = id, ReadBy = null });
+        return [new(DataUse.Dataset(name), id), .. inherited];
     }
 }
 
@@ -82,8 +86,16 @@ internal sealed record TableLineage
         return this with { Sources = [.. known.Concat(added).GroupBy(source => (source.Name, source.Id)).Select(Merge)] };
 
         // The first path to a source cannot lead through this table, so it is the one to keep.
-        static DataSource Merge(IEnumerable<DataSource> same) =>
-            (same.FirstOrDefault(source => source.Via is null) ?? same.First()) with { IsReplaced = same.All(source => source.IsReplaced) };
+        static DataSource Merge(IEnumerable<DataSource> same)
+        {
+            var direct = same.Where(source => source.Via is null).ToList();
+            var kept = direct.FirstOrDefault() ?? same.First();
+            return kept with
+            {
+                IsReplaced = same.All(source => source.IsReplaced),
+                ReadBy = direct.TrueForAll(source => source.ReadBy == kept.ReadBy) ? kept.ReadBy : null,
+            };
+        }
     }
 
     public string ToJson() => JsonSerializer.Serialize(this, s_json);

@@ -20,6 +20,27 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
     /// <summary>Whether it only names the data, as a plan does, or a workflow, whose steps do the reading and writing.</summary>
     internal bool IsMetadataOnly { get; init; }
 
+    /// <summary>The inputs that only plain views read, with the rights of their owners.</summary>
+    internal IReadOnlyList<string> ViewSources { get; init; } = [];
+
+    /// <summary>The connections that are written to, each as <see cref="Connection"/> names it.</summary>
+    internal IReadOnlyList<string> WrittenConnections { get; init; } = [];
+
+    /// <summary>Whether it tells more than its inputs and outputs do, so that with grants only its owner may see it.</summary>
+    internal bool IsPrivate { get; init; }
+
+    /// <summary>Whether it sends its inputs to people who are not users of the app.</summary>
+    internal bool IsPublic { get; init; }
+
+    /// <summary>Whether it is a part of a query or a job whose grants have been checked.</summary>
+    internal bool IsAdmitted { get; init; }
+
+    /// <summary>For a stored model or stream, the user who created it; null if that is unknown.</summary>
+    internal string? Owner { get; init; }
+
+    /// <summary>All that it reads and writes.</summary>
+    internal IEnumerable<string> Subjects => Inputs.Union(Outputs).Union(WrittenConnections);
+
     /// <summary>Ways by which rows leave the app's own store, as errors call them: a webhook, another event hub.</summary>
     public IReadOnlyList<string> LeavesBy { get; init; } = [];
 
@@ -37,6 +58,12 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
 
     /// <summary>A model, as inputs and outputs write it.</summary>
     public static string Model(string name) => $"models/{name}";
+
+    /// <summary>A schema, as grants name it.</summary>
+    internal static string Schema(string name) => $"schemas/{name}";
+
+    /// <summary>A connection, as grants name it.</summary>
+    internal static string Connection(string name) => $"connections/{name}";
 
     /// <summary>An event hub of the app's own, as inputs and outputs write it.</summary>
     internal static string Hub(string name) => $"{HubFolder}{name.ToLowerInvariant()}";

@@ -6,7 +6,11 @@ namespace Pipeline.Storage;
 /// <summary>A schema that CREATE SCHEMA has made.</summary>
 /// <param name="Name">Its name, as it was written then.</param>
 /// <param name="Comment">Its comment; null for none.</param>
-internal sealed record StoredSchema(string Name, string? Comment = null);
+internal sealed record StoredSchema(string Name, string? Comment = null)
+{
+    /// <summary>The user who created it; null if that is unknown, or it took over existing datasets.</summary>
+    public string? Owner { get; init; }
+}
 
 /// <summary>Stores schemas, each as one small file. Their tables are the datasets whose names start with theirs and a dot.</summary>
 internal sealed class SchemaFiles(IObjectStore store)
@@ -47,11 +51,11 @@ internal sealed class SchemaFiles(IObjectStore store)
     }
 
     /// <summary>Creates a schema, unless it exists.</summary>
-    public async Task CreateAsync(string name, CancellationToken ct)
+    public async Task CreateAsync(string name, string? owner, CancellationToken ct)
     {
         try
         {
-            await WriteAsync(new StoredSchema(name), WriteCondition.IfAbsent, ct);
+            await WriteAsync(new StoredSchema(name) { Owner = owner }, WriteCondition.IfAbsent, ct);
         }
         catch (ConditionFailedException)
         {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Pipeline.Sql;
 
@@ -12,10 +13,13 @@ internal static class ViewFiles
     public static async Task<ViewDefinition?> FindAsync(IObjectStore store, string name, CancellationToken ct) =>
         (await store.FindJsonAsync<ViewDefinition>(DatasetFolders.Container, PathOf(name), JsonSerializerOptions.Web, ct))?.Value;
 
-    /// <summary>The names of all views but temporary ones.</summary>
-    public static IAsyncEnumerable<string> ListAsync(IObjectStore store, CancellationToken ct) =>
-        store.ListAsync(DatasetFolders.Container, "", ct).Select(file => file.Path.Split('/')).Where(path => path is [_, FileName])
-            .Select(path => path[0]).Where(name => !SchemaNames.IsTemporary(name));
+    /// <summary>The names of all views that the current user may read, but temporary ones.</summary>
+    public static async IAsyncEnumerable<string> ListAsync(IObjectStore store, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var names = await store.ListAsync(DatasetFolders.Container, "", ct).Select(file => file.Path.Split('/'))
+            .Where(path => path is [_, FileName] && !SchemaNames.IsTemporary(path[0])).Select(path => path[0]).ToListAsync(ct);
+        foreach (var name in await DataAccess.Of(store).FilterAsync(names, DataUse.Dataset, ct)) yield return name;
+    }
 
     /// <summary>Creates a view, or replaces it. Returns false if another one is in the way.</summary>
     public static async Task<bool> TryWriteAsync(IObjectStore store, string name, ViewDefinition view, bool replaces, CancellationToken ct)

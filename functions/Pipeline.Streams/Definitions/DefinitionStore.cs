@@ -12,6 +12,9 @@ internal sealed class DefinitionStore(IObjectStore store)
     private const string Present = "stream.json";
     private const string Removed = "removed.json";
 
+    /// <summary>What the current user may do.</summary>
+    public DataAccess Access => DataAccess.Of(store);
+
     /// <summary>All streams and the versions of their definitions, by name.</summary>
     public async Task<IReadOnlyList<(string Name, string ETag)>> ListAsync(CancellationToken cancellationToken)
     {

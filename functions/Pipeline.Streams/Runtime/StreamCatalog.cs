@@ -62,6 +62,7 @@ internal sealed partial class StreamCatalog(DefinitionStore definitions, StreamC
 
     private async Task<IReadOnlyList<ActiveStream>> LookAsync(CancellationToken cancellationToken)
     {
+        Storage.AccessContext.Leave();
         var known = _streams.ToDictionary(s => s.Name, StringComparer.Ordinal);
         var streams = new List<ActiveStream>();
         foreach (var (name, etag) in await definitions.ListAsync(cancellationToken))

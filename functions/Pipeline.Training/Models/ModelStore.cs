@@ -15,7 +15,8 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
     public async Task<IReadOnlyList<ModelView>> ListAsync(CancellationToken cancellationToken)
     {
         var models = new List<ModelView>();
-        foreach (var (name, versions) in await FindAsync("", cancellationToken))
+        var all = await FindAsync("", cancellationToken);
+        foreach (var (name, versions) in await DataAccess.Of(store).FilterAsync(all, model => DataUse.Model(model.Key), cancellationToken))
             models.Add(await ViewAsync(name, versions, cancellationToken));
         return models;
     }
@@ -79,6 +80,7 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
     public async Task DeleteAsync(string name, int? version, CancellationToken cancellationToken)
     {
         var versions = await VersionsAsync(name, cancellationToken);
+        await DataAccess.Of(store).BeforeDeleteAsync(DataUse.Model(name), cancellationToken);
         if (version is { } one)
         {
             if (!versions.TryGetValue(one, out var files))

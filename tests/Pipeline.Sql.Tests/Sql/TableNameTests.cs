@@ -41,7 +41,7 @@ public sealed class TableNameTests
 
     [Theory]
     [InlineData("begin", "BEGIN")]
-    [InlineData("grant select on t to x", "GRANT")]
+    [InlineData("reassign owned by x to y", "REASSIGN")]
     [InlineData("create or replace function f() returns int as $$ select 1; $$", "CREATE FUNCTION")]
     [InlineData("create temp sequence s", "CREATE TEMP SEQUENCE")]
     [InlineData("comment on index i is 'x'", "COMMENT ON INDEX")]

@@ -75,8 +75,11 @@ public sealed class UserKeys
 
     /// <summary>Takes somebody's keys away.</summary>
     /// <exception cref="NotFoundException">There is nobody of that name.</exception>
-    internal Task RemoveAsync(string name, CancellationToken cancellationToken) =>
-        _store.ChangeAsync(users => users.Remove(Existing(users, name)), cancellationToken);
+    internal async Task RemoveAsync(string name, CancellationToken cancellationToken)
+    {
+        await _store.Access.BeforeRemoveUserAsync(UserStore.Prefix + name, cancellationToken);
+        await _store.ChangeAsync(users => users.Remove(Existing(users, name)), cancellationToken);
+    }
 
     /// <summary>When a key ends: after a time such as <c>90d</c>, or at a date such as <c>2027-01-31</c>.</summary>
     /// <exception cref="SpecException">It is neither, or is past.</exception>

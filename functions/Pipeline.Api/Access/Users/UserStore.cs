@@ -22,6 +22,9 @@ internal sealed class UserStore(IObjectStore store, TimeProvider time)
 
     private volatile Kept? _kept;
 
+    /// <summary>The grants of the users.</summary>
+    public DataAccess Access => DataAccess.Of(store);
+
     /// <summary>All people.</summary>
     public async Task<StoredUsers> ReadAsync(CancellationToken cancellationToken) => (await LookAsync(cancellationToken))?.Value ?? StoredUsers.Nobody();
 

@@ -1,0 +1,149 @@
+using System.Collections.Immutable;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Governance;
+
+/// <summary>
+/// Decides what one user may do. Reading an object takes SELECT on it and on every closed object in its lineage, unless each path to that
+/// source leads through a grant that opens it, or through a granted view whose owner may read it.
+/// </summary>
+/// <param name="rules">The grants.</param>
+/// <param name="graph">The lineage.</param>
+/// <param name="signedIn">The user.</param>
+/// <param name="refresh">Gives a view's owner with their current role.</param>
+internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity signedIn, Func<Identity, Task<Identity>> refresh)
+{
+    private readonly Identity _user = rules.WithGroups(signedIn);
+
+    public AccessRules Rules => rules;
+
+    public AccessGraph Graph => graph;
+
+    public Identity User => signedIn;
+
+    // The views whose owners' rights are being checked. A table may have been filled from a view that reads it.
+    private ImmutableHashSet<string> Within { get; init; } = [];
+
+    public bool IsClosed(AccessNode node) =>
+        rules.On(node.Subject).IsClosed || rules.On(node.Schema?.Subject).IsClosed || (node.HasUnknownSources && rules.HasGrants);
+
+    public Identity? OwnerOf(AccessNode node) => rules.On(node.Subject).Owner ?? node.Creator;
+
+    /// <summary>The user's privilege on an object, regardless of its sources.</summary>
+    public Privilege PrivilegeOn(AccessNode node)
+    {
+        if (_user.IsOperator) return Privilege.All;
+        if (node.HasUnknownSources && rules.HasGrants) return Privilege.None;
+        if (node.Schema is { } schema && Owns(schema)) return Privilege.All;
+        var ofSchema = rules.On(node.Schema?.Subject);
+        var granted = ((Privilege[])[rules.On(node.Subject).GrantedTo(_user), ofSchema.GrantedTo(_user)]).Max();
+        // A user who is locked out of a schema is also locked out of what they have created in it.
+        if (Owns(node) && (!ofSchema.IsClosed || granted > Privilege.None)) return Privilege.All;
+        return IsClosed(node) ? granted : Privilege.Modify;
+    }
+
+    /// <summary>Why the user lacks a privilege; null if they have it.</summary>
+    public async Task<string?> FindDenialAsync(string subject, Privilege privilege)
+    {
+        if (_user.IsOperator) return null;
+        var node = await graph.GetAsync(subject);
+        if (node.IsPrivate && !Owns(node)) return $"Only its owner may use {Securables.Describe(subject)}.";
+        if (PrivilegeOn(node) < privilege) return Lacks(privilege, node);
+        if (!rules.HasGrants || await FindClosedSourceAsync(node) is not { } source) return null;
+        if (PrivilegeOn(source) > Privilege.None)
+        {
+            return $"The view {Securables.Describe(source.Subject)} reads with the rights of its owner {OwnerOf(source)?.Name}, who may "
+                + "not read its sources. Grant them SELECT, or change the owner with ALTER VIEW … OWNER TO.";
+        }
+
+        return $"There is data from {Securables.Describe(source.Subject)} in {Securables.Describe(subject)}. "
+            + Lacks(Privilege.Select, source);
+    }
+
+    /// <summary>Why the user may not run a query or a job; null if they may.</summary>
+    public async Task<string?> FindDenialAsync(DataUse use)
+    {
+        var behindViews = await BehindViewsAsync(use.Inputs.Except(use.ViewSources));
+        var read = use.Inputs.Except(use.ViewSources.Where(behindViews.Contains)).Select(subject => (subject, Privilege.Select));
+        var written = use.Outputs.Concat(use.WrittenConnections).Select(subject => (subject, Privilege.Modify));
+        foreach (var (subject, privilege) in written.Concat(read))
+        {
+            if (await FindDenialAsync(subject, privilege) is { } denial) return denial;
+        }
+
+        var published = await ClosedAmongAsync(use.IsPublic ? use.Inputs.Select(SourceRef.Current) : []);
+        return published.Find(node => PrivilegeOn(node) < Privilege.All) is { } closed
+            ? $"This job sends its input to volunteers. {Lacks(Privilege.All, closed)}" : null;
+    }
+
+    /// <summary>The closed objects among some sources and all of theirs.</summary>
+    public async Task<List<AccessNode>> ClosedAmongAsync(IEnumerable<SourceRef> sources) =>
+        [.. (await WalkAsync(sources, node => node.Sources)).Where(IsClosed).DistinctBy(node => node.Subject)];
+
+    /// <summary>The message for a missing privilege.</summary>
+    public string Lacks(Privilege privilege, AccessNode node)
+    {
+        var name = Securables.Describe(node.Subject);
+        if (node.HasUnknownSources) return $"Only operators may use {name}, because its lineage cannot be read.";
+        var grantors = OwnerOf(node) is { } owner && !Owns(node) ? $"its owner {owner.Name} or an operator" : "an operator";
+        return $"{_user.Name} lacks {AccessStatement.WordOf(privilege)} on {name}. Ask {grantors} to grant it.";
+    }
+
+    private bool Owns(AccessNode node) => _user.Is(OwnerOf(node)?.Name);
+
+    private bool UsesOwnersRights(AccessNode node) =>
+        node.IsPlainView && !Owns(node) && rules.On(node.Subject).GrantedTo(_user) > Privilege.None;
+
+    private IEnumerable<SourceRef> NeededSourcesOf(AccessNode node) =>
+        UsesOwnersRights(node) ? [] : node.Sources.Where(source => !_user.Is(source.ReadBy));
+
+    private bool Opens(AccessNode node, AccessNode source) =>
+        rules.On(node.Subject).Opens(source.Subject, _user) || rules.On(node.Schema?.Subject).Opens(source.Subject, _user);
+
+    private async Task<AccessNode?> FindClosedSourceAsync(AccessNode root)
+    {
+        Nesting.EnsureStack();
+        foreach (var node in (await WalkAsync(NeededSourcesOf(root), NeededSourcesOf)).Prepend(root))
+        {
+            if (UsesOwnersRights(node) && !await MayOwnerReadAsync(node)) return node;
+            if (ReferenceEquals(node, root) || PrivilegeOn(node) > Privilege.None) continue;
+            if ((await WalkAsync(Unopened(root), Unopened)).Exists(reached => ReferenceEquals(reached, node))) return node;
+
+            IEnumerable<SourceRef> Unopened(AccessNode derived) => Opens(derived, node) ? [] : NeededSourcesOf(derived);
+        }
+
+        return null;
+    }
+
+    private async Task<bool> MayOwnerReadAsync(AccessNode view)
+    {
+        if (Within.Contains(view.Subject) || OwnerOf(view) is not { } stored) return true;
+        var owner = await refresh(stored);
+        var check = new AccessCheck(rules, graph, owner, refresh) { Within = Within.Add(view.Subject) };
+        return owner.IsOperator || await check.FindClosedSourceAsync(view with { IsPlainView = false }) is null;
+    }
+
+    private async Task<HashSet<string>> BehindViewsAsync(IEnumerable<string> subjects)
+    {
+        var reached = await WalkAsync(subjects.Select(SourceRef.Current), OfView);
+        return [.. reached.SelectMany(OfView).Select(source => source.Subject)];
+
+        static IEnumerable<SourceRef> OfView(AccessNode node) => node.IsPlainView ? node.Sources : [];
+    }
+
+    // Breadth first, so that an error names the nearest source.
+    private async Task<List<AccessNode>> WalkAsync(IEnumerable<SourceRef> start, Func<AccessNode, IEnumerable<SourceRef>> next)
+    {
+        var seen = new HashSet<SourceRef>();
+        var open = new Queue<SourceRef>(start.Where(seen.Add));
+        var nodes = new List<AccessNode>();
+        while (open.TryDequeue(out var source))
+        {
+            nodes.Add(await graph.ResolveAsync(source));
+            foreach (var further in next(nodes[^1]).Where(seen.Add)) open.Enqueue(further);
+        }
+
+        return nodes;
+    }
+}

@@ -1,0 +1,90 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using Pipeline.Sql;
+
+namespace Pipeline.Governance;
+
+/// <summary>A privilege of a user, of a group or of everybody.</summary>
+/// <param name="Grantee">Its holder, with its kind.</param>
+/// <param name="Privilege">The privilege.</param>
+/// <param name="Grantor">Who granted it; null for the app.</param>
+/// <param name="Opens">The closed sources that an owner of theirs has opened to the grantee within this object.</param>
+internal sealed record Grant(string Grantee, Privilege Privilege, string? Grantor, IReadOnlyList<string> Opens)
+{
+    public const string Public = "public";
+    public const string GroupPrefix = "group:";
+
+    public bool IsTo(string principal) => NameScope.Same(Grantee, principal);
+
+    public bool AppliesTo(Identity user) => Grantee == Public || user.Is(Grantee) || user.Groups.Any(group => IsTo(GroupPrefix + group));
+}
+
+/// <summary>The grants on a name. They outlive its object, so that neither a reload nor a DROP opens anything.</summary>
+/// <param name="Owner">Its owner, in place of the user who created it; null for no such change.</param>
+/// <param name="IsClosed">Whether it has had a grant.</param>
+/// <param name="Grants">Those that it has now.</param>
+internal sealed record AccessList(Identity? Owner, bool IsClosed, IReadOnlyList<Grant> Grants)
+{
+    public static AccessList Open { get; } = new(null, IsClosed: false, []);
+
+    public Privilege GrantedTo(Identity user) =>
+        Grants.Where(grant => grant.AppliesTo(user)).Select(grant => grant.Privilege).DefaultIfEmpty().Max();
+
+    public bool Opens(string source, Identity user) =>
+        Grants.Any(grant => grant.Opens.Contains(source, StringComparer.OrdinalIgnoreCase) && grant.AppliesTo(user));
+}
+
+/// <summary>All grants and groups of an app, as one document. As in SQL, names have no case.</summary>
+internal sealed record AccessRules
+{
+    /// <summary>The grants, by subject.</summary>
+    public ImmutableDictionary<string, AccessList> Objects { get; init => field = IgnoreCase(value); } = IgnoreCase<AccessList>([]);
+
+    /// <summary>The members of each group: users, and groups of Microsoft Entra.</summary>
+    public ImmutableDictionary<string, string[]> Groups { get; init => field = IgnoreCase(value); } = IgnoreCase<string[]>([]);
+
+    /// <summary>The owner of each automatic copy of a local file, by subject.</summary>
+    public ImmutableDictionary<string, string> Copies { get; init => field = IgnoreCase(value); } = IgnoreCase<string>([]);
+
+    /// <summary>By table id, the sources that only the specs of jobs told at the first grant; null before that.</summary>
+    public ImmutableDictionary<string, string[]>? SourcesFromJobs { get; init; }
+
+    /// <summary>The ids of the latest statements, so that a task that runs twice cannot undo a later one.</summary>
+    public IReadOnlyList<string> Applied { get; init; } = [];
+
+    /// <summary>Whether anything has been closed.</summary>
+    [JsonIgnore]
+    public bool HasGrants => SourcesFromJobs is not null;
+
+    public AccessList On(string? subject) => subject is not null && Objects.TryGetValue(subject, out var list) ? list : AccessList.Open;
+
+    public AccessRules With(string subject, AccessList list) => this with { Objects = Objects.SetItem(subject, list) };
+
+    /// <summary>A user with the app's groups added to those of their sign-in.</summary>
+    public Identity WithGroups(Identity user)
+    {
+        var names = user.Groups.Select(group => Grant.GroupPrefix + group).Append(user.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        return user with { Groups = [.. user.Groups.Union(Groups.Where(group => names.Overlaps(group.Value)).Select(group => group.Key))] };
+    }
+
+    /// <summary>The rules without the grants, memberships and ownerships of a user or a group. Nothing becomes open.</summary>
+    public AccessRules Without(string principal)
+    {
+        var removed = $"removed:{principal}";
+        return this with
+        {
+            Objects = Objects.ToImmutableDictionary(pair => pair.Key, pair => pair.Value with
+            {
+                Owner = pair.Value.Owner?.Is(principal) == true ? new Identity(removed) : pair.Value.Owner,
+                Grants = [.. pair.Value.Grants.Where(grant => !grant.IsTo(principal))],
+            }),
+            Groups = Groups.ToImmutableDictionary(pair => pair.Key, pair => Array.FindAll(pair.Value, IsOther)),
+            Copies = Copies.ToImmutableDictionary(pair => pair.Key, pair => IsOther(pair.Value) ? pair.Value : removed),
+        };
+
+        bool IsOther(string name) => !NameScope.Same(name, principal);
+    }
+
+    private static ImmutableDictionary<string, T> IgnoreCase<T>(ImmutableDictionary<string, T> items) =>
+        items.WithComparers(StringComparer.OrdinalIgnoreCase);
+}

@@ -1,0 +1,120 @@
+using System.Collections.Immutable;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Governance;
+
+/// <summary>Applies statements about grants to one version of the rules, and answers SHOW GRANTS.</summary>
+internal sealed class GrantStatements(AccessCheck check, LineageDocuments documents, Principals principals, DatasetCatalog datasets)
+{
+    private const int MaxPrincipals = 1_000;
+
+    /// <summary>What the stored specs tell about the sources of tables whose commits, from an earlier version, do not.</summary>
+    public static async Task<ImmutableDictionary<string, string[]>> ReadSourcesFromJobsAsync(
+        LineageDocuments documents, Lineage lineage, CancellationToken ct)
+    {
+        var all = await new Relations(documents.Store, documents.Log).ListAsync("", ct);
+        var tables = all.Select(one => one.Table).OfType<DeltaSnapshot>().Where(table => TableRules.CreatorOf(table) is null).ToList();
+        if (tables.Count == 0) return [];
+        var graph = await lineage.ReadAsync(ct);
+        return tables
+            .SelectMany(table => graph.SourcesOf(DataUse.Dataset(table.Dataset))
+                .Except(TableLineage.Of(table.Metadata).Sources.Select(source => source.Name))
+                .Where(source => Securables.Of(source) is not null).Select(source => (Table: table, Source: source)))
+            .GroupBy(edge => TableLineage.IdOf(edge.Table.Metadata), edge => edge.Source)
+            .ToImmutableDictionary(sources => sources.Key, sources => sources.ToArray());
+    }
+
+    /// <summary>The rules after a statement, and what its user should know.</summary>
+    public async Task<(AccessRules Rules, IReadOnlyList<string> Notices)> ApplyAsync(AccessStatement statement, CancellationToken ct)
+    {
+        if (statement.Principals.Count > MaxPrincipals)
+            throw new StorageException($"A statement can name {MaxPrincipals:N0} users. Grant to a group instead.");
+        var node = await FindAsync(statement.On, ct);
+        var names = new List<string>();
+        foreach (var written in statement.Principals) names.Add(await principals.ResolveAsync(written, check.Rules, ct));
+
+        var change = new GrantChange(check, node);
+        var after = statement.Operation switch
+        {
+            AccessStatement.Grant => await change.GrantAsync(statement.Privileges, names, await SourcesOfAsync(node, ct)),
+            AccessStatement.Revoke => change.Revoke(statement.Privileges, names),
+            _ => change.SetOwner(names[0]),
+        };
+        return (check.Rules.With(node.Subject, after), change.Notices);
+    }
+
+    public async Task<IReadOnlyList<GrantView>> ShowAsync(ShowGrants show, CancellationToken ct)
+    {
+        var rows = show.On is { } on ? RowsOn(await FindAsync(on, ct)) : await AllRowsAsync();
+        if (show.To is null) return rows;
+        var user = check.Rules.WithGroups(new Identity(await principals.ResolveAsync(show.To, check.Rules, ct)));
+        return rows.FindAll(row => new Grant(row.Grantee, Privilege.None, null, []).AppliesTo(user));
+    }
+
+    private static GrantView Row(AccessNode node, string grantee, string privilege)
+    {
+        var (type, name) = Securables.Of(node.Subject)!;
+        return new GrantView(type.ToString().ToLowerInvariant(), name, grantee, privilege, null, []);
+    }
+
+    private List<GrantView> RowsOn(AccessNode node)
+    {
+        if (!IsVisible(node)) throw new DataPolicyException(DataAccess.Rule, check.Lacks(Privilege.Select, node));
+        List<GrantView> rows = [.. OwnRowsOf(node), .. node.Schema is { } schema ? OwnRowsOf(schema) : []];
+        if (!check.IsClosed(node) && !node.IsPrivate) rows.Add(Row(node, Grant.Public, AccessStatement.WordOf(Privilege.Modify)));
+        return rows;
+    }
+
+    private async Task<List<GrantView>> AllRowsAsync()
+    {
+        var rows = new List<GrantView>();
+        foreach (var subject in check.Rules.Objects.Keys.Order(StringComparer.Ordinal))
+        {
+            if (await check.Graph.GetAsync(subject) is var node && IsVisible(node)) rows.AddRange(OwnRowsOf(node));
+        }
+
+        return rows;
+    }
+
+    private bool IsVisible(AccessNode node) => check.PrivilegeOn(node) >= (node.IsPrivate ? Privilege.All : Privilege.Select);
+
+    private IEnumerable<GrantView> OwnRowsOf(AccessNode node)
+    {
+        if (check.OwnerOf(node) is { } owner) yield return Row(node, owner.Name, "OWNER");
+        foreach (var grant in check.Rules.On(node.Subject).Grants)
+        {
+            var row = Row(node, grant.Grantee, AccessStatement.WordOf(grant.Privilege));
+            yield return row with { Grantor = grant.Grantor, Opens = grant.Opens };
+        }
+    }
+
+    // A misspelt name must not look like a closed table. One that was dropped still has its grants.
+    private async Task<AccessNode> FindAsync(Securable on, CancellationToken ct)
+    {
+        if (SchemaNames.IsTemporary(on.Name) || ConnectedName.Is(on.Name))
+            throw new StorageException($"{on} cannot have grants. Name a permanent table, or write ON CONNECTION.");
+        var stored = on.Type == SecurableType.Table ? await datasets.Names.ResolveAsync(on.Name, ct) : on.Name;
+        var node = await check.Graph.GetAsync(Securables.SubjectOf(on with { Name = stored ?? on.Name }));
+        var exists = on.Type == SecurableType.Connection ? HasConnection(on.Name) : stored is not null && !node.IsMissing;
+        if (exists || check.Rules.Objects.ContainsKey(node.Subject)) return node;
+        throw new DatasetNotFoundException($"There is no {(on.Type == SecurableType.Table ? "table or view " : "")}{on}.");
+    }
+
+    // The lookup of a storage connection explains itself how to add one.
+    private bool HasConnection(string name) => datasets.Connections is { } all && (all.IsDatabase(name) || all.Get(name) is not null);
+
+    private async Task<IReadOnlyList<SourceRef>> SourcesOfAsync(AccessNode node, CancellationToken ct)
+    {
+        if (Securables.Of(node.Subject) is not { Type: SecurableType.Schema }) return node.Sources;
+        var members = new List<SourceRef>();
+        var names = documents.Store.ListAsync(DatasetFolders.Container, "", ct).Select(file => file.Path.Split('/'))
+            .Where(path => path.Length > 1 && !SchemaNames.IsTemporary(path[0])).Select(path => path[0]).Distinct();
+        await foreach (var name in names)
+        {
+            if ((await check.Graph.SchemaOfAsync(name)).Subject == node.Subject) members.Add(SourceRef.Current(DataUse.Dataset(name)));
+        }
+
+        return members;
+    }
+}

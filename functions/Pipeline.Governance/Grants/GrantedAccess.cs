@@ -1,0 +1,176 @@
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Governance;
+
+/// <summary>Enforces grants: at admission, on routes and lists, and again in the store.</summary>
+/// <param name="grants">The rules.</param>
+/// <param name="documents">The lineage.</param>
+/// <param name="principals">The users. This and the following are resolved late, as they need the store that asks this.</param>
+/// <param name="datasets">Knows tables and connections.</param>
+/// <param name="lineage">Reads the whole lineage.</param>
+internal sealed class GrantedAccess(
+    GrantStore grants, LineageDocuments documents, Lazy<Principals> principals, Lazy<DatasetCatalog> datasets, Lazy<Lineage> lineage)
+    : DataAccess
+{
+    private const int ParallelChecks = 16;
+    private const int MaxApplied = 500;
+
+    private static readonly Identity s_app = new("the app", IsOperator: true);
+
+    public override async Task<Identity?> IdentifyAsync(CancellationToken ct) =>
+        await AccessContext.FindUserAsync(ct) is { } user ? (await grants.GetAsync(ct)).WithGroups(user) : null;
+
+    public override async Task<bool> RestrictsAsync(CancellationToken ct) => await StartAsync(ct) is not null;
+
+    public override async Task<List<T>> FilterAsync<T>(IEnumerable<T> items, Func<T, string> subjectOf, CancellationToken ct)
+    {
+        var all = items.ToList();
+        if (all.Count == 0 || await StartAsync(ct) is not { } check) return all;
+        var denials = new string?[all.Count];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelChecks, CancellationToken = ct };
+        await Parallel.ForAsync(
+            0, all.Count, options, async (i, _) => denials[i] = await check.FindDenialAsync(subjectOf(all[i]), Privilege.Select));
+        return [.. all.Where((_, i) => denials[i] is null)];
+    }
+
+    public override async Task EnsureAsync(string subject, Privilege privilege, CancellationToken ct) => Enforce(await DecideAsync(
+        async check =>
+        {
+            if (subject.Split('/', 2) is not [JobFiles.Container, var id]) return await check.FindDenialAsync(subject, privilege);
+            var job = await check.Graph.GetAsync(subject);
+            if (job.IsMissing && check.Rules.HasGrants) throw new NotFoundException("job", id, "/api/jobs");
+            return await check.FindDenialAsync(subject, Privilege.Select)
+                ?? (privilege == Privilege.Select ? null : DenialOfOthers(check, $"job '{id}'", job.Creator?.Name));
+        }, ct));
+
+    public override async Task<string?> AdmitAsync(DataUse use, CancellationToken ct)
+    {
+        if (use.ViewSources.Count > 0) AccessContext.Current?.Admitted.Enqueue(use);
+        return use.IsAdmitted ? null : await DecideAsync(check => check.FindDenialAsync(use), ct);
+    }
+
+    // A query has chosen its versions by now, so this also sees a closed source that a table has gained since the admission.
+    public override async ValueTask EnsureFileAsync(string subject, Privilege privilege, CancellationToken ct)
+    {
+        var jobId = DataFlow.Current?.JobId;
+        if (AccessContext.Current is not { IsOperator: false } context || context.Checked.ContainsKey((jobId, subject, privilege))) return;
+        var key = Securables.KeyOf(subject);
+        Enforce(await DecideAsync(async check =>
+        {
+            var denial = await check.FindDenialAsync(key, privilege);
+            if (denial is null || privilege != Privilege.Select) return denial;
+            var ofJob = jobId is null ? null : (await documents.FindJobAsync(jobId, ct))?.Use;
+            foreach (var use in context.Admitted.Append(ofJob).OfType<DataUse>())
+            {
+                var isBehindView = use.ViewSources.Any(source => NameScope.Same(Securables.KeyOf(source), key));
+                if (isBehindView && await check.FindDenialAsync(use with { Outputs = [] }) is null) return null;
+            }
+
+            return denial;
+        }, ct));
+        context.Checked[(jobId, subject, privilege)] = true;
+    }
+
+    public override async Task EnsureMayAlterAsync(string subject, CancellationToken ct) => Enforce(await DecideAsync(async check =>
+    {
+        // The owner of a new schema would get ALL on the names in it, which have kept their grants.
+        var prefix = Securables.Of(subject) is { Type: SecurableType.Schema } schema ? DataUse.Dataset($"{schema.Name}.") : null;
+        var members = check.Rules.Objects.Keys
+            .Where(key => prefix is not null && key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
+        foreach (var one in members.Prepend(subject))
+        {
+            var node = await check.Graph.GetAsync(one);
+            if (check.IsClosed(node) && check.PrivilegeOn(node) < Privilege.All) return check.Lacks(Privilege.All, node);
+        }
+
+        return null;
+    }, ct));
+
+    public override async Task EnsureOwnsAsync(string what, string? owner, CancellationToken ct) =>
+        Enforce(await StartAsync(ct) is { } check ? DenialOfOthers(check, what, owner) : null);
+
+    public override async Task<bool> IsClosedAsync(string subject, CancellationToken ct)
+    {
+        var check = CheckFor(s_app, await grants.GetAsync(ct), ct);
+        return check.Rules.HasGrants && check.IsClosed(await check.Graph.GetAsync(subject));
+    }
+
+    public override async Task BeforeDeleteAsync(string subject, CancellationToken ct)
+    {
+        var node = await new AccessGraph(documents, await grants.GetAsync(ct), ct).GetAsync(subject);
+        // What was derived from a view names the view's sources itself.
+        if (node is { IsPlainView: false, Sources.Count: > 0 }) await documents.Tombstones.AddAsync(subject, node.Sources, [], ct);
+    }
+
+    public override async Task BeforeRenameAsync(string dataset, string newName, CancellationToken ct)
+    {
+        await documents.Tombstones.AddAsync(DataUse.Dataset(dataset), [], [DataUse.Dataset(newName)], ct);
+        await grants.ChangeAsync(async rules =>
+        {
+            var check = CheckFor(s_app, rules, ct);
+            var node = await check.Graph.GetAsync(DataUse.Dataset(dataset));
+            var moved = rules.On(node.Subject);
+            // What leaves a closed schema stays closed.
+            if (check.IsClosed(node) && (await check.Graph.SchemaOfAsync(newName)).Subject != node.Schema?.Subject)
+                moved = moved with { Owner = check.OwnerOf(node), IsClosed = true };
+            var isSuperseded = !moved.IsClosed && rules.On(DataUse.Dataset(newName)).IsClosed;
+            return moved == AccessList.Open || isSuperseded ? rules : rules.With(DataUse.Dataset(newName), moved);
+        }, ct);
+    }
+
+    public override Task BeforeRemoveUserAsync(string user, CancellationToken ct) => grants.ChangeAsync(
+        rules => Task.FromResult(rules is { Objects.Count: 0, Groups.Count: 0, Copies.Count: 0 } ? rules : rules.Without(user)), ct);
+
+    public override async Task<IReadOnlyList<string>> CheckAsync(AccessStatement statement, CancellationToken ct) =>
+        (await (await StatementsAsync(await grants.ReadAsync(ct), ct)).ApplyAsync(statement, ct)).Notices;
+
+    public override async Task<IReadOnlyList<string>> RunAsync(AccessStatement statement, string id, CancellationToken ct)
+    {
+        IReadOnlyList<string> notices = [];
+        await grants.ChangeAsync(async rules =>
+        {
+            if (rules.Applied.Contains(id)) return rules;
+            (rules, notices) = await (await StatementsAsync(rules, ct)).ApplyAsync(statement, ct);
+            if (!rules.HasGrants && statement.Operation != AccessStatement.SetOwner)
+                rules = rules with { SourcesFromJobs = await GrantStatements.ReadSourcesFromJobsAsync(documents, lineage.Value, ct) };
+            return rules with { Applied = [.. rules.Applied.Append(id).TakeLast(MaxApplied)] };
+        }, ct);
+        return notices;
+    }
+
+    public override async Task<IReadOnlyList<GrantView>> ShowAsync(ShowGrants show, CancellationToken ct) =>
+        await (await StatementsAsync(await grants.ReadAsync(ct), ct)).ShowAsync(show, ct);
+
+    private static string? DenialOfOthers(AccessCheck check, string what, string? owner) => !check.Rules.HasGrants || check.User.Is(owner)
+        ? null : $"Only {(owner is null ? "" : $"its owner {owner} or ")}an operator may change {what}.";
+
+    private static void Enforce(string? denial)
+    {
+        if (denial is not null) throw new DataPolicyException(Rule, denial);
+    }
+
+    // Nothing is denied because of the cache: another instance may just have granted it.
+    private async Task<string?> DecideAsync(Func<AccessCheck, Task<string?>> findDenial, CancellationToken ct)
+    {
+        if (await StartAsync(ct) is not { } check || await findDenial(check) is not { } denial) return null;
+        var latest = await grants.ReadAsync(ct);
+        return ReferenceEquals(latest, check.Rules) ? denial : await findDenial(CheckFor(check.User, latest, ct));
+    }
+
+    // Null if nothing can be denied to the current user.
+    private async Task<AccessCheck?> StartAsync(CancellationToken ct)
+    {
+        if (AccessContext.Current is not { IsOperator: false }) return null;
+        var rules = await grants.GetAsync(ct);
+        if (rules is { HasGrants: false, Copies.Count: 0 }) return null;
+        return await AccessContext.FindUserAsync(ct) is { IsOperator: false } user ? CheckFor(user, rules, ct) : null;
+    }
+
+    private AccessCheck CheckFor(Identity user, AccessRules rules, CancellationToken ct) =>
+        new(rules, new AccessGraph(documents, rules, ct), user, owner => principals.Value.RefreshAsync(owner, ct));
+
+    private async Task<GrantStatements> StatementsAsync(AccessRules rules, CancellationToken ct) =>
+        new(CheckFor(await AccessContext.FindUserAsync(ct) ?? s_app, rules, ct), documents, principals.Value, datasets.Value);
+}

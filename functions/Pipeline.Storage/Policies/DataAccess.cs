@@ -1,0 +1,88 @@
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>A store that enforces grants.</summary>
+internal interface IGuardedStore
+{
+    DataAccess Access { get; }
+}
+
+/// <summary>A privilege of a user or a group, or an ownership.</summary>
+/// <param name="Type"><c>table</c> (views too), <c>schema</c>, <c>model</c> or <c>connection</c>.</param>
+/// <param name="Name">The object's name.</param>
+/// <param name="Grantee">Such as <c>user:anna</c>, <c>group:hr</c> or <c>public</c>.</param>
+/// <param name="Privilege"><c>SELECT</c>, <c>MODIFY</c>, <c>ALL</c> or <c>OWNER</c>.</param>
+/// <param name="Grantor">Who granted it; absent for an owner, and for an object that is open because it has no grants.</param>
+/// <param name="Opens">The closed sources whose data the grantee may read in this object.</param>
+internal sealed record GrantView(string Type, string Name, string Grantee, string Privilege, string? Grantor, IReadOnlyList<string> Opens);
+
+/// <summary>
+/// What the user of the <see cref="AccessContext"/> may do. Subjects are named as in <see cref="DataUse"/>. This base class allows
+/// everything, for a store without governance.
+/// </summary>
+internal class DataAccess
+{
+    /// <summary>The rule of a <see cref="DataPolicyException"/> for a missing privilege.</summary>
+    public const string Rule = "access/grant";
+
+    public static DataAccess Unrestricted { get; } = new();
+
+    /// <summary>The rules that a store enforces.</summary>
+    public static DataAccess Of(IObjectStore store)
+    {
+        while (store is IObjectStoreLayer layer and not IGuardedStore) store = layer.Inner;
+        return (store as IGuardedStore)?.Access ?? Unrestricted;
+    }
+
+    /// <summary>Whether the user may read a subject.</summary>
+    public async Task<bool> AllowsAsync(string subject, CancellationToken ct) => (await FilterAsync([subject], one => one, ct)).Count > 0;
+
+    /// <summary>The user with all their groups; null for the app.</summary>
+    public virtual Task<Identity?> IdentifyAsync(CancellationToken ct) => AccessContext.FindUserAsync(ct);
+
+    /// <summary>Whether anything could be denied to the user.</summary>
+    public virtual Task<bool> RestrictsAsync(CancellationToken ct) => Task.FromResult(false);
+
+    /// <summary>The items that the user may read, in their order.</summary>
+    public virtual Task<List<T>> FilterAsync<T>(IEnumerable<T> items, Func<T, string> subjectOf, CancellationToken ct) =>
+        Task.FromResult(items.ToList());
+
+    /// <summary>Checks that the user has a privilege.</summary>
+    public virtual Task EnsureAsync(string subject, Privilege privilege, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Admits a query or a job. Returns why it is denied; null if it is allowed.</summary>
+    public virtual Task<string?> AdmitAsync(DataUse use, CancellationToken ct) => Task.FromResult<string?>(null);
+
+    /// <summary>Checks that the user may open or write a file of a subject.</summary>
+    public virtual ValueTask EnsureFileAsync(string subject, Privilege privilege, CancellationToken ct) => ValueTask.CompletedTask;
+
+    /// <summary>Checks that the user may replace, rename or drop a subject, which takes ALL once it is closed.</summary>
+    public virtual Task EnsureMayAlterAsync(string subject, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Checks that the user may change a job, a schedule or a subscription.</summary>
+    public virtual Task EnsureOwnsAsync(string what, string? owner, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Whether a subject, or its schema, has had a grant.</summary>
+    public virtual Task<bool> IsClosedAsync(string subject, CancellationToken ct) => Task.FromResult(false);
+
+    /// <summary>Comes before a table or a model is deleted, so that what was derived from it stays as closed as its sources.</summary>
+    public virtual Task BeforeDeleteAsync(string subject, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Comes before a table or a view gets a new name, so that its grants follow it.</summary>
+    public virtual Task BeforeRenameAsync(string dataset, string newName, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Comes before a user is removed, so that the next one of that name inherits no grants.</summary>
+    public virtual Task BeforeRemoveUserAsync(string user, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Checks a statement, and returns what its user should know.</summary>
+    public virtual Task<IReadOnlyList<string>> CheckAsync(AccessStatement statement, CancellationToken ct) => throw Unsupported();
+
+    /// <summary>Runs a statement, once for an id, and returns the same.</summary>
+    public virtual Task<IReadOnlyList<string>> RunAsync(AccessStatement statement, string id, CancellationToken ct) => throw Unsupported();
+
+    /// <summary>The grants on objects on which the user has a privilege.</summary>
+    public virtual Task<IReadOnlyList<GrantView>> ShowAsync(ShowGrants show, CancellationToken ct) => throw Unsupported();
+
+    private static StorageException Unsupported() => new("This app has no grants: it does not call AddGovernance.");
+}
