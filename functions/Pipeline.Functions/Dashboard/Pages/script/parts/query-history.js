@@ -26,10 +26,10 @@ export const queryHistory = (context, open, draw) => {
   };
   const hide = () => { queries = null; draw(); };
   const link = sql => h("a", { href: "#/query", title: "Open in the editor", onclick: event => { event.preventDefault(); open(sql); } },
-    h("code", {}, sql.length > MAX_SHOWN ? `${sql.slice(0, MAX_SHOWN)}…` : sql));
+    h("code", { css: { "white-space": "normal" } }, sql.length > MAX_SHOWN ? `${sql.slice(0, MAX_SHOWN)}…` : sql));
   const row = query => h("tr", { key: query.id },
-    h("td", { title: moment(query.at), css: { whiteSpace: "nowrap" } }, ago(query.at)), h("td", {}, query.user),
-    h("td", { css: { whiteSpace: "normal", overflowWrap: "anywhere" } }, query.sql ? link(query.sql) : "Not shown in this region"),
+    h("td", { title: moment(query.at), css: { "white-space": "nowrap" } }, ago(query.at)), h("td", {}, query.user),
+    h("td", { css: { "min-width": "10rem", "overflow-wrap": "anywhere" } }, query.sql ? link(query.sql) : "Not shown in this region"),
     h("td", {}, outcome(query)),
     h("td", { class: "num" }, duration(query.durationMs)), h("td", { class: "num" }, count(query.rows)));
   const older = () => h("button", { type: "button", onclick: act(() => load(queries, token)) }, "Load older queries");
