@@ -11,6 +11,8 @@ internal sealed partial record RouteParameter(string Name, string About, JsonObj
 {
     private static readonly Dictionary<string, string> Meanings = new(StringComparer.Ordinal)
     {
+        ["groups/{name}"] = "The group.",
+        ["copies/{name}"] = "The dataset that will hold the copy.",
         ["jobs/{id}"] = "The job's id.",
         ["artifacts/{file}"] = "The name of a file that the job produced, for example confusion.png.",
         ["frames/{file}"] = "The zero-based frame number, followed by .png.",
