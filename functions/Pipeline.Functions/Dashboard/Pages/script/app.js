@@ -16,6 +16,7 @@ const views = [
   { name: "simulation", title: "Simulation", routes: { "": "simulation", "*": "simulation" } },
   { name: "grid", title: "Grid", routes: { "": "grid", "*": "grid" } },
   { name: "cluster", title: "Cluster", routes: { "": "cluster", "*": "cluster" } },
+  { name: "access", title: "Access", routes: { "": "access", "*": "access" } },
   { name: "audit", title: "Audit", routes: { "": "audit", "*": "audit" } },
 ];
 

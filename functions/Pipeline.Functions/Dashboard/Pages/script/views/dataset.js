@@ -58,6 +58,7 @@ export default async (root, context, { id }) => {
       head(id, view ? `${count(view.rows)} rows in ${plural(view.files, "file")}` : known.failure ? null : "Loading",
         view && h("a", { class: "button primary", href: `#/query?table=${encodeURIComponent(id)}` }, "Query dataset"),
         view && h("a", { class: "button", href: `#/training/+?dataset=${encodeURIComponent(id)}` }, "Train a model"),
+        view && h("a", { class: "button", href: `#/access/${path(id)}` }, "Grants"),
         view && h("button", { class: "danger", type: "button", onclick: act(remove) }, "Delete")),
       known.failure && (known.failure.status === 404 ? h("div", { class: "card" }, empty("datasets", "Dataset not found", known.failure.message)) : fault(known.failure)),
       view && h("div", { class: "stack", key: "view" },
