@@ -18,16 +18,18 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
 
     public async Task<List<CatalogSchema>> SchemasAsync(CancellationToken ct)
     {
-        var all = await datasets.Schemas.ListAsync(ct);
+        var all = new List<CatalogSchema>();
+        foreach (var one in await datasets.Schemas.ListAsync(ct))
+            all.Add(new CatalogSchema(one.Name, one.Comment, await datasets.Access.OwnerOfAsync(DataUse.Schema(one.Name), one.Owner, ct)));
         var granted = await datasets.Access.FilterAsync(all, schema => DataUse.Schema(schema.Name), ct);
-        if (granted.Count == all.Count) return all.ConvertAll(schema => new CatalogSchema(schema.Name, schema.Comment));
+        if (granted.Count == all.Count) return all;
 
         // A closed schema is listed for the sake of the tables in it that the user may read.
         var views = await ViewFiles.ListAsync(datasets.Store, ct).ToListAsync(ct);
         var needed = (await datasets.ListAsync(ct)).Select(table => table.Name).Concat(views).Select(SchemaNames.PrefixOf)
             .Append(SchemaNames.Public).ToHashSet(StringComparer.OrdinalIgnoreCase);
         return [.. all.Where(schema => granted.Contains(schema) || needed.Contains(schema.Name))
-            .Select(schema => new CatalogSchema(schema.Name, granted.Contains(schema) ? schema.Comment : null))];
+            .Select(schema => granted.Contains(schema) ? schema : schema with { Comment = null })];
     }
 
     /// <summary>All tables and views, with the temporary ones of a session.</summary>
@@ -84,13 +86,13 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
         {
             if (table.Kind == View && await ViewFiles.FindAsync(datasets.Store, table.Name, ct) is { } view)
             {
-                table = table with { Query = view.Query, Comment = view.Comment };
+                table = table with { Query = view.Query, Comment = view.Comment, Owner = await OwnerAsync(view.Creator?.Name) };
                 return With(table, TableDefinition.Of(view, await DescribeViewAsync(table.Name, ct)));
             }
 
             if (await datasets.Log.FindAsync(table.Name, ct) is not { HasSchema: true } log)
                 return With(table, TableDefinition.Of((await datasets.FindAsync(table.Name, ct)).Table(table.Name).Columns));
-            table = With(table, TableDefinition.Of(log));
+            table = With(table, TableDefinition.Of(log)) with { Owner = await OwnerAsync(TableRules.CreatorOf(log)) };
             return ViewState.Of(log) is { } state ? table with { Kind = MaterializedView, Query = state.Query } : table;
         }
         catch (Exception e) when (e is SpecException or SqlException or StorageException { IsUnavailable: false })
@@ -98,6 +100,8 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
             // One table must not hide the others.
             return table with { Fault = e.Message };
         }
+
+        Task<string?> OwnerAsync(string? creator) => datasets.Access.OwnerOfAsync(DataUse.Dataset(table.Name), creator, ct);
     }
 
     private static CatalogTable With(CatalogTable table, TableDefinition definition) => table with

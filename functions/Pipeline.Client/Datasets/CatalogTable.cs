@@ -18,6 +18,9 @@ internal sealed record CatalogTable(
     /// <summary>Its name within the schema.</summary>
     public string Table { get; init; } = Name;
 
+    /// <summary>Its owner, such as <c>user:anna</c>; absent if it has none.</summary>
+    public string? Owner { get; init; }
+
     /// <summary>Its comment.</summary>
     public string? Comment { get; init; }
 
@@ -53,4 +56,5 @@ internal sealed record CatalogCheck(string Name, string Condition, IReadOnlyList
 /// <summary>A namespace of tables and views.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Comment">Its comment.</param>
-internal sealed record CatalogSchema(string Name, string? Comment = null);
+/// <param name="Owner">Its owner; absent if it has none.</param>
+internal sealed record CatalogSchema(string Name, string? Comment = null, string? Owner = null);

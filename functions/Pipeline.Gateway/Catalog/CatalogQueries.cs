@@ -6,7 +6,8 @@ internal static class CatalogQueries
     /// <summary>Whether a query reads a catalog or a setting, or reads no table and calls functions that describe the server.</summary>
     public static bool Concerns(SqlTokenList sql)
     {
-        if (sql.Word(0) == "SHOW") return sql.Word(1) != "CREATE" && sql.Word(sql.Count - 1) is not ("TABLES" or "DATASETS");
+        if (sql.Word(0) == "SHOW")
+            return sql.Word(1) is not ("CREATE" or "GRANTS") && sql.Word(sql.Count - 1) is not ("TABLES" or "DATASETS");
         var names = Enumerable.Range(0, sql.Count).Where(i => sql[i] is [var first, ..] && (char.IsLetter(first) || first == '"')).ToList();
         var sources = SourcesOf(sql).ToList();
         if (sources.Exists(i => IsCatalogTable(sql, i))) return true;

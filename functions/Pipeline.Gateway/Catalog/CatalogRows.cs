@@ -74,8 +74,8 @@ internal sealed class CatalogRows(QueryApi api, SessionSettings settings, NamedO
     private IEnumerable<object?[]> Schemas(IEnumerable<CatalogSchema> schemas)
     {
         var path = settings.SearchPath.ToList();
-        foreach (var (name, comment) in schemas)
-            yield return [OidOfSchema(name), name, comment, path.Contains(name) ? path.IndexOf(name) : null];
+        foreach (var (name, comment, owner) in schemas)
+            yield return [OidOfSchema(name), name, comment, path.Contains(name) ? path.IndexOf(name) : null, .. Role(owner)];
     }
 
     private IEnumerable<object?[]> Relations(IReadOnlyList<CatalogTable> tables)
@@ -83,11 +83,19 @@ internal sealed class CatalogRows(QueryApi api, SessionSettings settings, NamedO
         var bySchema = tables.ToLookup(table => table.Schema);
         var visible = settings.SearchPath.Prepend(Temporary).SelectMany(schema => bySchema[schema]).DistinctBy(table => table.Table)
             .Select(table => table.Name).ToHashSet();
-        return tables.Select(table => new object?[]
-        {
+        return tables.Select(table => (object?[])
+        [
             OidOf(table.Name), table.Table, table.Kind, table.Bytes, table.Query, OidOfSchema(table.Schema), table.Schema, table.Comment,
-            visible.Contains(table.Name), table.Keys.Count > 0, table.Checks.Count,
-        });
+            visible.Contains(table.Name), table.Keys.Count > 0, table.Checks.Count, .. Role(table.Owner),
+        ]);
+    }
+
+    // The OID and name of an owner. What has none is the app's.
+    private object?[] Role(string? owner)
+    {
+        const long SessionRole = 10;
+        var name = owner is null ? Sql.SchemaNames.Database : Sql.IdentityFunctions.NameOf(new Sql.Identity(owner));
+        return [name == settings.User ? SessionRole : OidOf($"role/{name}"), name];
     }
 
     private IEnumerable<object?[]> Columns(CatalogTable table)

@@ -6,9 +6,9 @@ CREATE TABLE _session (_user VARCHAR, _database VARCHAR, _version VARCHAR);
 CREATE TABLE _settings (_setting VARCHAR, _value VARCHAR);
 CREATE TABLE _cursors (_cursor VARCHAR, _is_held BOOLEAN);
 CREATE TABLE _types (_oid BIGINT, _name VARCHAR, _sql VARCHAR, _length BIGINT, _category VARCHAR, _array BIGINT, _element BIGINT);
-CREATE TABLE _schemas (_oid BIGINT, _schema VARCHAR, _comment VARCHAR, _path_position BIGINT);
+CREATE TABLE _schemas (_oid BIGINT, _schema VARCHAR, _comment VARCHAR, _path_position BIGINT, _owner_id BIGINT, _owner VARCHAR);
 CREATE TABLE _relations (_oid BIGINT, _name VARCHAR, _kind VARCHAR, _bytes BIGINT, _query VARCHAR, _namespace BIGINT, _schema VARCHAR,
-  _comment VARCHAR, _is_visible BOOLEAN, _has_keys BOOLEAN, _checks BIGINT);
+  _comment VARCHAR, _is_visible BOOLEAN, _has_keys BOOLEAN, _checks BIGINT, _owner_id BIGINT, _owner VARCHAR);
 CREATE TABLE _columns (_relation BIGINT, _number BIGINT, _column VARCHAR, _type BIGINT, _modifier BIGINT, _not_null BOOLEAN,
   _default VARCHAR, _remark VARCHAR);
 -- A key is also shown as an index, with the same OID.
@@ -20,7 +20,7 @@ CREATE MACRO _missing(code, kind, n) AS if(n IS NULL, NULL, error('[code:' || co
 CREATE VIEW _key_columns AS SELECT * FROM (SELECT *, unnest(_numbers::BIGINT[]) AS _number,
   generate_subscripts(_numbers::BIGINT[], 1) AS _position FROM _constraints) JOIN _columns USING (_relation, _number);
 CREATE VIEW _classes AS SELECT * FROM _relations UNION ALL SELECT _id, _constraint, 'index', 0, NULL, _namespace, _schema, NULL,
-  _is_visible, false, 0 FROM _constraints JOIN _relations ON _oid = _relation WHERE _letter <> 'c';
+  _is_visible, false, 0, _owner_id, _owner FROM _constraints JOIN _relations ON _oid = _relation WHERE _letter <> 'c';
 CREATE VIEW _indexes AS SELECT _id, _constraint, _schema, _name, 'CREATE UNIQUE INDEX ' || _quote(_constraint) || ' ON ' || _quote(_schema)
   || '.' || _quote(_name) || ' USING btree (' || _body || ')' AS _definition FROM _constraints JOIN _relations ON _oid = _relation
   WHERE _letter <> 'c';
@@ -56,7 +56,9 @@ CREATE MACRO pgf_pg_is_other_temp_schema(id) AS false;
 CREATE MACRO pgf_pg_backend_pid() AS 0;
 CREATE MACRO pgf_pg_is_in_recovery() AS false;
 CREATE MACRO pgf_pg_advisory_unlock_all() AS '';
-CREATE MACRO pgf_pg_get_userbyid(id) AS pgf_current_user();
+CREATE VIEW _roles AS SELECT 10::BIGINT AS _role_id, _user AS _role FROM _session
+  UNION SELECT _owner_id, _owner FROM _schemas UNION SELECT _owner_id, _owner FROM _relations;
+CREATE MACRO pgf_pg_get_userbyid(id) AS (SELECT _role FROM _roles WHERE _role_id = id);
 CREATE MACRO pgf_pg_encoding_to_char(id) AS 'UTF8';
 
 -- Names and OIDs.
@@ -138,9 +140,9 @@ CREATE MACRO pgf_pg_get_statisticsobjdef_columns(a) AS NULL::VARCHAR;
 CREATE MACRO pgf_pg_partition_ancestors(a) AS NULL::BIGINT;
 
 -- pg_catalog
-CREATE VIEW pg_namespace AS SELECT _oid AS oid, _schema AS nspname, 10::BIGINT AS nspowner, NULL::VARCHAR[] AS nspacl FROM _schemas;
+CREATE VIEW pg_namespace AS SELECT _oid AS oid, _schema AS nspname, _owner_id AS nspowner, NULL::VARCHAR[] AS nspacl FROM _schemas;
 CREATE VIEW pg_class AS SELECT _oid AS oid, _name AS relname, _namespace AS relnamespace, 0::BIGINT AS reltype, 0::BIGINT AS reloftype,
-  10::BIGINT AS relowner, if(_kind = 'index', 403, 0)::BIGINT AS relam,
+  _owner_id AS relowner, if(_kind = 'index', 403, 0)::BIGINT AS relam,
   0::BIGINT AS reltablespace, (_bytes // 8192)::INTEGER AS relpages, -1::FLOAT AS reltuples,
   0::BIGINT AS reltoastrelid, _has_keys AS relhasindex, false AS relisshared, if(_schema = 'pg_temp', 't', 'p') AS relpersistence,
   CASE _kind WHEN 'view' THEN 'v' WHEN 'materialized view' THEN 'm' WHEN 'index' THEN 'i' ELSE 'r' END AS relkind,
@@ -192,18 +194,18 @@ CREATE VIEW pg_database AS SELECT 1::BIGINT AS oid, _database AS datname, 10::BI
   false AS datistemplate, true AS datallowconn, -1 AS datconnlimit, 1663::BIGINT AS dattablespace, 'C' AS datcollate, 'C' AS datctype,
   NULL::VARCHAR AS daticulocale, NULL::VARCHAR[] AS datacl FROM _session;
 CREATE VIEW pg_tablespace AS SELECT 1663::BIGINT AS oid, 'pg_default' AS spcname;
-CREATE VIEW pg_roles AS SELECT 10::BIGINT AS oid, _user AS rolname, false AS rolsuper, true AS rolinherit, false AS rolcreaterole,
+CREATE VIEW pg_roles AS SELECT _role_id AS oid, _role AS rolname, false AS rolsuper, true AS rolinherit, false AS rolcreaterole,
   false AS rolcreatedb, true AS rolcanlogin, false AS rolreplication, -1 AS rolconnlimit, NULL::TIMESTAMPTZ AS rolvaliduntil,
-  false AS rolbypassrls FROM _session;
-CREATE VIEW pg_user AS SELECT _user AS usename, 10::BIGINT AS usesysid, false AS usecreatedb, false AS usesuper FROM _session;
+  false AS rolbypassrls FROM _roles;
+CREATE VIEW pg_user AS SELECT _role AS usename, _role_id AS usesysid, false AS usecreatedb, false AS usesuper FROM _roles;
 CREATE VIEW pg_cursors AS SELECT _cursor AS name, _is_held AS is_holdable, false AS is_scrollable FROM _cursors;
 CREATE VIEW pg_settings AS SELECT _setting AS name, _value AS setting, '' AS short_desc FROM _settings;
-CREATE VIEW pg_tables AS SELECT _schema AS schemaname, _name AS tablename, _user AS tableowner, NULL::VARCHAR AS tablespace,
-  _has_keys AS hasindexes, false AS hasrules, false AS hastriggers, false AS rowsecurity FROM _relations, _session WHERE _kind = 'table';
-CREATE VIEW pg_views AS SELECT _schema AS schemaname, _name AS viewname, _user AS viewowner, _query AS definition
-  FROM _relations, _session WHERE _kind = 'view';
-CREATE VIEW pg_matviews AS SELECT _schema AS schemaname, _name AS matviewname, _user AS matviewowner, true AS ispopulated,
-  _query AS definition FROM _relations, _session WHERE _kind = 'materialized view';
+CREATE VIEW pg_tables AS SELECT _schema AS schemaname, _name AS tablename, _owner AS tableowner, NULL::VARCHAR AS tablespace,
+  _has_keys AS hasindexes, false AS hasrules, false AS hastriggers, false AS rowsecurity FROM _relations WHERE _kind = 'table';
+CREATE VIEW pg_views AS SELECT _schema AS schemaname, _name AS viewname, _owner AS viewowner, _query AS definition
+  FROM _relations WHERE _kind = 'view';
+CREATE VIEW pg_matviews AS SELECT _schema AS schemaname, _name AS matviewname, _owner AS matviewowner, true AS ispopulated,
+  _query AS definition FROM _relations WHERE _kind = 'materialized view';
 CREATE VIEW pg_get_keywords AS SELECT keyword_name AS word FROM duckdb_keywords();
 
 -- These have no rows.
@@ -234,7 +236,7 @@ CREATE TABLE pg_trigger (oid BIGINT, tgrelid BIGINT, tgname VARCHAR, tgfoid BIGI
   tgisinternal BOOLEAN, tgconstraint BIGINT);
 
 -- information_schema. Unlike PostgreSQL's, it lists materialized views, so that tools which read only this find them.
-CREATE VIEW schemata AS SELECT _database AS catalog_name, nspname AS schema_name, _user AS schema_owner FROM pg_namespace, _session;
+CREATE VIEW schemata AS SELECT _database AS catalog_name, _schema AS schema_name, _owner AS schema_owner FROM _schemas, _session;
 CREATE VIEW "tables" AS SELECT _database AS table_catalog, _schema AS table_schema, _name AS table_name,
   CASE WHEN _kind <> 'table' THEN 'VIEW' WHEN _schema = 'pg_temp' THEN 'LOCAL TEMPORARY' ELSE 'BASE TABLE' END AS table_type,
   if(_kind = 'table', 'YES', 'NO') AS is_insertable_into FROM _relations, _session;

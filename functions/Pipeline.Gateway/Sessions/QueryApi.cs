@@ -55,6 +55,7 @@ internal sealed class QueryApi : IDisposable
         try
         {
             await api.ProbeAsync(ct);
+            if (api.KnowsSessions) settings.User = await api.ReadUserAsync(ct);
             return api;
         }
         catch
@@ -128,6 +129,9 @@ internal sealed class QueryApi : IDisposable
             if (_settings.IsPostgres) throw TooOld("--postgres-port");
         }
     }
+
+    private async Task<string> ReadUserAsync(CancellationToken ct) =>
+        (await ReadAsync<JsonElement>(SendAsync("api/me", null, ct), ct)).GetProperty("currentUser").GetString()!;
 
     private Body BodyOf(AppSql sql)
     {

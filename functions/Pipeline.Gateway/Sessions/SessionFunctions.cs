@@ -21,6 +21,8 @@ internal static class SessionFunctions
         if (isStored && !settings.IsPostgres) return statement;
         foreach (var call in calls)
         {
+            // The app evaluates these for each reader of a view.
+            if (call.Name is "current_user" or "session_user" && StatementKinds.DefinesPlainView(statement)) continue;
             if (isStored) throw PgException.Unsupported($"{call.Name} is not supported in a view, a default or a check. Write its value.");
             var value = call.Name switch
             {
@@ -58,7 +60,7 @@ internal static class SessionFunctions
         var length = name switch
         {
             "current_user" or "session_user" or "current_role" or "current_schema" or "current_catalog" => hasNoArguments ? 3 : 1,
-            "user" when sql[i + 1] != "." && sql.Word(0) is not ("CREATE" or "ALTER" or "DROP") => 1,
+            "user" when sql[i + 1] != "." && sql.Word(0) is not ("CREATE" or "ALTER" or "DROP" or "GRANT" or "REVOKE" or "SHOW") => 1,
             "current_database" or "version" when hasNoArguments => 3,
             "current_setting" when sql[i + 1] == "(" && sql.IsString(i + 2) && sql[i + 3] == ")" => 4,
             _ => 0,

@@ -68,7 +68,8 @@ internal sealed partial class SessionSettings
 
     public bool IsPostgres { get; }
 
-    public string User { get; }
+    /// <summary>The key's user. An app that cannot tell it leaves the name that the client has sent.</summary>
+    public string User { get; set; }
 
     public string Database { get; }
 

@@ -21,6 +21,8 @@ internal static class StatementKinds
     public static bool StoresExpressions(SqlTokenList sql) =>
         sql.Word(0) is "CREATE" or "ALTER" && (ObjectOf(sql) != "TABLE" || !IsCreateAs(sql));
 
+    public static bool DefinesPlainView(SqlTokenList sql) => sql.Word(0) == "CREATE" && ObjectOf(sql) == "VIEW";
+
     /// <summary>The command tag of a statement that the app has run as a job.</summary>
     public static string TagOf(SqlTokenList sql, IReadOnlyDictionary<string, long> counts, bool isPostgres)
     {
@@ -47,7 +49,7 @@ internal static class StatementKinds
     private static string? VerbOf(SqlTokenList sql) => sql.Word(0) switch
     {
         ("INSERT" or "UPDATE" or "DELETE" or "MERGE" or "CREATE" or "ALTER" or "DROP" or "TRUNCATE" or "REFRESH" or "OPTIMIZE" or "COPY"
-            or "COMMENT" or "ANALYZE" or "ANALYSE" or "VACUUM") and var verb => verb,
+            or "COMMENT" or "ANALYZE" or "ANALYSE" or "VACUUM" or "GRANT" or "REVOKE") and var verb => verb,
         "WITH" => new SqlTokens(sql.ToString()).FirstOf("SELECT", "FROM", "INSERT", "UPDATE", "DELETE", "MERGE")
             is not ("SELECT" or "FROM") and var verb ? verb : null,
         _ => null,

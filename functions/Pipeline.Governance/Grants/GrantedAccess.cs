@@ -22,6 +22,9 @@ internal sealed class GrantedAccess(
     public override async Task<Identity?> IdentifyAsync(CancellationToken ct) =>
         await AccessContext.FindUserAsync(ct) is { } user ? (await grants.GetAsync(ct)).WithGroups(user) : null;
 
+    public override async Task<string?> OwnerOfAsync(string subject, string? creator, CancellationToken ct) =>
+        (await grants.GetAsync(ct)).On(subject).Owner?.Name ?? creator;
+
     public override async Task<bool> RestrictsAsync(CancellationToken ct) => await StartAsync(ct) is not null;
 
     public override async Task<List<T>> FilterAsync<T>(IEnumerable<T> items, Func<T, string> subjectOf, CancellationToken ct)

@@ -10,7 +10,7 @@ internal static class FunctionTable
 {
     private static readonly FrozenSet<string> s_rejected = TokenCursor.Words(
         "bit_count get_bit set_bit enum_first enum_last enum_range like_escape current_time version current_database current_catalog "
-        + "current_schema current_user current_role session_user user pg_timezone_names");
+        + "current_schema current_role user pg_timezone_names");
 
     private static readonly Dictionary<string, List<Overload>> s_overloads = Load();
 

@@ -50,6 +50,8 @@ internal static partial class StringFunctions
         table.Add("to_hex(int4)", SqlType.Text, "lower(to_hex(CAST($1 AS BIGINT) & 4294967295))", Traits.Differs);
         table.Add("to_hex(int8)", SqlType.Text, "lower(to_hex($1))", Traits.Differs);
         table.Add("length octet_length(bytea)", SqlType.Int4, "octet_length($1)");
+        table.Add("current_user session_user()", SqlType.Text, "current_user()");
+        table.Same("is_member(text)", SqlType.Bool);
         table.Same("md5(bytea)", SqlType.Text);
         table.Add("sha256(bytea)", SqlType.Bytea, "from_hex(sha256($1))", Traits.Differs);
         table.Add("encode convert_from(bytea, text)", Encode);

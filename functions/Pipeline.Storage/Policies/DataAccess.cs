@@ -41,6 +41,9 @@ internal class DataAccess
     /// <summary>The user with all their groups; null for the app.</summary>
     public virtual Task<Identity?> IdentifyAsync(CancellationToken ct) => AccessContext.FindUserAsync(ct);
 
+    /// <summary>The owner of a subject, which is its creator unless that has been changed; null for none.</summary>
+    public virtual Task<string?> OwnerOfAsync(string subject, string? creator, CancellationToken ct) => Task.FromResult(creator);
+
     /// <summary>Whether anything could be denied to the user.</summary>
     public virtual Task<bool> RestrictsAsync(CancellationToken ct) => Task.FromResult(false);
 

@@ -15,14 +15,14 @@ public sealed class ClientTests(GatewaySite site)
     private string Url => $"postgresql://anyone:{site.KeyOf("analyst")}@{site.Server.Address}/pipeline";
 
     [SkippableTheory]
-    [InlineData(@"\dt sal*", "public,sales,table,anyone")]
-    [InlineData(@"\d", "public,north,view,anyone\n")]
-    [InlineData(@"\dm+", "public,totals,materialized view,anyone,permanent")]
+    [InlineData(@"\dt sal*", "public,sales,table,submitter")]
+    [InlineData(@"\d", "public,north,view,submitter\n")]
+    [InlineData(@"\dm+", "public,totals,materialized view,submitter,permanent")]
     [InlineData(@"\d sales", "id,integer,,,\nregion,text,,,\namount,\"numeric(10,2)\",,,\nday,date,,,\ntags,text[],,,")]
     [InlineData(@"\d+ public.north", "amount,\"numeric(10,2)\"")]
     [InlineData(@"\d+ totals", "region,text")]
-    [InlineData(@"\dn", "public,anyone")]
-    [InlineData(@"\l+", "pipeline,anyone,UTF8")]
+    [InlineData(@"\dn", "public,pipeline")]
+    [InlineData(@"\l+", "pipeline,analyst,UTF8")]
     [InlineData("select amount, tags from sales where id = 3; select version()", "3.75,\"{a,\"\"b c\"\"}\"\nversion\nPostgreSQL 15")]
     public async Task Psql_Command_PrintsThis(string command, string expected) =>
         Assert.Contains(expected, (await ClientPrograms.RunAsync("psql", Url, "-X", "--csv", "-c", command)).Expect(0).Out);

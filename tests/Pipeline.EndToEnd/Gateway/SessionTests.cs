@@ -34,6 +34,25 @@ public sealed class SessionTests(GatewaySite site)
         Assert.Equal(rows, await connection.TextAsync(sql));
     }
 
+    [Fact]
+    public async Task View_ThatIsGranted_FiltersByTheKeysUser()
+    {
+        await using var owner = await site.OpenPostgresAsync("submitter");
+        await using var analyst = await site.OpenPostgresAsync(options: "Username=submitter");
+
+        await owner.TextAsync("""
+            create table notes_by_user as select * from (values ('analyst', 1), ('submitter', 2)) t(who, n);
+            revoke all on notes_by_user from public;
+            create view own_notes as select n from notes_by_user where who = current_user or is_member('leads');
+            grant select on public.own_notes to user analyst
+            """);
+
+        Assert.Equal("analyst|1", await analyst.TextAsync("select current_user, n from own_notes"));
+        Assert.Contains("user:analyst|SELECT", await analyst.TextAsync("show grants on own_notes"));
+        var denied = await Assert.ThrowsAsync<PostgresException>(() => analyst.TextAsync("select * from notes_by_user"));
+        Assert.Equal("42501", denied.SqlState);
+    }
+
     [Theory]
     [InlineData("set time zone 'Mars/Olympus'", "22023")]
     [InlineData("set client_encoding = 'LATIN1'; select chr(8364)", "22P05")]
@@ -41,7 +60,7 @@ public sealed class SessionTests(GatewaySite site)
     [InlineData($"{Cursor}; fetch 2 from c; fetch prior from c", "55000")]
     [InlineData($"{Cursor}; fetch 2 from c; fetch first from c", "55000")]
     [InlineData($"{Cursor}; commit; fetch c", "34000")]
-    [InlineData("create view mine as select current_user", "0A000")]
+    [InlineData("create view mine as select current_schema()", "0A000")]
     [InlineData("select 'nowhere'::regclass", "42P01")]
     [InlineData("select make_interval(hours := 3000000)", "22003")]
     [InlineData("create table sales (n int)", "42P07")]

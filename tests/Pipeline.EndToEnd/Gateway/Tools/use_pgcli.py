@@ -25,7 +25,7 @@ def run(statement):
 
 assert "sales" in completions("select * from sal")
 assert "region" in completions("select * from sales where reg")
-assert ("public", "sales", "table", "anyone") in run(r"\dt")
+assert ("public", "sales", "table", "submitter") in run(r"\dt")
 run("create table by_pgcli (id int primary key, note text default 'none'); insert into by_pgcli (id) values (7)")
 assert [row[:2] for row in run(r"\d by_pgcli")] == [("id", "integer"), ("note", "text")]
 assert run("select id / 2, note from by_pgcli") == [(3, "none")]
