@@ -24,7 +24,7 @@ internal sealed class CommandLine
         Verb[] verbs =
         [
             new ServeCommand(_globals), new RunCommand(), new QueryCommand(), new PlanCommand(), new SubmitCommand(), new JobsCommand(), new JobCommand(),
-            new GatewayCommand(), new ExecCommand(), new LogsCommand(), new QueriesCommand(),
+            new GatewayCommand(), new ExecCommand(), new LogsCommand(), new QueriesCommand(), new GrantsCommand(), new GroupsCommand(),
             new ResultCommand(), new CancelCommand(), new RestartCommand(), new SchedulesCommand(),
             new BackfillCommand(), new SubscriptionsCommand(), new LineageCommand(),
             new TrainCommand(), new PredictCommand(), new ModelsCommand(),
@@ -84,6 +84,7 @@ internal sealed class CommandLine
         try
         {
             context = new CliContext(_environment, _globals.Read(parsed, _environment));
+            Uploads.QueryCopies.NameFor(context.Settings);
             await verb.RunAsync(context, parsed);
             return ExitCode.Ok;
         }

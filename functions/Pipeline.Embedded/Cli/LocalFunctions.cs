@@ -12,6 +12,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Pipeline.Batch;
 using Pipeline.Embedded.Hosting;
+using Pipeline.Governance;
 using Pipeline.Jobs;
 using Pipeline.Uploads;
 
@@ -23,7 +24,8 @@ namespace Pipeline.Embedded.Cli;
 /// </summary>
 internal sealed class LocalFunctions : HttpMessageHandler
 {
-    private static readonly Type[] s_classes = [typeof(QueryFunctions), typeof(DatasetFunctions), typeof(JobsFunctions)];
+    private static readonly Type[] s_classes =
+        [typeof(QueryFunctions), typeof(DatasetFunctions), typeof(JobsFunctions), typeof(GrantFunctions)];
 
     private readonly ServiceProvider _services;
     private readonly List<Route> _routes = [.. s_classes.SelectMany(type => type.GetMethods()).Select(Route.Of).OfType<Route>()];

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -133,6 +132,6 @@ internal static class QueryFile
             ? Path.GetFileName(Path.GetDirectoryName(path)) + glob[1..] : Path.GetFileName(path);
         var name = new string([.. shown.Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-').Take(40)]).Trim('-');
         if (name.Length == 0) name = "files";
-        return $"{name}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(path)).AsSpan(0, 4))}";
+        return $"{name}-{QueryCopies.SuffixOf(path)}";
     }
 }

@@ -72,6 +72,13 @@ public sealed class ApiAnswerTests(ApiSite site)
         await CallAsync("get", "api/models/{name}", "api/models/none", 404);
         await CallAsync("post", "api/models/{name}/predict", "api/models/none/predict", 404, Json("{}"));
         await CallAsync("get", "api/queries", "api/queries", 200);
+        await CallAsync("get", "api/me", "api/me", 200);
+        await CallAsync("get", "api/grants", "api/grants?type=schema&name=public", 200);
+        await CallAsync("post", "api/grants", "api/grants", 400, Json("{}"));
+        await CallAsync("post", "api/groups/{name}", "api/groups/team", 200, Json("""{ "add": ["key:reports"] }"""));
+        await CallAsync("get", "api/groups", "api/groups", 200);
+        await CallAsync("delete", "api/groups/{name}", "api/groups/team", 204);
+        await CallAsync("put", "api/copies/{name}", "api/copies/a-0123456789abcdef", 204);
         await CallAsync("get", "api/audit", "api/audit", 200);
         var volunteer = await CallAsync("post", "api/grid/volunteers", "api/grid/volunteers", 201, Json("""{ "name": "Vera" }"""));
         await CallAsync("post", "api/grid/volunteers", "api/grid/volunteers", 400, Json("{}"));

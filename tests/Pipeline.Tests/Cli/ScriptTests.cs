@@ -42,10 +42,10 @@ public sealed class ScriptTests : IAsyncLifetime, IAsyncDisposable
     public async Task File_ThatFails_NamesTheLine_AndDropsItsTemporaryTables()
     {
         var failed = await _app.TryAsync("query", "create temp table t (k int not null);\ninsert into t values (null);\ncreate schema s");
-        var rejected = await _app.TryAsync("query", "create schema s;\n  grant all on s to public");
+        var rejected = await _app.TryAsync("query", "create schema s;\n  vacuum s");
 
         Assert.Contains("stopped at line 2", failed.Error, StringComparison.Ordinal);
-        Assert.Matches(@"(?s)GRANT is not supported.*line 2, column 3", rejected.Error);
+        Assert.Matches(@"(?s)VACUUM is not supported.*line 2, column 3", rejected.Error);
         Assert.Equal("public", await _app.QueryAsync("select schema_name from information_schema.schemata"));
         Assert.Empty(TemporaryFiles());
     }

@@ -51,6 +51,7 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
             }
         }
 
+        if (listed is null) await QueryCopies.ReserveAsync(context, client, name);
         await UploadAllAsync("", replace: listed is not null || local.IsGlob);
     }
 

@@ -5,13 +5,35 @@ using Pipeline.Embedded.Hosting;
 namespace Pipeline.Embedded.Cli.Uploads;
 
 /// <summary>
-/// Expires the datasets that hold copies of the files that queries read. Each has an empty file whose time is that of its last use: in the
+/// Manages the datasets that hold copies of the files that queries read. Each has an empty file whose time is that of its last use: in the
 /// app's folder, or in the user's home folder for a remote app. A query uploads a missing copy again.
 /// </summary>
 internal static class QueryCopies
 {
     /// <summary>How long an unused copy stays.</summary>
     public static readonly TimeSpan Retention = TimeSpan.FromDays(7);
+
+    private static readonly AsyncLocal<string?> s_user = new();
+
+    /// <summary>Names the copies of the running command for its user, as two users may have files of the same path.</summary>
+    public static void NameFor(CliSettings settings) => s_user.Value = settings.Url is null ? null : settings.Key ?? Environment.UserName;
+
+    /// <summary>The end of the name of a file's copy.</summary>
+    public static string SuffixOf(string path) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{s_user.Value}\n{path}")).AsSpan(0, 8));
+
+    /// <summary>Makes a copy private, before its first file is uploaded.</summary>
+    public static async Task ReserveAsync(CliContext context, PipelineClient client, string dataset)
+    {
+        try
+        {
+            await client.ReserveCopyAsync(dataset, context.Interrupted);
+        }
+        catch (CliException e) when (e.Fault.Status is 404 or 405)
+        {
+            context.Note($"Every user can read the copy '{dataset}', because the app is older than version 1.3.");
+        }
+    }
 
     /// <summary>Records that a spec is about to use its copies. Unless it is a single query, it may run again much later, as a
     /// scheduled workflow does, so its copies never expire.</summary>
