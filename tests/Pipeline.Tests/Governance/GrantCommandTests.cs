@@ -1,4 +1,5 @@
 using Pipeline.Storage;
+using Pipeline.Tests.Storage;
 using static System.Net.HttpStatusCode;
 
 namespace Pipeline.Tests.Governance;
