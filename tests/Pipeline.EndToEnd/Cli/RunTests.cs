@@ -33,6 +33,7 @@ public sealed class RunTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Run_AsJsonAndCsv_GivesAllRowsAndNothingElse()
     {
         var json = (await RunAsync("run", Sample, "--output", "json", "--quiet")).Expect(0);
@@ -49,6 +50,7 @@ public sealed class RunTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Query_AFileOfSomebody_GivesItsRowsAsTheyAreNow()
     {
         var file = Path.Combine(_folder, "sales.csv");
@@ -81,6 +83,7 @@ public sealed class RunTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Run_ASpecWithSeveralFaults_ShowsThemAllWithPointers()
     {
         var outcome = await RunTextAsync("""{"kind":"batch","name":"x","tables":{"flights":"flights"},"qurey":"select 1","options":{"taskSize":"huge"}}""");
@@ -91,6 +94,7 @@ public sealed class RunTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Run_ADatasetThatIsNowhere_OffersTheNearest()
     {
         (await RunAsync("upload", "samples/data/airports", "airports")).Expect(0);
@@ -101,6 +105,7 @@ public sealed class RunTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Upload_AFileThatIsNotParquet_IsRefusedAndNamed()
     {
         await File.WriteAllTextAsync(Path.Combine(_folder, "bad.parquet"), "this is text");

@@ -73,6 +73,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Grid_WithAVolunteerAtAWorker_GivesTheSameRows()
     {
         const string Spec = """
@@ -99,6 +100,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task ImportAndErasure_OfACsvFile_LeaveTheSameRows()
     {
         var cluster = await fixture.GetAsync();
@@ -152,6 +154,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Stream_ShuffledInBursts_CallsItsWebhookOncePerWindow()
     {
         var cluster = await fixture.GetAsync();

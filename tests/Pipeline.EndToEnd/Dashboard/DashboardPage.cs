@@ -52,7 +52,7 @@ internal sealed class DashboardPage(IBrowserContext context, IPage page) : IAsyn
         Page.RunAndWaitForDownloadAsync(() => Page.GetByRole(AriaRole.Button, new PageGetByRoleOptions { Name = format, Exact = true }).ClickAsync());
 
     /// <summary>Looks at the view light, dark and on a phone: axe finds nothing serious, nothing sticks out at the side, tables fit the wide
-    /// window, and a picture of each is left in the folder <c>screenshots</c> beside the tests.</summary>
+    /// window. Except in the gate, a picture of each is left in <c>screenshots</c> beside the tests.</summary>
     public async Task LooksRightAsync(string name)
     {
         foreach (var look in new[] { "light", "dark", "phone" })
@@ -64,7 +64,9 @@ internal sealed class DashboardPage(IBrowserContext context, IPage page) : IAsyn
             Assert.Equal(0, await Page.EvaluateAsync<int>("() => Math.max(0, document.documentElement.scrollWidth - document.documentElement.clientWidth)"));
             if (look != "phone")
                 Assert.Empty(await Page.EvaluateAsync<string[]>("() => [...document.querySelectorAll('.scroll')].filter(table => table.scrollWidth > table.clientWidth).map(table => table.ariaLabel)"));
-            await Page.ScreenshotAsync(new PageScreenshotOptions { Path = Path.Combine(AppContext.BaseDirectory, "screenshots", $"{name}-{look}.png"), FullPage = true });
+            var screenshot = Path.Combine(AppContext.BaseDirectory, "screenshots", $"{name}-{look}.png");
+            if (TestTier.IsQuick || TestTier.IsLong)
+                await Page.ScreenshotAsync(new PageScreenshotOptions { Path = screenshot, FullPage = true });
             // The phone shows the light colours, the wide window the dark ones.
             if (look != "light")
                 await AccessibleAsync();

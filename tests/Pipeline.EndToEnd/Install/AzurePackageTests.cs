@@ -49,6 +49,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Merge_InsertsUpdatesAndDeletes()
     {
         await azure.EnsureStartedAsync();

@@ -20,6 +20,7 @@ public sealed class CompactionTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Compact_WhileJobsReadTheDataset_EveryJobSeesEveryRowOnce()
     {
         await using var app = await RunningApp.StartAsync(settings: new Dictionary<string, string?> { ["PipelineCompactionGrace"] = "9s", ["PipelineDatasetRetention"] = "8s" });

@@ -21,6 +21,7 @@ public sealed class StreamTakeoverTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Streams_OneOfTwoHostsKilledWithWindowsOpen_GiveWhatABatchQueryGives()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(5));

@@ -40,6 +40,7 @@ public class UpgradeTests
     [LongData("public")]
     [InlineData("private-scheduler")]
     [LongData("scheduler")]
+    [Trait("Tier", "Long")]
     public void Settings_OfOtherConfigurations_AreRemoved(string name)
     {
         var all = Scenario.All.SelectMany(other => Deployment.Of(other).Settings.Keys).Distinct().Except(s_defaults);

@@ -47,6 +47,7 @@ public sealed class ViewCommandTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Subscription_ToAViewOfAStreamsOutput_FollowsItsCommits()
     {
         await _app.RunAsync("query", "create table clicks (n bigint)");

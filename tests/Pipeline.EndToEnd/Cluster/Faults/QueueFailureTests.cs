@@ -32,6 +32,7 @@ public sealed class QueueFailureTests(HostedMembers members) : IClassFixture<Hos
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Result_ThatPrecedesItsHistoryAndCannotBeReturned_DoesNotBlockTheOrchestration()
     {
         using var proxy = new StorageProxy((await members.AccountAsync()).Ports);

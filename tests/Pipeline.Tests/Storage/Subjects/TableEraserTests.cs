@@ -65,6 +65,7 @@ public sealed class TableEraserTests
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Erase_OvertakenByAnotherErasureAtEveryRead_Completes()
     {
         using var duck = new DuckDb();
