@@ -43,6 +43,17 @@ internal sealed class CommandJobKind(
     public DataUse Use(JobSpec spec, string by)
     {
         var command = spec.Once(CommandSpecReader.Read);
+        return new DataUse(by, InputsOf(command), command.Output switch
+        {
+            { Dataset: { } name } => [DataUse.Dataset(name)],
+            { Model: { } name } => [DataUse.Model(name)],
+            _ => [],
+        });
+    }
+
+    /// <summary>The datasets, the model and the earlier result that a command reads.</summary>
+    public static List<string> InputsOf(CommandSpec command)
+    {
         var folders = command.SharedFiles.Append(command.Each.File).Concat(command.Bundles).OfType<string>()
             .Select(CommandPlanner.DatasetOf);
         IEnumerable<string?> inputs =
@@ -51,12 +62,7 @@ internal sealed class CommandJobKind(
             command.Model is { } model ? DataUse.Model(model.Split('/')[0]) : null,
             command.From is { } job ? DataUse.Result(job) : null,
         ];
-        return new DataUse(by, [.. inputs.OfType<string>().Distinct()], command.Output switch
-        {
-            { Dataset: { } name } => [DataUse.Dataset(name)],
-            { Model: { } name } => [DataUse.Model(name)],
-            _ => [],
-        });
+        return [.. inputs.OfType<string>().Distinct()];
     }
 
     public byte[] SpecOfRestart(JobView job, JobSpec spec)

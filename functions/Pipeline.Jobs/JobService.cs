@@ -382,7 +382,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         }
     }
 
-    private JobAdmission AdmissionOf(JobSpec spec) => new(KindOf(spec), spec, policy);
+    private JobAdmission AdmissionOf(JobSpec spec) => new(KindOf(spec), spec, policy, Access);
 
     private static async Task RefuseExistingAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
     {

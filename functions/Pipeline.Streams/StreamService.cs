@@ -65,12 +65,16 @@ public sealed class StreamService
         if (found is not var (old, _))
         {
             var generation = await _definitions.LastGenerationAsync(name, cancellationToken) + 1;
-            definition = new(name, generation, StreamStatus.Running, now, now, Start(compiled.Spec.From, now), false, 0, document);
+            definition = new(name, generation, StreamStatus.Running, now, now, Start(compiled.Spec.From, now), false, 0, document)
+            {
+                Owner = Caller.Current?.Name,
+            };
         }
         else
         {
             change = await _changes.DecideAsync(old, active, document, compiled, now, cancellationToken);
             definition = Updated(old, change, document) with { UpdatedAt = now };
+            definition = definition with { FormerSubjects = StreamUses.FormerSubjects(old, definition with { Model = compiled.Model }) };
         }
         definition = await _staleRows.UpdateAsync(active, definition with { Model = compiled.Model }, compiled, cancellationToken);
         if (found is null || change.From is not null)
@@ -118,11 +122,9 @@ public sealed class StreamService
     internal async Task<StreamList> ListVisibleAsync(CancellationToken ct)
     {
         var all = await ListAsync(ct);
-        var unreadable = await _definitions.Access.FilterAsync(all.Unreadable ?? [], stream => SubjectOf(stream.Name), ct);
-        var streams = await _definitions.Access.FilterAsync(all.Streams, stream => SubjectOf(stream.Name), ct);
+        var unreadable = await _definitions.Access.FilterAsync(all.Unreadable ?? [], stream => DataUse.Stream(stream.Name), ct);
+        var streams = await _definitions.Access.FilterAsync(all.Streams, stream => DataUse.Stream(stream.Name), ct);
         return new StreamList(streams, unreadable.Count > 0 ? unreadable : null);
-
-        static string SubjectOf(string name) => $"{DefinitionStore.Container}/{name}";
     }
 
     /// <summary>One stream; null where there is none.</summary>
@@ -269,7 +271,10 @@ public sealed class StreamService
         compiled is null ? null : [.. compiled.Result.Select(c => new ResultColumn(c.Name, c.Type))],
         compiled is null ? null : [.. compiled.Query.Description, .. compiled.Model is { } model ? [$"scores rows with version {model.Version} of model {model.Model}, as {compiled.Spec.Score!.As}"] : Array.Empty<string>(), compiled.IsShuffled
             ? string.Create(CultureInfo.InvariantCulture, $"shuffles {(compiled.GathersEvents ? "events" : "groups")} over {definition.ShufflePartitions} partitions")
-            : "processes each partition independently"]);
+            : "processes each partition independently"])
+    {
+        Owner = definition.Owner,
+    };
 
     private static void CheckName(string name)
     {

@@ -25,6 +25,7 @@ internal sealed record PlannedChecks(string Dataset, IReadOnlyList<string> Check
         {
             try
             {
+                IdentityFunctions.EnsureNoneIn(text);
                 if (DataCheck.Parse(text).Parent is not { } parent) continue;
                 var dataset = parents[parent] = spec.DatasetOf(parent);
                 if (!ConnectedName.Is(dataset)) BatchSpec.CheckDataset(dataset, Pointer(index), faults);

@@ -20,6 +20,7 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
                 return command with { View = stored with { Query = command.View!.Query, Tables = command.View.Tables } };
             case { Renames: true, NewName: { } name }:
                 if (await datasets.Names.ResolveAsync(name, ct) is { } taken) throw TableRename.Taken(taken);
+                await datasets.Access.EnsureMayAlterAsync(DataUse.Dataset(name), ct); // Its grants would replace those of that name.
                 await PlainViews.EnsureNoCycleAsync(name, stored.Tables.Values, datasets, [], ct);
                 return command with { View = stored };
             default:

@@ -15,4 +15,8 @@ namespace Pipeline.Streams;
 /// <param name="Change">How the submitted update affects the stream's windows and position; otherwise null.</param>
 public sealed record StreamView(
     string Name, StreamStatus Status, int Generation, string Hub, DateTimeOffset CreatedAt, DateTimeOffset UpdatedAt,
-    IReadOnlyList<Jobs.ResultColumn>? Columns = null, IReadOnlyList<string>? Plan = null, JsonElement? Spec = null, string? Change = null);
+    IReadOnlyList<Jobs.ResultColumn>? Columns = null, IReadOnlyList<string>? Plan = null, JsonElement? Spec = null, string? Change = null)
+{
+    /// <summary>Who created it, such as <c>user:anna</c>; null if that is unknown.</summary>
+    public string? Owner { get; init; }
+}

@@ -89,7 +89,8 @@ internal sealed class CommandCommitter(
         }
         if (output.Dataset is not null)
         {
-            statistics["rowsWritten"] = await dataset.CommitAsync(run, output, files, ct);
+            var sources = CommandJobKind.InputsOf(plan.Spec).Where(input => !DataUse.IsResult(input)).Select(name => new DataSource(name));
+            statistics["rowsWritten"] = await dataset.CommitAsync(run, output, files, [.. sources], ct);
             return;
         }
         if (files.Count > 1)

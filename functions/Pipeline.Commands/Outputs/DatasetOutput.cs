@@ -35,7 +35,8 @@ internal sealed class DatasetOutput(IObjectStore store, DatasetCatalog catalog, 
 
     /// <summary>Adds all files in one commit. Done twice, it changes nothing.</summary>
     /// <returns>The number of rows.</returns>
-    public async Task<long> CommitAsync(JobRun run, OutputSpec output, IReadOnlyList<StagedFile> files, CancellationToken ct)
+    public async Task<long> CommitAsync(
+        JobRun run, OutputSpec output, IReadOnlyList<StagedFile> files, IReadOnlyList<DataSource> sources, CancellationToken ct)
     {
         var (dataset, prefix, copies) = (output.Dataset!, $"{run.JobId}~{run.Run}-", new ObjectInfo[files.Count]);
         await Parallel.ForAsync(0, files.Count, CommandFiles.Concurrently(ct), async (i, token) =>
@@ -47,6 +48,7 @@ internal sealed class DatasetOutput(IObjectStore store, DatasetCatalog catalog, 
         });
         var committer = new UploadCommitter(store, catalog, tables)
         {
+            Sources = sources,
             IsNeeded = table => !Knows(table)
                 && (output.Mode != OutputSpec.Fail || table is not { Files.Count: > 0 } ? true : throw Occupied(output)),
         };

@@ -77,6 +77,10 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
             ? $"This job sends its input to volunteers. {Lacks(Privilege.All, closed)}" : null;
     }
 
+    /// <summary>Whether the user may see another's stored spec.</summary>
+    public async Task<bool> MaySeeSpecAsync(DataUse use) =>
+        graph.OfSpec(use) is { IsPrivate: false } spec && (!rules.HasGrants || await FindClosedSourceAsync(spec) is null);
+
     /// <summary>The closed objects among some sources and all of theirs.</summary>
     public async Task<List<AccessNode>> ClosedAmongAsync(IEnumerable<SourceRef> sources) =>
         [.. (await WalkAsync(sources, node => node.Sources)).Where(IsClosed).DistinctBy(node => node.Subject)];

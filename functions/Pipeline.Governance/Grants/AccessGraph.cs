@@ -29,6 +29,9 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         return named is not null && (!named.IsMissing || rules.On(named.Subject).IsClosed) ? named : await SchemaAsync(SchemaNames.Public);
     }
 
+    /// <summary>A stored spec, which may quote all that has ever had one of its names.</summary>
+    public AccessNode OfSpec(DataUse use) => OfUses(new AccessNode("specs/stored"), [use]) with { IsPrivate = IsPrivate(use) };
+
     private static Identity? IdentityOf(string? name) => name is null ? null : new Identity(name);
 
     private async Task<AccessNode> FollowAsync(SourceRef source)
@@ -76,7 +79,8 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         IsMissing = uses.Count == 0,
         HasUnknownSources = uses.Contains(null),
         Creator = IdentityOf(uses.FirstOrDefault()?.Owner),
-        Sources = [.. uses.OfType<DataUse>().SelectMany(use => use.Subjects).Distinct().Select(subject => new SourceRef(subject))],
+        Sources = [.. uses.OfType<DataUse>().SelectMany(use => use.Subjects.Concat(use.FormerSubjects)).Distinct()
+            .Select(subject => new SourceRef(subject))],
     };
 
     private async Task<AccessNode> SchemaAsync(string name)
@@ -161,11 +165,13 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         return node with
         {
             Creator = owner,
-            IsPrivate = use.Subjects.Except(use.ViewSources).Any(IsCopy) || (rules.HasGrants && use.IsPrivate),
+            IsPrivate = IsPrivate(use),
             Sources = [.. use.Subjects.Where(subject => subject != DataUse.Result(id)).Select(subject => new SourceRef(
                 subject, Since: submission?.At ?? default, ReadBy: submission?.Hidden.Contains(subject) == true ? owner!.Name : null))],
         };
     }
+
+    private bool IsPrivate(DataUse use) => use.Subjects.Except(use.ViewSources).Any(IsCopy) || (rules.HasGrants && use.IsPrivate);
 
     private bool IsCopy(string subject) => rules.Copies.ContainsKey(subject) && !rules.On(subject).IsClosed;
 }

@@ -27,6 +27,21 @@ internal sealed class GrantedAccess(
 
     public override async Task<bool> RestrictsAsync(CancellationToken ct) => await StartAsync(ct) is not null;
 
+    public override async Task<bool> GrantsApplyAsync(CancellationToken ct) => await StartAsync(ct) is { Rules.HasGrants: true };
+
+    public override async Task<bool> MaySeeSpecAsync(DataUse use, CancellationToken ct)
+    {
+        if (await StartAsync(ct) is not { } check) return true;
+        // A missing input may have been a view, which leaves no tombstone.
+        foreach (var input in use.InputDatasets.Except(use.OutputDatasets).Where(name => check.Rules.HasGrants && !ConnectedName.Is(name)))
+        {
+            if (!ObjectName.IsSegment(input) || !await documents.Store.ListAsync(DatasetFolders.Container, $"{input}/", ct).AnyAsync(ct))
+                return false;
+        }
+
+        return await check.MaySeeSpecAsync(use);
+    }
+
     public override async Task<List<T>> FilterAsync<T>(IEnumerable<T> items, Func<T, string> subjectOf, CancellationToken ct)
     {
         var all = items.ToList();

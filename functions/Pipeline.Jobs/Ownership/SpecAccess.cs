@@ -12,12 +12,12 @@ internal sealed class SpecAccess(JobService jobs)
         try
         {
             var (spec, _) = await jobs.ExpandAsync(jobs.Read(json), ct);
-            var subjects = jobs.KindOf(spec).Use(spec, "").Subjects.ToList();
-            return (await jobs.Access.FilterAsync(subjects, subject => subject, ct)).Count == subjects.Count;
+            var use = jobs.KindOf(spec).Use(spec, "");
+            return await jobs.Access.MaySeeSpecAsync(spec.Kind == WorkflowSpec.Kind ? WorkflowGraph.Of(spec, jobs).Use("") : use, ct);
         }
         catch (SpecException)
         {
-            return false; // What it quotes is unknown.
+            return !await jobs.Access.GrantsApplyAsync(ct); // What it quotes is unknown.
         }
     }
 

@@ -126,7 +126,11 @@ internal sealed class WorkflowJobKind(
         DatasetCatalog.ExpectedMissing.Value = [.. pending.Where(subject => !IsModel(subject)).Select(NameOf)];
         try
         {
-            await service.Value.KindOf(job.Spec).ValidateAsync(job.Spec, cancellationToken);
+            var kind = service.Value.KindOf(job.Spec);
+            // Such a step was not admitted, so it gets only the errors that need no table.
+            if (job.IsFaulty && await service.Value.Access.GrantsApplyAsync(cancellationToken))
+                kind.Use(job.Spec, "");
+            await kind.ValidateAsync(job.Spec, cancellationToken);
         }
         catch (SpecException e) when (e.Type != ProblemTypes.Forbidden)
         {

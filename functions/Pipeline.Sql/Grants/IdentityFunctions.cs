@@ -16,6 +16,18 @@ internal static class IdentityFunctions
     /// <summary>Whether a column has the name of one that needs no parentheses.</summary>
     public static bool IsShadowedBy(string column) => s_userNames.Contains(column, StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>Rejects a default or a check that calls one of them. Those are evaluated without a user.</summary>
+    public static void EnsureNoneIn(string expression)
+    {
+        if (!MayOccurIn(expression)) return;
+        for (var tokens = new SqlTokens(expression); !tokens.AtEnd; tokens.Skip())
+        {
+            if (!IsShadowedBy(tokens.Peek()) && !tokens.At("IS_MEMBER (")) continue;
+            throw new SqlException(SqlErrorKind.Forbidden, $"A default or a check cannot use {tokens.Peek().ToLowerInvariant()}. "
+                + "Use it in the statement that writes the rows. If you mean a column, put its name in double quotes.");
+        }
+    }
+
     /// <summary>The value of <c>current_user</c>.</summary>
     public static string NameOf(Identity user) => user.Name.Split(':', 2) is ["user" or "entra", var name] ? name : user.Name;
 

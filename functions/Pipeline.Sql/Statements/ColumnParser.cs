@@ -64,6 +64,7 @@ internal sealed class ColumnParser(SqlTokens tokens)
     {
         if (tokens.At("NEXTVAL")) throw tokens.Unsupported("nextval()", InsteadOfSequence);
         var value = tokens.Until("a default value", tokens.At("NULL") ? s_options : ["NULL", .. s_options]).Text;
+        IdentityFunctions.EnsureNoneIn(value);
         Edits.Add(new SetDefault(column, NameScope.Same(value, "NULL") ? null : value));
     }
 
@@ -93,7 +94,9 @@ internal sealed class ColumnParser(SqlTokens tokens)
         if (tokens.Accept("CHECK"))
         {
             tokens.Expect("(");
-            Edits.Add(new AddCheck(name, tokens.Until("a condition").Text));
+            var condition = tokens.Until("a condition").Text;
+            IdentityFunctions.EnsureNoneIn(condition);
+            Edits.Add(new AddCheck(name, condition));
             tokens.Expect(")");
         }
         else

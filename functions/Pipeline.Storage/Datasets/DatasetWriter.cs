@@ -322,11 +322,15 @@ public sealed class DatasetWriter(
         await using var file = await CopyAsync(content, folder, target, ct);
         file.Position = 0;
         var isHint = DeltaPath.Parse(target) is null && target.EndsWith("_last_checkpoint", StringComparison.Ordinal);
+        if (await IsProtectedAsync(dataset, ct)) throw await RejectLogAsync(dataset, ct);
         try
         {
             var written = await StoreAsync(target, file, isHint ? WriteCondition.None : WriteCondition.IfAbsent, ct);
             listing.Log.Forget(dataset);
-            return written;
+            if (!await IsProtectedAsync(dataset, ct)) return written;
+            await store.DeleteAsync(DatasetFolders.Container, target, CancellationToken.None);
+            listing.Log.Forget(dataset);
+            throw await RejectLogAsync(dataset, ct);
         }
         catch (ConditionFailedException)
         {
@@ -335,6 +339,27 @@ public sealed class DatasetWriter(
             throw new IncompatibleColumnsException($"Dataset '{dataset}' has a different history from the table being uploaded: "
                 + $"'{target}' differs.{deleted} Delete the dataset first, or give the table another name.");
         }
+    }
+
+    // Grants rely on the owner and the lineage in a log.
+    private async Task<bool> IsProtectedAsync(string dataset, CancellationToken ct)
+    {
+        try
+        {
+            return await catalog.Access.GrantsApplyAsync(ct) && await listing.Log.FindAsync(dataset, ct) is { } table
+                && table.Metadata.Configuration.Keys.Any(key => key is TableRules.OfPipeline or TableRules.Creator or TableLineage.Setting);
+        }
+        catch (DeltaException)
+        {
+            return false; // The file that completes the log is checked too.
+        }
+    }
+
+    private async Task<DataPolicyException> RejectLogAsync(string dataset, CancellationToken ct)
+    {
+        await Completer.AbortTableAsync(dataset, ct);
+        return new DataPolicyException(DataAccess.Rule, $"Only an operator may upload the log of '{dataset}': in a table that Pipeline "
+            + "has written, it names the owner and the sources. Upload the rows as Parquet files instead.");
     }
 
     private static async Task<FileStream> CopyAsync(Stream content, TaskFolder folder, string target, CancellationToken ct)

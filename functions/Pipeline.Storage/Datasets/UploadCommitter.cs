@@ -14,6 +14,9 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     /// <summary>Says of the latest version whether the commit is still to be made; null for always.</summary>
     public Func<DeltaSnapshot?, bool>? IsNeeded { get; init; }
 
+    /// <summary>What a job has computed the files from; null for an upload.</summary>
+    public IReadOnlyList<DataSource>? Sources { get; init; }
+
     /// <summary>Commits the files. Calling it again with the same files changes nothing.</summary>
     /// <param name="dataset">The dataset.</param>
     /// <param name="uploaded">The Parquet files, already in the dataset's folder.</param>
@@ -52,6 +55,7 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
             var change = new TableChange("WRITE")
             {
                 Added = added,
+                Sources = Sources,
                 Discarded = [.. (superseded ?? []).Select(file => TableCommitter.Describe(dataset, file))
                     .Where(file => !DatasetUploads.IsKnown(table, file))],
                 Columns = columns,

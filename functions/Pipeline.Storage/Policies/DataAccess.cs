@@ -47,6 +47,12 @@ internal class DataAccess
     /// <summary>Whether anything could be denied to the user.</summary>
     public virtual Task<bool> RestrictsAsync(CancellationToken ct) => Task.FromResult(false);
 
+    /// <summary>Whether the app has grants, and they apply to the user.</summary>
+    public virtual Task<bool> GrantsApplyAsync(CancellationToken ct) => Task.FromResult(false);
+
+    /// <summary>Whether the user may see another's schedule or subscription.</summary>
+    public virtual Task<bool> MaySeeSpecAsync(DataUse use, CancellationToken ct) => Task.FromResult(true);
+
     /// <summary>The items that the user may read, in their order.</summary>
     public virtual Task<List<T>> FilterAsync<T>(IEnumerable<T> items, Func<T, string> subjectOf, CancellationToken ct) =>
         Task.FromResult(items.ToList());

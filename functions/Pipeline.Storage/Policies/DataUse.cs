@@ -38,6 +38,9 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
     /// <summary>For a stored model or stream, the user who created it; null if that is unknown.</summary>
     internal string? Owner { get; init; }
 
+    /// <summary>What only earlier specs of a stream used. Its state and alerts may still have rows of that.</summary>
+    internal IReadOnlyList<string> FormerSubjects { get; init; } = [];
+
     /// <summary>All that it reads and writes.</summary>
     internal IEnumerable<string> Subjects => Inputs.Union(Outputs).Union(WrittenConnections);
 
@@ -58,6 +61,9 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
 
     /// <summary>A model, as inputs and outputs write it.</summary>
     public static string Model(string name) => $"models/{name}";
+
+    /// <summary>A stream, as grants name it.</summary>
+    internal static string Stream(string name) => $"streams/{name}";
 
     /// <summary>A schema, as grants name it.</summary>
     internal static string Schema(string name) => $"schemas/{name}";

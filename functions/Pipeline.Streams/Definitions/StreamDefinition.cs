@@ -65,6 +65,14 @@ public sealed record StreamDefinition(
     [JsonInclude]
     internal IReadOnlyDictionary<string, SinkHistory>? KeyedSinks { get; init; }
 
+    /// <summary>The user who created it; null if that is unknown.</summary>
+    [JsonInclude]
+    internal string? Owner { get; init; }
+
+    /// <inheritdoc cref="Storage.DataUse.FormerSubjects"/>
+    [JsonInclude]
+    internal IReadOnlyList<string>? FormerSubjects { get; init; }
+
     /// <summary>The model that scores its rows; null where none does.</summary>
     public ModelPin? Model { get; init; }
 

@@ -8,6 +8,30 @@ internal sealed class StreamUses : IDataUses
 {
     public string Container => DefinitionStore.Container;
 
+    /// <summary>What a stream reads and writes.</summary>
+    public static DataUse Of(StreamDefinition stream)
+    {
+        var tables = stream.Spec.TryGetProperty("tables", out var all) && all.ValueKind == JsonValueKind.Object
+            ? all.EnumerateObject().Select(table => DataUse.Dataset(table.Value.GetString()!)) : [];
+        string[] models = stream.Model is { } model ? [DataUse.Model(model.Model)] : [];
+        return new DataUse(
+            CompiledStream.OwnerOf(stream.Name),
+            [.. tables, .. stream.Hubs.Select(DataUse.Hub), .. models],
+            [.. StreamDatasets.Of(stream.Spec).Select(DataUse.Dataset), .. StreamDatasets.HubsOf(stream.Spec).Select(DataUse.Hub)])
+        {
+            Owner = stream.Owner,
+            FormerSubjects = stream.FormerSubjects ?? [],
+        };
+    }
+
+    /// <summary>The datasets and models that a stream has used, and no longer does after an update; null for none.</summary>
+    public static IReadOnlyList<string>? FormerSubjects(StreamDefinition before, StreamDefinition after)
+    {
+        var former = Of(before).Subjects.Union(before.FormerSubjects ?? []).Except(Of(after).Subjects)
+            .Where(subject => !DataUse.IsHub(subject)).ToList();
+        return former.Count > 0 ? former : null;
+    }
+
     public string? OwnerOf(string path) => DefinitionStore.NameOf(path) is { } name ? CompiledStream.OwnerOf(name) : null;
 
     public DataUse? Read(string owner, ReadOnlyMemory<byte> json)
@@ -16,11 +40,7 @@ internal sealed class StreamUses : IDataUses
         {
             if (JsonSerializer.Deserialize<StreamDefinition>(json.Span, StoredJson.Options) is not { Spec.ValueKind: JsonValueKind.Object } stream)
                 return null;
-            var tables = stream.Spec.TryGetProperty("tables", out var all) ? all.EnumerateObject().Select(table => DataUse.Dataset(table.Value.GetString()!)) : [];
-            return new DataUse(
-                owner,
-                [.. tables, .. stream.Hubs.Select(DataUse.Hub), .. stream.Model is { } model ? [DataUse.Model(model.Model)] : Array.Empty<string>()],
-                [.. StreamDatasets.Of(stream.Spec).Select(DataUse.Dataset), .. StreamDatasets.HubsOf(stream.Spec).Select(DataUse.Hub)]);
+            return Of(stream) with { By = owner };
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {

@@ -40,6 +40,7 @@ public sealed class LiveQueries
         var applied = await FindAsync(query.Source, cancellationToken);
         var hub = applied?.Hub ?? HubService.NamesOf(_hubs, Local).FirstOrDefault(h => Same(h, query.Source))
             ?? throw await UnknownAsync(query.Source, cancellationToken);
+        await EnsureMayReadAsync(hub, cancellationToken);
         var place = token is null ? new Place(await _tail.BeginAsync(hub, top, cancellationToken), query.Limit, null) : Place.Read(token);
         var events = await _tail.ReadAsync(hub, place.Next, top, waits: token is not null, cancellationToken);
         if (events.Count == 0) return new JobResult([], [], 0, [], place.ToString());
@@ -67,6 +68,15 @@ public sealed class LiveQueries
             ? StreamSpecReader.Read(SpecReader.Open(definition.Spec, []), _hubs.Names)
             : null;
 
+    // A hub has the rows that streams write to closed tables, or have read from them.
+    private async Task EnsureMayReadAsync(string hub, CancellationToken ct)
+    {
+        if (!await _streams.Access.GrantsApplyAsync(ct)) return;
+        var (all, _) = await _streams.ReadAllAsync(ct);
+        foreach (var stream in all.Where(stream => StreamUses.Of(stream).Subjects.Contains(DataUse.Hub(hub))))
+            await _streams.Access.EnsureAsync(DataUse.Stream(stream.Name), Privilege.Select, ct);
+    }
+
     // What any stream of the hub pseudonymises, nobody reads past it.
     private async Task<IEnumerable<EventPseudonyms>> PseudonymsAsync(string hub, CancellationToken cancellationToken) =>
         (await _streams.ReadAllAsync(cancellationToken)).Definitions.SelectMany(d => StreamSpecReader.Read(SpecReader.Open(d.Spec, []), _hubs.Names).Sources)
@@ -74,7 +84,9 @@ public sealed class LiveQueries
 
     private async Task<NotFoundException> UnknownAsync(string name, CancellationToken cancellationToken)
     {
-        List<string> names = [.. HubService.NamesOf(_hubs, Local), .. (await _streams.ListAsync(cancellationToken)).Select(s => s.Name)];
+        var streams = (await _streams.ListAsync(cancellationToken)).Select(s => s.Name);
+        var visible = await _streams.Access.FilterAsync(streams, DataUse.Stream, cancellationToken);
+        List<string> names = [.. HubService.NamesOf(_hubs, Local), .. visible];
         return new NotFoundException($"The app has no hub or stream named '{name}'.{NearestName.Hint(name, names)} Available: {string.Join(", ", names.Distinct(StringComparer.OrdinalIgnoreCase).Take(20))}.");
     }
 

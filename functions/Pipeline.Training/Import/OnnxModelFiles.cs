@@ -24,7 +24,11 @@ internal sealed class OnnxModelFiles(IServiceProvider services, IObjectStore sto
         if ((await store.FindAsync(JobFiles.Container, path, cancellationToken))?.Length > ModelImport.MaxBytes)
             throw new SpecException("/output/files", $"A model's ONNX file may have at most {ByteSize.Format(ModelImport.MaxBytes)}.");
         var request = new ModelImport(await store.ReadAllAsync(JobFiles.Container, path, cancellationToken), features, classes);
-        var importer = new ModelImporter(services.GetRequiredService<ModelPublisher>(), store, time);
+        var use = await services.GetRequiredService<JobService>().FindUseAsync(run.JobId, cancellationToken);
+        var importer = new ModelImporter(services.GetRequiredService<ModelPublisher>(), store, time)
+        {
+            Sources = use?.Inputs.Where(input => !DataUse.IsResult(input)).ToList(),
+        };
         return (await importer.ImportAsync(name, request, cancellationToken, run)).Version;
     }
 }

@@ -17,4 +17,10 @@ public sealed record ModelLineage(
 {
     /// <summary>The model that it was trained on from, as name and version; null where it began by itself.</summary>
     public string? Parent { get; init; }
+
+    /// <summary>The user who trained or imported it; null if that is unknown.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>For a model that a command job has written, the datasets and models that the job read; otherwise null.</summary>
+    public IReadOnlyList<string>? Sources { get; init; }
 }

@@ -112,6 +112,7 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
     // The lineage is the claim on a version: whoever writes it first has it, and knows it again.
     internal async Task<int> ClaimAsync(string name, ModelLineage lineage, CancellationToken cancellationToken)
     {
+        lineage = lineage with { Owner = (await AccessContext.FindUserAsync(cancellationToken))?.Name };
         var taken = new SortedSet<int>();
         await foreach (var blob in store.ListAsync(ModelFiles.Container, $"{name}/", cancellationToken))
         {

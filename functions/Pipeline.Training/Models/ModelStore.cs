@@ -155,15 +155,22 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
     private async Task<ModelView> ViewAsync(string name, SortedDictionary<int, List<string>> versions, CancellationToken cancellationToken)
     {
         var views = new List<ModelVersionView>();
+        string? creator = null;
         foreach (var (version, files) in versions.Reverse())
         {
             var folder = ModelFiles.Folder(name, version);
             if (await ReadAsync<ModelMetrics>(folder + ModelFiles.Metrics, cancellationToken) is { } metrics && await ReadAsync<ModelLineage>(folder + ModelFiles.Lineage, cancellationToken) is { } lineage)
+            {
+                creator = lineage.Owner; // The oldest version comes last.
                 views.Add(new ModelVersionView(version, lineage.CreatedAt, lineage.JobId, metrics.Final.Loss, metrics.Final.Metrics,
                     [.. files.Select(f => $"{ModelFiles.Container}/{f}")])
                 { Baseline = metrics.Baseline, Warnings = metrics.Warnings });
+            }
         }
-        return new ModelView(name, await PromotedAsync(name, cancellationToken), views);
+        return new ModelView(name, await PromotedAsync(name, cancellationToken), views)
+        {
+            Owner = await DataAccess.Of(store).OwnerOfAsync(DataUse.Model(name), creator, cancellationToken),
+        };
     }
 
     private async Task<int?> PromotedAsync(string name, CancellationToken cancellationToken) =>

@@ -15,12 +15,16 @@ internal sealed class ModelUses(JobService jobs) : IDataUses
     {
         try
         {
-            return JsonSerializer.Deserialize<ModelLineage>(json.Span, StoredJson.Options) is { Spec.ValueKind: JsonValueKind.Object } model
-                ? new DataUse(owner, jobs.Use(JsonSerializer.SerializeToUtf8Bytes(model.Spec), owner).Inputs, []) : null;
+            var model = JsonSerializer.Deserialize<ModelLineage>(json.Span, StoredJson.Options);
+            if (model is not { Spec.ValueKind: JsonValueKind.Object })
+                return null;
+            var isImported = !model.Spec.TryGetProperty("kind", out _);
+            var inputs = isImported ? model.Sources : jobs.Use(JsonSerializer.SerializeToUtf8Bytes(model.Spec), owner).Inputs;
+            return new DataUse(owner, inputs ?? [], []) { Owner = model.Owner };
         }
         catch (Exception e) when (e is SpecException or JsonException)
         {
-            return null; // An imported model has no job's spec.
+            return null;
         }
     }
 }

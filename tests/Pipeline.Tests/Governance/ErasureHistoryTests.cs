@@ -3,11 +3,9 @@ using Xunit.Abstractions;
 namespace Pipeline.Tests.Governance;
 
 /// <summary>After a random history and an erasure, each file with the person's address or name is where the report says.</summary>
-[Trait("Tier", "Long")]
+[Trait("Tier", "Full")]
 public sealed class ErasureHistoryTests(ITestOutputHelper output) : GovernedApp
 {
-    private const int Steps = 25;
-
     // All have the columns id, email and name.
     private readonly List<string> _tables = ["people"];
     private readonly List<string> _views = [];
@@ -27,8 +25,8 @@ public sealed class ErasureHistoryTests(ITestOutputHelper output) : GovernedApp
         await UploadPeopleAsync("people");
         await RunAsync(
             "create table unrelated as select 'bob@example.org' as email", "create table unrelated_copy as from unrelated",
-            "create table badges as select name from people");
-        for (var step = 0; step < Steps; step++) await StepAsync($"n{step}");
+            "create table badges as select name from people", "grant select on badges to public");
+        for (var step = 0; step < TestTier.Count(8, 25); step++) await StepAsync($"n{step}");
 
         var remains = Remains(await ForgetAsync());
 
@@ -56,7 +54,7 @@ public sealed class ErasureHistoryTests(ITestOutputHelper output) : GovernedApp
         var source = Pick([.. _tables, .. _views]);
         var email = Pick(["email", "md5(email)", "null::text"]);
         var query = $"select id, {email} as email, name from {source}{Pick(["", "", $" where email is distinct from '{Email}'"])}";
-        switch (_random.Next(16))
+        switch (_random.Next(18))
         {
             case 0:
                 await RunAsync($"create table {name} {Pick(["", "partitioned by (id)"])} as {query}");
@@ -116,6 +114,12 @@ public sealed class ErasureHistoryTests(ITestOutputHelper output) : GovernedApp
                 output.WriteLine($"upload {name}");
                 await UploadPeopleAsync(name);
                 _tables.Add(name);
+                break;
+            case 15:
+                await RunAsync($"grant {Pick(["select", "modify", "all"])} on {source} to {Pick(["public", "\"key:reports\""])}");
+                break;
+            case 16:
+                await RunAsync($"revoke all on {source} from public");
                 break;
             default:
                 output.WriteLine("delete all jobs");

@@ -16,7 +16,7 @@ public abstract class GovernedApp : IAsyncLifetime
 
     private protected HttpClient Http { get; } = new();
 
-    public async Task InitializeAsync()
+    public virtual async Task InitializeAsync()
     {
         App.Settings["PipelineRegion"] = "westeurope";
         App.Settings["PipelineStreamCommitInterval"] = "0";

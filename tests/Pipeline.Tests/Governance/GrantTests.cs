@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Pipeline.Jobs;
 using Pipeline.Storage;
+using Pipeline.Tests.Architecture;
 using static System.Net.HttpStatusCode;
 
 namespace Pipeline.Tests.Governance;
@@ -145,6 +146,67 @@ public sealed class GrantTests(TeamApp app) : IClassFixture<TeamApp>
         await access.RunAsync(grant, "once", default);
 
         await DeniedAsync("leaver", "from kept");
+    }
+
+    [Fact]
+    public async Task Upload_SetsNeitherAnOwnerNorADefinition()
+    {
+        await SqlAsync("operator", "create table logged (n int); grant modify on logged to submitter");
+        var commit = await app.Get<IObjectStore>().ReadAllAsync(DatasetFolders.Container, DeltaPath.Commit("logged", 0), default);
+        var log = System.Text.Encoding.UTF8.GetString(commit);
+
+        await app.SendAsync("submitter", $"PUT datasets/{DeltaPath.Commit("logged/files", 1)}", Forbidden, log);
+        await app.SendAsync("submitter", $"PUT datasets/{DeltaPath.Commit("cloned/files", 0)}", Forbidden, log);
+        await app.SendAsync("operator", "GET datasets/cloned", NotFound);
+        await app.SendAsync("submitter", "PUT datasets/cloned/files/_view.json", BadRequest, "{}");
+        await app.SendAsync("submitter", "PUT datasets/cloned/files/_policy.json", BadRequest, "{}");
+        var foreign = log.Replace("pipeline.", "other.", StringComparison.Ordinal);
+        await app.SendAsync("submitter", $"PUT datasets/{DeltaPath.Commit("cloned/files", 0)}", Created, foreign);
+    }
+
+    [Fact]
+    public async Task DefaultOrCheck_ThatDependsOnTheUser_IsRejected()
+    {
+        string[] statements =
+        [
+            "create table audited (who text default current_user)", "alter table staff add check (is_member('leads'))",
+            """{ "kind": "batch", "name": "j", "query": "insert into staff values (2)", "checks": ["current_user = 'anna'"] }""",
+        ];
+        foreach (var sql in statements)
+            Assert.Contains("a check cannot use", await app.SendAsync("operator", "POST query", BadRequest, sql));
+
+        await SqlAsync("operator", """
+            create table audited ("session_user" text default 'current_user', is_member bool, check (is_member or "session_user" > ''))
+            """);
+    }
+
+    [Theory]
+    [InlineData("table")]
+    [InlineData("view")]
+    public async Task Schedule_WhoseDerivedInputIsDropped_StaysHidden(string kind)
+    {
+        await SqlAsync("operator", $"create table {kind}1 (n int); revoke all on {kind}1 from public");
+        await SqlAsync("operator", $"create {kind} {kind}2 as from {kind}1");
+        await app.SendAsync("operator", "POST jobs", Created, $$"""
+            { "kind": "batch", "name": "{{kind}}", "schedule": "0 0 1 1 *", "query": "from {{kind}}2 where n = 7" }
+            """);
+
+        await SqlAsync("operator", $"drop {kind} {kind}2");
+
+        await app.SendAsync("reader", $"GET schedules/{kind}", Forbidden);
+    }
+
+    [Fact]
+    public async Task Model_ThatWasImported_HasAnOwnerAndIsOpenUntilItsFirstGrant()
+    {
+        await SqlAsync("operator", "create table unrelated (n int); revoke all on unrelated from public");
+        var onnx = await File.ReadAllBytesAsync(Path.Combine(Repository.Root, "tests/Pipeline.EndToEnd/Training/Imported/pipeline.onnx"));
+        await app.SendAsync("operator", "POST models/imported/import", OK, JsonSerializer.Serialize(new { onnx }));
+
+        Assert.Contains("user:operator", await app.SendAsync("reader", "GET models", OK));
+        await SqlAsync("operator", "grant select on model imported to analyst");
+        await app.SendAsync("reader", "GET models/imported", Forbidden);
+        await app.SendAsync("analyst", "GET models/imported", OK);
     }
 
     private async Task AddUsersAsync(params string[] names)

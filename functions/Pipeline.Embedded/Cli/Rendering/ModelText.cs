@@ -22,7 +22,7 @@ internal static class ModelText
             [
                 m.Model.Name, Shown.Number(m.Model.Versions.Count), Version(m.Model, m.Used),
                 Shown.Moment(m.Used.CreatedAt, context.Time.LocalTimeZone), Scores(m.Used).FirstOrDefault("")
-            ]),
+            ]).WithOptional(3, "owner", [.. models.Where(m => m.Versions.Count > 0).Select(m => m.Owner)]),
         "There are no models. Try: train FILE --label COLUMN");
 
     /// <summary>Writes the versions of a model as the answer, and notes the warnings of the one in use.</summary>

@@ -11,7 +11,11 @@ internal static class StreamText
     public static TextTable Table(IReadOnlyList<StreamView> streams, TimeZoneInfo zone) => TextTable.Of(
         [new("stream"), new("status"), new("hub"), new("generation", true), new("created"), new("changed")],
         streams,
-        s => [s.Name, s.Status.ToString(), s.Hub, CsvText.Number(s.Generation), Shown.Moment(s.CreatedAt, zone), Shown.Moment(s.UpdatedAt, zone)]);
+        s =>
+        [
+            s.Name, s.Status.ToString(), s.Hub, CsvText.Number(s.Generation), Shown.Moment(s.CreatedAt, zone),
+            Shown.Moment(s.UpdatedAt, zone),
+        ]).WithOptional(4, "owner", [.. streams.Select(s => s.Owner)]);
 
     /// <summary>Streams as CSV, with a header; times are UTC.</summary>
     public static void WriteCsv(TextWriter writer, IEnumerable<StreamView> streams) => CsvText.Write(

@@ -69,10 +69,11 @@ export default async (root, context, { id }) => {
 
   const draw = () => {
     const { model, document: made } = known;
+    const owner = model?.owner ? ` · by ${model.owner}` : "";
     morph(root, [
       h("p", { class: "crumb" }, h("a", { href: "#/training" }, "Training")),
       head(id,
-        made ? `version ${made.version} of ${count(model.versions.length)} · ${made.imported ? "ONNX" : made.loss}` : known.failure ? null : "Loading",
+        made ? `version ${made.version} of ${count(model.versions.length)} · ${made.imported ? "ONNX" : made.loss}${owner}` : known.failure ? null : "Loading",
         made && h("a", { class: "button primary", href: `#/training/+score?model=${encodeURIComponent(id)}` }, "Score a dataset")),
       known.failure && (known.failure.status === 404 ? h("div", { class: "card" }, empty("training", "Model not found", known.failure.message)) : fault(known.failure)),
       made && h("div", { class: "stack" },

@@ -87,7 +87,8 @@ export default (root, context, { id }) => {
     const { view, state } = known, points = series();
     morph(root, [
       h("p", { class: "crumb" }, h("a", { href: "#/streams" }, "Streams")),
-      head(id, view && h("span", { class: "actions" }, pill(state?.status ?? view.status), h("span", { class: "tag" }, view.hub), `generation ${view.generation}`),
+      head(id, view && h("span", { class: "actions" }, pill(state?.status ?? view.status), h("span", { class: "tag" }, view.hub), `generation ${view.generation}`,
+        view.owner && h("span", {}, `by ${view.owner}`)),
         view && (view.status === "Running" || state?.status === "Running" ? h("button", { type: "button", key: "pause", onclick: change("pause") }, "Pause") : h("button", { type: "button", key: "resume", onclick: change("resume") }, "Resume")),
         view?.status === "Running" && h("button", { type: "button", key: "flush", onclick: act(async () => {
           await ask(`${address}/flush`, { method: "POST" });
