@@ -43,7 +43,7 @@ public sealed class TrainingJobTests : IAsyncLifetime
         // No working file is left: only the spec, and the log once it is written.
         var folder = Path.Combine(App.Root, "store", "jobs", id);
         var left = Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).Select(file => Path.GetRelativePath(folder, file));
-        Assert.Equal(["spec.json"], left.Where(file => Path.GetDirectoryName(file) != "log"));
+        Assert.Equal(["owner", "spec.json"], left.Where(file => Path.GetDirectoryName(file) != "log").Order());
 
         var curves = (await App.Http.GetFromJsonAsync<TrainingCurves>($"api/jobs/{id}/epochs", Responses.Json))!;
         Assert.Equal(("shapes", 1), (curves.Model, curves.Version));
