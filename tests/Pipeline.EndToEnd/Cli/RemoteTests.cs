@@ -59,6 +59,7 @@ public sealed class RemoteTests(ServedFolder served) : IClassFixture<ServedFolde
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Submit_TwoJobsWithOneId_RefusesTheSecond()
     {
         (await RunAsync("upload", "samples/data/airports", "airports")).Expect(0);

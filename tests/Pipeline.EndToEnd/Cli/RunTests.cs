@@ -73,6 +73,7 @@ public sealed class RunTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Plan_TheSample_ShowsStagesTablesAndWhatIsRead()
     {
         var plan = (await RunAsync("plan", Sample)).Expect(0);
@@ -115,6 +116,7 @@ public sealed class RunTests : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Run_CtrlCDuringAJobInProcess_CancelsItForGood()
     {
         Requires.That(!OperatingSystem.IsWindows(), "This test sends signals.");

@@ -49,6 +49,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Simulation_OnTwoHosts_ComputesEachSuperstepOnce()
     {
         var cluster = await fixture.GetAsync();
@@ -129,6 +130,7 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Workflow_CompletesOrIsCancelledWithItsSteps()
     {
         var cluster = await fixture.GetAsync();

@@ -48,6 +48,7 @@ public sealed class TradingTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task LimitOrders_AreExecutedByTheFirstTickThatCan()
     {
         await _sample.RunAsync("stream", "apply", SampleFolder.Sample("trading", "orders.json"));

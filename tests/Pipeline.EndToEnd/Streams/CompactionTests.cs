@@ -45,7 +45,7 @@ public sealed class CompactionTests : IDisposable
     }
 
     [SkippableTheory]
-    [InlineData("BeginCompaction", false)]
+    [LongData("BeginCompaction", false)]
     [LongData("WriteCompacted", false)]
     [LongData("SwitchCompaction", false)]
     [InlineData("FinishCompaction", false)]

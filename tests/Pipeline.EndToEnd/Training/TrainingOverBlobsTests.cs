@@ -10,6 +10,7 @@ public sealed class TrainingOverBlobsTests(AzuriteFixture azurite) : IClassFixtu
     private const string Weights = "shapes/1/model.safetensors";
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Run_OverBlobs_HasTheWeightsOfARunOverADirectory()
     {
         var blobs = (await azurite.GetAsync()).ConnectionString;

@@ -61,6 +61,7 @@ public sealed class CopiesTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Erasure_ReachesEveryCopy()
     {
         await CopyAsync();

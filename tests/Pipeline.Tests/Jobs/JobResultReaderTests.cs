@@ -83,9 +83,9 @@ public sealed class JobResultReaderTests : IDisposable
 
     [Theory]
     [InlineData(ResultFormat.Csv, null)]
-    [InlineData(ResultFormat.Jsonl, 700_001)]
+    [LongData(ResultFormat.Jsonl, 700_001)]
     [InlineData(ResultFormat.Parquet, null)]
-    [InlineData(ResultFormat.Arrow, 1_000_001)]
+    [LongData(ResultFormat.Arrow, 1_000_001)]
     public async Task Export_OfALargeResult_IsFetchedAsItIsReadAndIsOneFile(ResultFormat format, int? top)
     {
         const int Rows = 1_100_000;

@@ -44,7 +44,7 @@ public sealed class IncrementalHistoryTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(Job.Append, 16)]
+    [LongData(Job.Append, 16)]
     [LongData(Job.Upsert, 6)]
     [InlineData(Job.Mirror, 6)]
     [LongData(Job.DailyTotals, 8)]

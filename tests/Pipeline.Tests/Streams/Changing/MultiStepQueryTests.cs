@@ -64,7 +64,7 @@ public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
     [LongData("select o.id from offers o join (select max(amount) as most, window_end as e from offers group by tumble(t, '10 seconds')) "
         + "on amount = most where t between e - interval 10 seconds and e", "stores every")]
     [LongData($"select lot, max(n), count(*) from ({Tens}) group by lot", "")]
-    [InlineData($"select s, max(n) from ({Hops}) group by rollup (s)", "")]
+    [LongData($"select s, max(n) from ({Hops}) group by rollup (s)", "")]
     [LongData($"select lot, n - lag(n) over (partition by lot order by s) from ({Tens})", "")]
     [LongData($"select * from ({Tens}) order by n desc, s, lot limit 3", "")]
     [LongData("select a.lot, count(*), count(b.id) from offers a left join offers b on a.id = b.id + 1 and a.lot = b.lot "

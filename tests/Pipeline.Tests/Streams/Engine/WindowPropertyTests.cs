@@ -64,7 +64,7 @@ public sealed class WindowPropertyTests : IDisposable
     [LongData("hop(time, '4 seconds', '10 seconds', '1 second')", 104)]
     [InlineData("cumulate(time, '2 seconds', '10 seconds')", 107)]
     [LongData("cumulate(time, '3 seconds', '10 seconds', '4 seconds')", 108)]
-    [InlineData("grouping sets (tumble(time, '4 seconds'), tumble(time, '10 seconds', '1 second'))", 109)]
+    [LongData("grouping sets (tumble(time, '4 seconds'), tumble(time, '10 seconds', '1 second'))", 109)]
     [LongData("grouping sets (tumble(time, '10 seconds'), hop(time, '2 seconds', '10 seconds'), cumulate(time, '2 seconds', '20 seconds'))", 110)]
     [InlineData("sliding(time, '5 seconds')", 105)]
     [InlineData("session(time, '3 seconds')", 106)]
