@@ -7,4 +7,7 @@ public sealed record TableSchema(string Name, IReadOnlyList<ColumnSchema> Column
 {
     /// <summary>The names of the columns whose values come from folder names (<c>key=value</c>) and not from the files.</summary>
     public IReadOnlyList<string> PartitionColumns { get; init; } = [];
+
+    /// <summary>The schema of one file with the table's rows, which stores every column under its own name.</summary>
+    internal TableSchema OfCopy() => new(Name, [.. Columns.Select(column => column with { Source = null })]);
 }

@@ -131,7 +131,7 @@ public sealed class StreamTask : IDisposable
         cancellationToken.ThrowIfCancellationRequested();
         if (Query.References.FirstOrDefault(r => string.Equals(r.Name, table, StringComparison.OrdinalIgnoreCase)) is { } schema)
         {
-            _session.LoadTable(schema, files);
+            _session.LoadTable(files is [{ PartitionValues: null, HasPartitionFolders: false }] ? schema.OfCopy() : schema, files);
             Incremental?.Invalidate();
             if (Incremental is not null && _state!.Rows > 0) _state.Correct();
         }

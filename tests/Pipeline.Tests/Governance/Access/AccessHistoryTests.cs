@@ -65,7 +65,7 @@ public sealed class AccessHistoryTests(ITestOutputHelper output) : GovernedApp
         await keeper.RunAsync("""
             { "kind": "training", "name": "marked", "data": { "dataset": "base", "features": ["id"], "label": "name" }, "epochs": 1 }
             """);
-        await keeper.RunAsync("create table lookup as select distinct id, name from base");
+        await keeper.RunAsync("create table lookup partitioned by (name) as select distinct id, name from base");
         var stream = await admin.SendAsync("PUT streams/marked", $$"""
             { "hub": "events", "from": "earliest", "columns": { "id": "BIGINT" }, "tables": { "base": "lookup" },
               "query": "select e.id, b.name from events e join base b on b.id = e.id where b.name = '{{Mark}}'",
