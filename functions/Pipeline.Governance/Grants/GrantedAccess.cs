@@ -138,8 +138,17 @@ internal sealed class GrantedAccess(
         }, ct);
     }
 
-    public override Task BeforeRemoveUserAsync(string user, CancellationToken ct) => grants.ChangeAsync(
-        rules => Task.FromResult(rules is { Objects.Count: 0, Groups.Count: 0, Copies.Count: 0 } ? rules : rules.Without(user)), ct);
+    public override Task BeforeRemoveUserAsync(string user, CancellationToken ct) => grants.ChangeAsync(async rules =>
+    {
+        if (rules is { Objects.Count: 0, Groups.Count: 0, Copies.Count: 0 }) return rules;
+        // The name of a creator stays in what they have created, so the end of that ownership is recorded here.
+        foreach (var subject in rules.HasGrants ? await documents.ListCreatedByAsync(new Identity(user), ct) : [])
+        {
+            if (rules.On(subject) is { Owner: null } list) rules = rules.With(subject, list with { Owner = new Identity(user) });
+        }
+
+        return rules.Without(user);
+    }, ct);
 
     public override async Task<IReadOnlyList<string>> CheckAsync(AccessStatement statement, CancellationToken ct) =>
         (await (await StatementsAsync(await grants.ReadAsync(ct), ct)).ApplyAsync(statement, ct)).Notices;

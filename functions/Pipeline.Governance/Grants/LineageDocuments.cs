@@ -1,6 +1,7 @@
 using System.Text.Json;
 using BitFaster.Caching.Lru;
 using Pipeline.Jobs;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Governance;
@@ -46,6 +47,15 @@ internal sealed class LineageDocuments(IObjectStore store, Lazy<IEnumerable<IDat
         }
 
         return sources;
+    }
+
+    /// <summary>The schemas, tables and views that a user has created.</summary>
+    public async Task<IEnumerable<string>> ListCreatedByAsync(Identity user, CancellationToken ct)
+    {
+        var schemas = (await new SchemaFiles(store).ListAsync(ct)).Where(schema => user.Is(schema.Owner));
+        var relations = (await new Relations(store, Log).ListAsync("", ct))
+            .Where(one => user.Is(one.Table is { } table ? TableRules.CreatorOf(table) : one.View?.Creator?.Name));
+        return schemas.Select(schema => DataUse.Schema(schema.Name)).Concat(relations.Select(one => DataUse.Dataset(one.Name)));
     }
 
     private IDataUses? ModuleOf(ObjectInfo file) =>

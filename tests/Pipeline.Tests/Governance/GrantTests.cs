@@ -136,8 +136,9 @@ public sealed class GrantTests(TeamApp app) : IClassFixture<TeamApp>
     public async Task Grant_ThatRunsTwiceOrWhoseUserIsReplaced_GivesNothing()
     {
         await AddUsersAsync("leaver");
-        await SqlAsync("operator", "create table kept (n int)");
-        var grant = (Pipeline.Sql.AccessStatement)Pipeline.Sql.StatementParser.Parse("grant select on kept to leaver")!;
+        await SqlAsync("leaver", "create schema old");
+        await SqlAsync("operator", "create table old.kept (n int)");
+        var grant = (Pipeline.Sql.AccessStatement)Pipeline.Sql.StatementParser.Parse("grant select on old.kept to leaver")!;
         var access = app.Get<DatasetCatalog>().Access;
         await access.RunAsync(grant, "once", default);
 
@@ -145,7 +146,7 @@ public sealed class GrantTests(TeamApp app) : IClassFixture<TeamApp>
         await AddUsersAsync("leaver");
         await access.RunAsync(grant, "once", default);
 
-        await DeniedAsync("leaver", "from kept");
+        await DeniedAsync("leaver", "from old.kept");
     }
 
     [Fact]
