@@ -6,7 +6,11 @@ namespace Pipeline.Commands;
 /// <summary>The system calls that .NET lacks.</summary>
 internal static partial class Posix
 {
+    public const string Shell = "/bin/sh";
+
     private const int SigKill = 9;
+    private const int SigTerm = 15;
+    private const int Interrupted = 4;
     private const int CloseOnExec = 0x80000;
 
     /// <summary>Kills a process, and the process group that it leads.</summary>
@@ -17,6 +21,29 @@ internal static partial class Posix
     }
 
     public static void KillGroup(int leader) => _ = Signal(-leader, SigKill);
+
+    public static void Terminate(int process) => _ = Signal(process, SigTerm);
+
+    public static void TerminateGroup(int leader) => _ = Signal(-leader, SigTerm);
+
+    /// <summary>Blocks until a child has exited, and reaps it. Null if something else has reaped it.</summary>
+    public static (int Code, ResourceUsage Usage)? Wait(int process)
+    {
+        // struct rusage: user and system time as seconds and microseconds, peak memory in KiB, and 13 other fields.
+        Span<nint> usage = stackalloc nint[18];
+        Span<nint> own = stackalloc nint[18];
+        int status;
+        while (Wait(process, out status, 0, usage) < 0)
+        {
+            if (Marshal.GetLastPInvokeError() != Interrupted)
+                return null;
+        }
+        var signal = status & 0x7f;
+        var seconds = usage[0] + usage[2] + ((usage[1] + usage[3]) / 1e6);
+        // A child inherits this process's peak, so only a clearly higher one is its own: the kernel's counters are approximate.
+        long? peak = GetUsage(0, own) == 0 && usage[4] > 1.1 * own[4] ? 1_024L * usage[4] : null;
+        return (signal == 0 ? (status >> 8) & 0xff : 128 + signal, new ResourceUsage(seconds, peak));
+    }
 
     /// <summary>A path with all links resolved; null if it does not exist.</summary>
     public static string? RealPath(string path) => RealPath(path, 0);
@@ -33,6 +60,18 @@ internal static partial class Posix
     [LibraryImport("libc", EntryPoint = "link", StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     public static partial int Link(string existing, string path);
+
+    [LibraryImport("libc", EntryPoint = "getpgid")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    public static partial int GroupOf(int process);
+
+    [LibraryImport("libc", EntryPoint = "wait4", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Wait(int process, out int status, int options, Span<nint> usage);
+
+    [LibraryImport("libc", EntryPoint = "getrusage")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int GetUsage(int who, Span<nint> usage);
 
     [LibraryImport("libc", EntryPoint = "realpath", StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

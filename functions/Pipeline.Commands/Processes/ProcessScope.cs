@@ -14,14 +14,10 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
     /// <summary>The environment variable with the tag.</summary>
     public const string Variable = "PIPELINE_TASK_TAG";
 
-    /// <summary>The program that starts all others.</summary>
-    public const string SessionStarter = "setsid";
-
     private const int MaxSweeps = 10;
 
     // It waits for the end of its input, which comes when this process ends, even by SIGKILL.
     private const string WatchdogScript = """
-        exec >/dev/null 2>&1
         read -r line
         for sweep in 1 2 3; do
           for file in $(grep -las "$1" /proc/[0-9]*/environ); do
@@ -36,11 +32,26 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
     private static readonly string s_host = Guid.NewGuid().ToString("n");
     private static readonly ReaderWriterLockSlim s_starting = new();
     private static readonly Lock s_gate = new();
-    private static Process? s_watchdog;
+    private static readonly TimeSpan s_stopPollInterval = TimeSpan.FromMilliseconds(50);
+    private static ChildProcess? s_watchdog;
 
     private readonly string _tag = $"{s_host}-{Guid.NewGuid():n}";
     private readonly Dictionary<string, string> _found = [];
+    private readonly Lock _usageGate = new();
+    private ResourceUsage _usage = new();
     private bool _hasStarted;
+
+    /// <summary>The environment to which the scope's variables are added; null for a few harmless variables of the app.</summary>
+    public IReadOnlyDictionary<string, string>? BaseEnvironment { get; init; }
+
+    /// <summary>Variables that replace those of <see cref="BaseEnvironment"/>, but not the scope's own.</summary>
+    public Dictionary<string, string> Defaults { get; } = [];
+
+    /// <summary>The time between SIGTERM and SIGKILL.</summary>
+    public TimeSpan GracePeriod { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>As process 1 of a container, .NET reaps every child, and so may take an exit code away.</summary>
+    public bool ReportsThroughShell { get; init; } = Environment.ProcessId == 1;
 
     /// <summary>
     /// Waits for the processes that are being started. Until then they share this process's open files, and Linux does not run a file
@@ -58,30 +69,33 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
     {
         if (_found.TryGetValue(program, out var known))
             return known;
-        var folders = $"{variables.GetValueOrDefault("PATH")}:{Environment.GetEnvironmentVariable("PATH")}".Split(':');
+        var inherited = BaseEnvironment?.GetValueOrDefault("PATH") ?? Environment.GetEnvironmentVariable("PATH");
+        var folders = $"{variables.GetValueOrDefault("PATH")}:{inherited}".Split(':');
         var candidates = Path.IsPathRooted(program) ? [program] : folders.Where(Path.IsPathRooted).Select(f => Path.Combine(f, program));
         return _found[program] = candidates.FirstOrDefault(File.Exists) ?? throw new CommandException(
             $"The program '{program}' is not installed on {Environment.MachineName}.",
-            program == SessionStarter ? "Command jobs need it: install the package util-linux."
-            : $"Add it to the app's PATH, or write ./{Path.GetFileName(program)} for a file beside the spec.");
+            $"Add it to the app's PATH, or write ./{Path.GetFileName(program)} for a file beside the spec.");
     }
 
-    /// <summary>Starts a program in a session of its own, which a terminal's signals do not reach, with empty input.</summary>
-    public Process Start(IEnumerable<string> command, string folder)
+    /// <summary>
+    /// Starts a program in a session of its own, which a terminal's signals do not reach. By default, its input is empty and its outputs
+    /// are pipes.
+    /// </summary>
+    public ChildProcess Start(IEnumerable<string> command, string folder, Stdio? input = null, Stdio? output = null, Stdio? error = null)
     {
-        EnsureWatchdog();
-        var start = Describe(command);
-        (start.WorkingDirectory, start.RedirectStandardOutput, start.RedirectStandardError) = (folder, true, true);
-        start.Environment["PYTHONUNBUFFERED"] = "1";
-        foreach (var (name, value) in variables.Append(new(Variable, _tag)))
-            start.Environment[name] = value;
+        string[] arguments = [.. command];
+        if (!arguments[0].Contains('/', StringComparison.Ordinal))
+            arguments[0] = Find(arguments[0]);
+        var environment = new Dictionary<string, string>(BaseEnvironment ?? MinimalEnvironment());
+        foreach (var (name, value) in Defaults.Concat(variables).Append(new(Variable, _tag)))
+            environment[name] = value;
         _hasStarted = true;
         s_starting.EnterReadLock();
         try
         {
-            var process = Process.Start(start)!;
-            process.StandardInput.Close();
-            return process;
+            EnsureWatchdog();
+            Stdio[] streams = [input ?? Stdio.Null, output ?? Stdio.Pipe, error ?? Stdio.Pipe];
+            return new ChildProcess(arguments, folder, Format(environment), streams, ReportsThroughShell);
         }
         catch (Win32Exception e)
         {
@@ -90,6 +104,34 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
         finally
         {
             s_starting.ExitReadLock();
+        }
+    }
+
+    /// <summary>Waits until a process has exited, and measures what it uses.</summary>
+    /// <param name="process">The process.</param>
+    /// <param name="stop">Sends SIGTERM to all processes of the scope, and SIGKILL after <see cref="GracePeriod"/>.</param>
+    /// <returns>Whether it was stopped. Its exit code may be 0 even so.</returns>
+    public async Task<bool> WaitAsync(ChildProcess process, CancellationToken stop)
+    {
+        var peak = MemorySampler.WatchAsync(process);
+        await process.WaitForExitAsync().WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var isStopped = !process.HasExited;
+        if (isStopped)
+            await StopAsync(process);
+        var bytes = await peak;
+        lock (_usageGate)
+            _usage = _usage.Add(process.Usage with { PeakMemory = bytes });
+        return isStopped;
+    }
+
+    /// <summary>What the processes have used that were waited for since the last call.</summary>
+    public ResourceUsage TakeUsage()
+    {
+        lock (_usageGate)
+        {
+            var usage = _usage;
+            _usage = new ResourceUsage();
+            return usage;
         }
     }
 
@@ -110,25 +152,43 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
 
     public void Dispose() => KillAll();
 
-    private ProcessStartInfo Describe(IEnumerable<string> command)
+    private static Dictionary<string, string> MinimalEnvironment()
     {
-        var start = new ProcessStartInfo(Find(SessionStarter), command) { RedirectStandardInput = true };
-        foreach (var name in start.Environment.Keys.Except(s_inherited).ToList())
-            start.Environment.Remove(name);
-        return start;
+        var environment = new Dictionary<string, string> { ["PYTHONUNBUFFERED"] = "1" };
+        foreach (var name in s_inherited)
+        {
+            if (Environment.GetEnvironmentVariable(name) is { } value)
+                environment[name] = value;
+        }
+        return environment;
     }
 
-    private void EnsureWatchdog()
+    private static IEnumerable<string> Format(Dictionary<string, string> environment) =>
+        environment.Select(variable => $"{variable.Key}={variable.Value}");
+
+    private static void EnsureWatchdog()
     {
         lock (s_gate)
         {
             if (s_watchdog?.HasExited == false)
                 return;
             s_watchdog?.Dispose();
-            var start = Describe(["/bin/sh", "-c", WatchdogScript, "pipeline-watchdog", $"{Variable}={s_host}"]);
-            start.WorkingDirectory = "/";
-            s_watchdog = Process.Start(start);
+            s_watchdog = new ChildProcess([Posix.Shell, "-c", WatchdogScript, "pipeline-watchdog", $"{Variable}={s_host}"], "/",
+                Format(MinimalEnvironment()), [Stdio.Pipe, Stdio.Null, Stdio.Null], reportsThroughShell: false);
         }
+    }
+
+    // A shell ends at once on SIGTERM, while the program that it has started still saves its state. So all processes get the time.
+    private async Task StopAsync(ChildProcess process)
+    {
+        var outside = Tagged().FindAll(id => Posix.GroupOf(id) != process.Id);
+        Posix.TerminateGroup(process.Id);
+        outside.ForEach(Posix.Terminate);
+        var started = Stopwatch.GetTimestamp();
+        while (Stopwatch.GetElapsedTime(started) < GracePeriod && (!process.HasExited || Tagged().Count > 0))
+            await Task.Delay(s_stopPollInterval);
+        Posix.KillGroup(process.Id);
+        KillAll();
     }
 
     private List<int> Tagged()

@@ -26,17 +26,14 @@ internal sealed class ProgramRunner(ProcessScope scope, TimeSpan timeout, TimePr
         using var process = scope.Start(command, folder);
         using var limit = new CancellationTokenSource(timeout, time);
         using var drain = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
-        using StreamReader output = process.StandardOutput, error = process.StandardError;
+        using StreamReader output = new(process.StandardOutput), error = new(process.StandardError);
         var id = process.Id;
         var copying = Task.WhenAll(
             KillOnFailureAsync(stdout is null ? log.CopyAsync(output, TaskLog.Stdout, drain.Token)
                 : output.BaseStream.CopyToAsync(stdout, drain.Token)),
             KillOnFailureAsync(log.CopyAsync(error, TaskLog.Stderr, drain.Token)));
-        await using (limit.Token.Register(() => Posix.Kill(id)))
-        await using (ct.Register(() => Posix.Kill(id)))
-            await process.WaitForExitAsync(CancellationToken.None);
-
-        var hasTimedOut = limit.IsCancellationRequested && process.ExitCode != 0;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
+        var hasTimedOut = await scope.WaitAsync(process, stop.Token);
         Posix.KillGroup(id);
         if (process.ExitCode == 0)
             await copying.WaitAsync(s_lingering, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -45,7 +42,7 @@ internal sealed class ProgramRunner(ProcessScope scope, TimeSpan timeout, TimePr
         drain.CancelAfter(s_draining);
         await copying;
         ct.ThrowIfCancellationRequested();
-        if (process.ExitCode == 0)
+        if (process.ExitCode == 0 && !hasTimedOut)
             return new ProgramExit(0, null);
         var reason = hasTimedOut ? $"The program exceeded its timeout of {Duration.Format(timeout)}."
             : $"The program exited with code {process.ExitCode}{(process.ExitCode == 137 ? ": it was killed, or ran out of memory" : "")}.";

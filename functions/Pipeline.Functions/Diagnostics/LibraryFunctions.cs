@@ -9,10 +9,13 @@ namespace Pipeline.Api;
 public static class LibraryFunctions
 {
     // Nobody chooses the image of an instance on Azure.
-    private static readonly NativeLibraryCheck s_commands = new(ProcessScope.SessionStarter, () =>
+    private static readonly NativeLibraryCheck s_commands = new("posix_spawn", () =>
     {
         using var scope = new ProcessScope(new Dictionary<string, string>());
-        return scope.Find(ProcessScope.SessionStarter);
+        if (!OperatingSystem.IsLinux())
+            throw new CommandException("Command jobs need Linux.");
+        using var process = scope.Start([Posix.Shell, "-c", ":"], "/");
+        return $"{Posix.Shell} starts";
     }, "command jobs", IsOptional: true);
 
     /// <summary>Loads each native library on the instance that responds, and trains a tiny model. Stores nothing.</summary>

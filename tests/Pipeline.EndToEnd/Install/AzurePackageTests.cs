@@ -28,7 +28,7 @@ public sealed class AzurePackageTests(PublishedAzureApp azure) : IClassFixture<P
         var report = await azure.RunAsync("doctor", "--timeout", "240");
 
         Assert.Matches("ok +PyTorch .*trained a tiny model", report);
-        Assert.Matches("ok +setsid +/", report);
+        Assert.Matches("ok +posix_spawn +/", report);
         Assert.All(["DuckDB", "SkiaSharp", "ONNX Runtime", "librdkafka"], library => Assert.Matches($@"ok +{library} +v?\d", report));
     }
 
