@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Pipeline.Commands;
 
 /// <summary>
@@ -25,31 +23,11 @@ internal static class MemorySampler
         return peak > 0 ? peak : null;
     }
 
-    private static long Sample(int root)
+    /// <summary>The resident bytes of a process and its descendants, or the peak of one of them if that is higher.</summary>
+    public static long Sample(int root)
     {
-        long total = 0, largest = 0;
-        var pending = new Queue<string>([root.ToString(CultureInfo.InvariantCulture)]);
-        while (pending.TryDequeue(out var id))
-        {
-            try
-            {
-                var status = File.ReadAllLines($"/proc/{id}/status");
-                total += Bytes(status, "VmRSS:");
-                largest = Math.Max(largest, Bytes(status, "VmHWM:"));
-                var lists = Directory.EnumerateDirectories($"/proc/{id}/task").Select(thread => File.ReadAllText($"{thread}/children"));
-                foreach (var child in lists.SelectMany(list => list.Split(' ', StringSplitOptions.RemoveEmptyEntries)))
-                    pending.Enqueue(child);
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                // It has ended meanwhile.
-            }
-        }
-        return Math.Max(total, largest);
+        var processes = ProcessTree.From(root).Select(ProcessTree.ReadStatus).ToList();
+        var total = processes.Sum(status => ProcessTree.Number(status, "VmRSS:"));
+        return 1_024 * Math.Max(total, processes.Max(status => ProcessTree.Number(status, "VmHWM:")));
     }
-
-    private static long Bytes(string[] status, string field) =>
-        Array.Find(status, line => line.StartsWith(field, StringComparison.Ordinal)) is { } found
-            ? 1_024 * long.Parse(found.AsSpan()[field.Length..^"kB".Length], CultureInfo.InvariantCulture)
-            : 0;
 }

@@ -185,8 +185,12 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
         Posix.TerminateGroup(process.Id);
         outside.ForEach(Posix.Terminate);
         var started = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(started) < GracePeriod && (!process.HasExited || Tagged().Count > 0))
+        // One look can miss a process that is just starting another program.
+        for (var emptyLooks = 0; emptyLooks < 2 && Stopwatch.GetElapsedTime(started) < GracePeriod;)
+        {
             await Task.Delay(s_stopPollInterval);
+            emptyLooks = process.HasExited && Tagged().Count == 0 ? emptyLooks + 1 : 0;
+        }
         Posix.KillGroup(process.Id);
         KillAll();
     }

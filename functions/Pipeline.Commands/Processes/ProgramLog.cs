@@ -11,10 +11,8 @@ internal sealed class ProgramLog(TaskLog log, string task)
     public const int MaxLines = 100_000;
 
     private const int MaxLineLength = 4_000;
-    private const int TailLines = 10;
-    private const int TailLength = 2_000;
 
-    private readonly Queue<string> _tail = [];
+    private readonly ErrorExcerpt _tail = new();
     private int _lines;
 
     /// <summary>Takes lines of standard output that are not for the log, and says whether it did.</summary>
@@ -26,7 +24,7 @@ internal sealed class ProgramLog(TaskLog log, string task)
         get
         {
             lock (_tail)
-                return string.Concat(string.Join('\n', _tail).TakeLast(TailLength));
+                return _tail.Text;
         }
     }
 
@@ -62,9 +60,7 @@ internal sealed class ProgramLog(TaskLog log, string task)
         lock (_tail)
         {
             if (stream == TaskLog.Stderr && text.Length > 0)
-                _tail.Enqueue(text);
-            if (_tail.Count > TailLines)
-                _tail.Dequeue();
+                _tail.Add(text);
             _lines = Math.Min(_lines + 1, MaxLines + 2);
             return _lines <= MaxLines ? log.WriteAsync(task, stream, text)
                 : _lines == MaxLines + 1 ? NoteAsync($"Output after {MaxLines:N0} lines is not logged. Set 'stdout' to keep all of it.")
