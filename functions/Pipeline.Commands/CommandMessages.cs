@@ -69,6 +69,10 @@ public sealed record GangTask(JobRun Run, int Attempt, int Host) : IPlacedTask
     /// <summary>Where the others reach host 0.</summary>
     public string? Address { get; init; }
 
+    /// <summary>Where the others reach this host.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? OwnAddress { get; init; }
+
     /// <summary>How long hosts wait for each other to start.</summary>
     public int StartSeconds { get; init; }
 
@@ -86,6 +90,10 @@ public sealed record GangPlaces(IReadOnlyList<IReadOnlyList<string>> Hosts, JobE
 {
     /// <inheritdoc cref="GangTask.Address"/>
     public string? Address { get; init; }
+
+    /// <summary>The address of each host, if there are several.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<string>? Addresses { get; init; }
 
     /// <inheritdoc cref="GangTask.StartSeconds"/>
     public int StartSeconds { get; init; }

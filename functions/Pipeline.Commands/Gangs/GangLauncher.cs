@@ -26,6 +26,8 @@ internal sealed class GangLauncher(GangSpec gang, GangTask task, GangBoard board
             return await RunAsync(isMpi ? [launcher, "-n", ranks, .. command] : [launcher, "--standalone", .. torchrun], folder, ct);
 
         var proxy = isMpi ? ProxyOf(launcher) : "";
+        if (task.OwnAddress is { } address)
+            await RankNetwork.ConfigureAsync(scope, address, new ProgramLog(log, Name), ct);
         board.Update(state => state with { IsReady = true });
         await board.WaitAsync(states => task.Host == 0 ? states.All(state => state?.IsReady == true) : states[0]?.Launch is not null, ct);
         if (isMpi)

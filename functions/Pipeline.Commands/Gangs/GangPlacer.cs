@@ -25,6 +25,7 @@ internal sealed class GangPlacer(IObjectStore store, JobPlans plans, TaskPlaceme
         return new GangPlaces([.. free.Take(hosts).Select(m => new[] { TaskPlacement.LabelOf(m.Name) })])
         {
             Address = new Uri(free[0].Url).IdnHost,
+            Addresses = [.. free.Take(hosts).Select(member => new Uri(member.Url).IdnHost)],
             // Any member may receive a host's activity first, and declines it.
             StartSeconds = 30 + (5 * (await placement.FindMembersAsync([], ct))!.Count),
         };

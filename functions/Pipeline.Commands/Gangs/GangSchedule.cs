@@ -46,8 +46,8 @@ internal sealed class GangSchedule(TaskOrchestrationContext context, CommandStat
     private async Task<GangReport> RunHostsAsync(GangTask task, GangPlaces places)
     {
         var deadline = places.Hosts.Count > 1 ? context.CurrentUtcDateTime.AddSeconds(places.StartSeconds) : (DateTime?)null;
-        var running = places.Hosts.Select((labels, host) => RunHostAsync(task with { Host = host, Requires = labels, Deadline = deadline }))
-            .ToList();
+        var running = places.Hosts.Select((labels, host) => RunHostAsync(
+            task with { Host = host, Requires = labels, Deadline = deadline, OwnAddress = places.Addresses?[host] })).ToList();
         while (running.Count > 0)
         {
             var ended = await Task.WhenAny(running);
