@@ -20,7 +20,9 @@ public sealed class CommandActivities(IServiceProvider services, IObjectStore st
     /// <summary>Runs a range of an array job's tasks.</summary>
     [Function(nameof(RunCommandTasks))]
     public Task<RangeReport> RunCommandTasks([ActivityTrigger] TaskRange range, CancellationToken cancellationToken) => GuardAsync(
-        range.Run, $"run/{range.First}", (log, token) => Get<ArrayRunner>().RunAsync(range, log, token),
+        range.Run, $"run/{range.First}", (log, token) => Get<ProgramAdmission>().RunAsync(
+            range.Slot, $"range-{range.First}", isPlaced: false, () => Get<ArrayRunner>().RunAsync(range, log, token),
+            refusal => new RangeReport(range.First, 0, 0, 0) { Refusal = refusal }, token),
         error => new RangeReport(range.First, 0, 0, 0, error), cancellationToken);
 
     /// <summary>Chooses the members and the checkpoint for a gang's next attempt.</summary>
@@ -31,7 +33,9 @@ public sealed class CommandActivities(IServiceProvider services, IObjectStore st
     /// <summary>Runs the ranks of one host.</summary>
     [Function(nameof(RunGangHost))]
     public Task<GangReport> RunGangHost([ActivityTrigger] GangTask task, CancellationToken cancellationToken) => GuardAsync(
-        task.Run, $"host {task.Host}", (log, token) => Get<GangHost>().RunAsync(task, log, token),
+        task.Run, $"host {task.Host}", (log, token) => Get<ProgramAdmission>().RunAsync(
+            task.Slot, $"host-{task.Host}", isPlaced: task.Address is not null, () => Get<GangHost>().RunAsync(task, log, token),
+            refusal => new GangReport(GangOutcome.NotStarted) { Refusal = refusal }, token),
         error => new GangReport(GangOutcome.Failed, error), cancellationToken);
 
     /// <summary>Commits the outputs and writes the result, or says why the job has failed.</summary>

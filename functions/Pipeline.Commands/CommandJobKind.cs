@@ -81,6 +81,7 @@ internal sealed class CommandJobKind(
         var command = spec.Once(CommandSpecReader.Read);
         policy.Authorize(command);
         await placement.CheckAsync(command.Requires, ct);
+        await ResourceSpec.CheckAsync(command, placement, ct);
         if (command.Gang is { } gang)
             await CheckAsync(gang, command.Requires, ct);
         if (command.Output?.Model is { } model && models.FaultOfName(model) is { } fault)

@@ -15,6 +15,10 @@ public sealed record CommandInput(string Id, string Name, DateTimeOffset? Submit
     /// <inheritdoc cref="JobInput.Owner"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Owner? Owner { get; init; }
+
+    /// <summary>The spec's priority; null for the default.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Priority { get; init; }
 }
 
 /// <summary>What the orchestrator must know of a plan.</summary>
@@ -26,7 +30,12 @@ public sealed record CommandInput(string Id, string Name, DateTimeOffset? Submit
 /// <param name="Requires">The labels that a member needs.</param>
 /// <param name="Error">Why there is no plan.</param>
 public sealed record CommandShape(
-    int Tasks, int Pending, int MaxFailures, int Parallel, double RangeSeconds, IReadOnlyList<string> Requires, JobError? Error = null);
+    int Tasks, int Pending, int MaxFailures, int Parallel, double RangeSeconds, IReadOnlyList<string> Requires, JobError? Error = null)
+{
+    /// <summary>What an activity reserves; null in a job of an earlier version.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Resources? Needs { get; init; }
+}
 
 /// <summary>How far a job is.</summary>
 /// <param name="Run">Its run.</param>
@@ -48,6 +57,10 @@ public sealed record CommandState(JobRun Run, CommandShape Shape, int Next = 0, 
 /// <param name="MaxSeconds">Nor after this time.</param>
 public sealed record TaskRange(JobRun Run, int First, int Count, int MaxFailures, double MaxSeconds) : IPlacedTask
 {
+    /// <summary>What it asks for; null in a job of an earlier version.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal SlotRequest? Slot { get; init; }
+
     /// <summary>The labels that a member needs.</summary>
     public IReadOnlyList<string>? Requires { get; init; }
 }
@@ -58,7 +71,12 @@ public sealed record TaskRange(JobRun Run, int First, int Count, int MaxFailures
 /// <param name="Failures">How many of those have failed.</param>
 /// <param name="Seconds">The time of their last attempts.</param>
 /// <param name="Error">Why the job cannot continue.</param>
-public sealed record RangeReport(int First, int Done, int Failures, double Seconds, JobError? Error = null);
+public sealed record RangeReport(int First, int Done, int Failures, double Seconds, JobError? Error = null)
+{
+    /// <summary>Why it has not started; null if it has.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal SlotRefusal? Refusal { get; init; }
+}
 
 /// <summary>One host in one attempt of a gang.</summary>
 /// <param name="Run">The run.</param>
@@ -66,6 +84,10 @@ public sealed record RangeReport(int First, int Done, int Failures, double Secon
 /// <param name="Host">The host, from 0.</param>
 public sealed record GangTask(JobRun Run, int Attempt, int Host) : IPlacedTask
 {
+    /// <summary>What it asks for; null in a job of an earlier version.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal SlotRequest? Slot { get; init; }
+
     /// <summary>Where the others reach host 0.</summary>
     public string? Address { get; init; }
 
@@ -115,7 +137,12 @@ public enum GangOutcome
 /// <summary>What became of a <see cref="GangTask"/>.</summary>
 /// <param name="Outcome">How it ended.</param>
 /// <param name="Error">Why the job cannot continue.</param>
-public sealed record GangReport(GangOutcome Outcome, JobError? Error = null);
+public sealed record GangReport(GangOutcome Outcome, JobError? Error = null)
+{
+    /// <summary>Why it has not started; null if it has.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal SlotRefusal? Refusal { get; init; }
+}
 
 /// <summary>A job whose tasks have ended.</summary>
 /// <param name="Run">The run.</param>

@@ -21,7 +21,7 @@ public static class CommandOrchestrator
             if (state.Shape.Error is { } refused)
                 throw context.Fail(progress, refused);
             progress = state.Progress();
-            (state, var isOver, var error) = await RunTasksAsync(context, state);
+            (state, var isOver, var error) = await RunTasksAsync(context, job, state);
             progress = state.Progress();
             if (error is not null)
                 throw context.Fail(progress, error);
@@ -50,15 +50,18 @@ public static class CommandOrchestrator
         return new CommandState(run with { StartedAt = null }, shape);
     }
 
-    private static async Task<(CommandState, bool IsOver, JobError?)> RunTasksAsync(TaskOrchestrationContext context, CommandState state)
+    private static async Task<(CommandState, bool IsOver, JobError?)> RunTasksAsync(
+        TaskOrchestrationContext context, CommandInput job, CommandState state)
     {
+        var share = new JobShare(job.Id, job.Owner?.Name ?? "", job.Priority ?? 0);
+        var slot = state.Shape.Needs is { } needs ? new SlotRequest(share, needs, state.Shape.Requires) : null;
         if (state.Shape.Parallel == 0)
         {
-            var gang = new GangSchedule(context, state);
+            var gang = new GangSchedule(context, state, slot);
             var failure = await gang.RunAsync();
             return (gang.State, gang.IsOver, failure);
         }
-        var array = new ArraySchedule(context, state);
+        var array = new ArraySchedule(context, state, slot);
         var error = await array.RunAsync();
         return (array.State, array.IsOver, error);
     }

@@ -26,12 +26,15 @@ internal sealed class CommandPreparer(
         {
             if (earlier is not null)
                 await ReuseCheckpointAsync(earlier, run, plan, ct);
-            return new CommandShape(1, 1, spec.Retries, 0, 0, spec.Requires);
+            return new CommandShape(1, 1, spec.Retries, 0, 0, spec.Requires) { Needs = spec.Needs() };
         }
         var slots = topology.IsSingleProcess ? Environment.ProcessorCount
-            : (await placement.FindMembersAsync(spec.Requires, ct))?.Sum(member => member.Slots) ?? AzureParallel;
+            : (await placement.FindMembersAsync(spec.Requires, ct))?.Sum(spec.TasksOn) ?? AzureParallel;
         return new CommandShape(plan.Tasks.Count, plan.Pending.Count, plan.MaxFailures(),
-            spec.Parallel ?? Math.Clamp(slots, 1, CommandFields.MaxParallel), topology.IsSingleProcess ? 1 : 10, spec.Requires);
+            spec.Parallel ?? Math.Clamp(slots, 1, CommandFields.MaxParallel), topology.IsSingleProcess ? 1 : 10, spec.Requires)
+        {
+            Needs = spec.Needs(),
+        };
     }
 
     private async Task<IEnumerable<int>> ReuseTasksAsync(JobRun earlier, JobRun run, CommandPlan plan, CancellationToken ct)

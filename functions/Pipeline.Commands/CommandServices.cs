@@ -9,6 +9,7 @@ internal static class CommandServices
     public static IServiceCollection AddCommands(this IServiceCollection services) => services
         .AddSingleton<IJobKind, CommandJobKind>()
         .AddSingleton<ProgramPolicy>()
+        .AddSingleton<ProgramAdmission>()
         .AddSingleton<CommandPlanner>()
         .AddSingleton<CommandPreparer>()
         .AddSingleton<InputStager>()

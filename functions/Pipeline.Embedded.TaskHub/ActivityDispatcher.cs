@@ -1,27 +1,55 @@
-using System.Collections.Concurrent;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.Logging;
 
 namespace Pipeline.Embedded.Durable;
 
-/// <summary>Runs activities, so many at once, first come first served.</summary>
+/// <summary>Runs activities, in the order that a <see cref="FairQueue{T}"/> decides.</summary>
 internal sealed class ActivityDispatcher(TaskHubServices hub) : IDisposable
 {
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentQueue<(OrchestrationInstance Instance, ActivityScheduled Activity)> queue = new();
+    private readonly Lock gate = new();
+    private readonly FairQueue<Work> queue = new(hub.Options.MaxConcurrentActivities, Resources.OfMachine, hub.Options.StartsPrograms);
     private readonly CancellationTokenSource cancellation = new();
     private readonly TaskCompletionSource idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int workers;
     private volatile bool stopping;
 
     /// <summary>How many are running, or about to.</summary>
-    public int Running => Volatile.Read(ref workers);
+    public int Running
+    {
+        get
+        {
+            lock (gate)
+                return queue.Running;
+        }
+    }
 
     public void Enqueue(OrchestrationInstance instance, ActivityScheduled activity)
     {
-        queue.Enqueue((instance, activity));
-        Engage();
+        var (taskClass, needs) = hub.Options.Classifier?.Classify(activity.Name, activity.Input) ?? default;
+        var work = new Work(instance, activity, ShareOf(instance), taskClass, needs);
+        lock (gate)
+        {
+            queue.Add(work);
+            Dispatch();
+        }
+    }
+
+    /// <inheritdoc cref="FairQueue{T}.DropPrograms"/>
+    public void DropPrograms(string job)
+    {
+        lock (gate)
+        {
+            queue.DropPrograms(job);
+            Dispatch();
+        }
+    }
+
+    /// <inheritdoc cref="FairQueue{T}.WaitOf"/>
+    public string? WaitOf(string job)
+    {
+        lock (gate)
+            return queue.WaitOf(job);
     }
 
     /// <summary>Begins no more activities, and waits for those that run.</summary>
@@ -31,7 +59,7 @@ internal sealed class ActivityDispatcher(TaskHubServices hub) : IDisposable
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         stopping = true;
-        if (Volatile.Read(ref workers) == 0)
+        if (Running == 0)
             return;
         try
         {
@@ -58,37 +86,41 @@ internal sealed class ActivityDispatcher(TaskHubServices hub) : IDisposable
             cancellation.Dispose();
     }
 
-    private void Engage()
+    private JobShare ShareOf(OrchestrationInstance instance)
     {
-        var count = Volatile.Read(ref workers);
-        while (count < hub.Options.MaxConcurrentActivities)
-        {
-            var seen = Interlocked.CompareExchange(ref workers, count + 1, count);
-            if (seen == count)
-            {
-                ThreadPool.UnsafeQueueUserWorkItem(static dispatcher => _ = dispatcher.WorkAsync(), this, preferLocal: false);
-                return;
-            }
-
-            count = seen;
-        }
+        // A parent's id may have been taken by another instance since.
+        while (instance is { Share: null, Info.Parent: { } link } && hub.Instances.Find(link.InstanceId) is { } parent
+            && parent.Info.Key == link.Key)
+            instance = parent;
+        return instance.Share ?? JobShare.None;
     }
 
-    private async Task WorkAsync()
+    // Under the lock.
+    private void Dispatch()
     {
-        while (!stopping && queue.TryDequeue(out var next))
+        while (!stopping && queue.TryStart(out var work))
+            ThreadPool.UnsafeQueueUserWorkItem(next => _ = WorkAsync(next), work, preferLocal: false);
+        if (stopping && queue.Running == 0)
+            idle.TrySetResult();
+    }
+
+    private async Task WorkAsync(Work work)
+    {
+        try
         {
             // While nothing can be written, nothing is begun whose outcome would be lost with the process.
             await hub.Writer.Writable;
-            if (next.Instance.WantsActivities)
-                await RunAsync(next.Instance, next.Activity);
+            if (!stopping && work.Instance.WantsActivities)
+                await RunAsync(work.Instance, work.Activity);
         }
-
-        var left = Interlocked.Decrement(ref workers);
-        if (stopping && left == 0)
-            idle.TrySetResult();
-        else if (!queue.IsEmpty)
-            Engage();
+        finally
+        {
+            lock (gate)
+            {
+                queue.Finish(work);
+                Dispatch();
+            }
+        }
     }
 
     private async Task RunAsync(OrchestrationInstance instance, ActivityScheduled activity)
@@ -124,4 +156,7 @@ internal sealed class ActivityDispatcher(TaskHubServices hub) : IDisposable
 
     private static TaskFailureDetails Unknown(string name) => new(
         "ActivityTaskNotFound", $"The function '{name}' doesn't exist, is disabled, or is not an activity function.", null, null, null);
+
+    private sealed record Work(OrchestrationInstance Instance, ActivityScheduled Activity, JobShare Share, TaskClass Class, Resources Needs)
+        : QueuedTask(Share, Class, Needs);
 }

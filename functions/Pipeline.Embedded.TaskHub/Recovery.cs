@@ -11,7 +11,7 @@ internal sealed class Recovery(TaskHubServices hub)
         var messages = hub.Reader.LoadEntityMessages();
         var orphans = hub.Reader.LoadOrphans();
         var instances = hub.Reader.LoadUnfinished()
-            .Select(found => (Instance: new OrchestrationInstance(hub, found.Row.Info, found.Row.Status), found.Work))
+            .Select(found => (Instance: Restore(found.Row), found.Work))
             .ToList();
         instances.ForEach(each => hub.Instances.Set(each.Instance));
         // First what was sent to entities before: whatever the instances send them now comes after it.
@@ -34,7 +34,7 @@ internal sealed class Recovery(TaskHubServices hub)
     {
         if (hub.Reader.LoadUnfinished(key) is not [var (row, work)])
             return false;
-        var instance = new OrchestrationInstance(hub, row.Info, row.Status);
+        var instance = Restore(row);
         hub.Instances.Set(instance);
         Resume(instance, work);
         return true;
@@ -85,4 +85,9 @@ internal sealed class Recovery(TaskHubServices hub)
             ? (each.Instance, each.Work with { Termination = termination, HasNews = false })
             : each);
     }
+
+    private OrchestrationInstance Restore(InstanceRow row) => new(hub, row.Info, row.Status)
+    {
+        Share = hub.Options.Classifier?.ShareOf(row.Info.Id, hub.Reader.FindInstance(row.Info.Id)?.Input),
+    };
 }

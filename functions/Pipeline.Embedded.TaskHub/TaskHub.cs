@@ -25,6 +25,9 @@ internal sealed class TaskHub : ITaskHub, IAsyncDisposable
     /// <summary>The parts of the hub, for tests.</summary>
     internal TaskHubServices Services => services;
 
+    /// <inheritdoc cref="ActivityDispatcher.WaitOf"/>
+    public string? WaitOf(string job) => services.Activities.WaitOf(job);
+
     /// <summary>The history of an instance's newest execution, or null if there is no such instance.</summary>
     public IReadOnlyList<HistoryEntry>? GetHistory(string instanceId) => client.GetHistory(instanceId);
 

@@ -14,6 +14,12 @@ internal sealed record TaskHubOptions
     /// </summary>
     public int MaxConcurrentActivities { get; init; } = Math.Max(8, 4 * Environment.ProcessorCount);
 
+    /// <summary>Tells jobs and long tasks apart. Without it, activities start in the order of their arrival.</summary>
+    public ITaskClassifier? Classifier { get; init; }
+
+    /// <summary>Whether activities start that run users' programs. If not, they wait for the hub's next start.</summary>
+    public bool StartsPrograms { get; init; } = true;
+
     /// <summary>
     /// How many orchestrations stay in memory between events. The others are rebuilt from their history when something arrives.
     /// Default 10,000.

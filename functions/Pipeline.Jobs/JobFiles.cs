@@ -11,8 +11,11 @@ public static class JobFiles
     /// <summary>The container of results, a folder a job.</summary>
     public const string Results = "results";
 
+    /// <summary>The folder, in <see cref="Container"/>, of programs' claims on slots. No job can have this id.</summary>
+    internal const string Slots = "_slots";
+
     // What people put into the container of jobs, and the answers to them.
-    private static readonly string[] s_noJobs = ["inbox", "receipts", "subscriptions", "uploads", ExportRecord.Folder];
+    private static readonly string[] s_noJobs = ["inbox", "receipts", "subscriptions", "uploads", ExportRecord.Folder, Slots];
 
     /// <summary>Whether a folder of <see cref="Container"/> is a job's.</summary>
     internal static bool IsJob(string folder) => !s_noJobs.Contains(folder);

@@ -17,4 +17,8 @@ public sealed record JobInput(string Id, string Name, DateTimeOffset? SubmittedA
     /// <summary>Who the job runs as; null if it has no owner.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Owner? Owner { get; init; }
+
+    /// <summary>The spec's priority; null for the default.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Priority { get; init; }
 }

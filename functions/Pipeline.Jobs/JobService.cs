@@ -25,6 +25,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>Records accepted jobs; null for none.</summary>
     internal IJobObserver? Observer { get; init; }
 
+    /// <summary>Knows what jobs wait for; null for none.</summary>
+    internal ITaskQueue? Queue { get; init; }
+
     /// <summary>Completes specs; null for none.</summary>
     internal ISpecExpander? Expander { get; init; }
 
@@ -72,6 +75,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         {
             RunSeed = Topology.IsSingleProcess ? null : Guid.NewGuid().ToString("n"),
             Owner = Owner.OfCaller(),
+            Priority = spec.Priority,
         };
         await client.ScheduleNewOrchestrationInstanceAsync(
             _kinds[spec.Kind].Orchestrator, input, new StartOrchestrationOptions(id), cancellationToken);
@@ -428,7 +432,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         };
         return status == JobStatus.Running && state?.LiveRun is { } run
             ? await LiveProgress.ApplyAsync(store, job, run, cancellationToken)
-            : job;
+            : Queue?.Explain(job) ?? job;
     }
 
     private static JobStatus Status(OrchestrationRuntimeStatus status) => status switch

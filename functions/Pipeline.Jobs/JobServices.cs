@@ -18,6 +18,7 @@ public static class JobServices
             Topology = provider.GetService<Topology>() ?? Topology.Distributed,
             Expander = provider.GetService<ISpecExpander>(),
             Observer = provider.GetService<IJobObserver>(),
+            Queue = provider.GetService<ITaskQueue>(),
             Owners = new Owners(provider.GetService<UserStore>()),
         })
         .AddSingleton<JobSpecs>()

@@ -23,6 +23,9 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
     /// <summary>Whose days its dates are.</summary>
     internal TimeZoneInfo Zone { get; private init; } = TimeZoneInfo.Utc;
 
+    /// <summary>Its weight among its owner's jobs: see <see cref="JobShare"/>. Null for the default.</summary>
+    internal int? Priority { get; private init; }
+
     /// <summary>Reads the JSON and the envelope; the kind reads the rest, and <see cref="Read"/> gives it the envelope's faults.</summary>
     /// <exception cref="SpecException">It is not JSON, is too large, or of no known kind.</exception>
     /// <param name="json">The document, JSON in UTF-8.</param>
@@ -35,6 +38,7 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
         var fields = Declare(new SpecTable(), kinds);
         var (kind, name, id) = ReadEnvelope(reader, fields);
         var (schedule, zone) = ReadSchedule(reader, fields);
+        var priority = reader.Read(fields.Priority);
         if (kind is null)
             throw new SpecException(faults);
         return new JobSpec(kind, name ?? "", id, root)
@@ -42,6 +46,7 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
             Faults = faults,
             Schedule = schedule,
             Zone = zone,
+            Priority = priority,
         };
     }
 
@@ -62,6 +67,7 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
         {
             Faults = faults,
             Zone = Zone,
+            Priority = Priority,
         };
     }
 
@@ -99,7 +105,9 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
             "Runs the job automatically on a schedule: a cron expression (minute hour day month weekday) such as '0 6 * * *'."),
         table.Text("timeZone", "The time zone of the schedule and of dates such as {today}: an IANA name such as Europe/Berlin. UTC by default.", maxLength: 100),
         table.Integer("catchUp", 1, 1_000, 30,
-            "With a schedule: the maximum number of missed runs to catch up after downtime, keeping the latest."));
+            "With a schedule: the maximum number of missed runs to catch up after downtime, keeping the latest."),
+        table.Integer("priority", -JobShare.MaxPriority, JobShare.MaxPriority,
+            "Ten points double the job's part of its owner's slots. In a grid project, higher priorities run first. Default: 0."));
 
     private static (string? Kind, string? Name, string? Id) ReadEnvelope(SpecReader reader, Envelope fields)
     {
@@ -131,7 +139,7 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
     {
         faults.AddRange(Faults);
         var reader = SpecReader.Open(Document, faults);
-        foreach (var field in new[] { "kind", "name", "id", "timeZone", "catchUp" })
+        foreach (var field in new[] { "kind", "name", "id", "timeZone", "catchUp", "priority" })
             reader.PassOver(field);
         if (JobSchedule.IsIn(Document))
             reader.PassOver("schedule");
@@ -141,5 +149,6 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
     }
 
     private sealed record Envelope(
-        SpecField<string?> Kind, SpecField<string?> Name, SpecField<string?> Id, SpecField<string?> Schedule, SpecField<string?> TimeZone, SpecField<int> CatchUp);
+        SpecField<string?> Kind, SpecField<string?> Name, SpecField<string?> Id, SpecField<string?> Schedule,
+        SpecField<string?> TimeZone, SpecField<int> CatchUp, SpecField<int?> Priority);
 }

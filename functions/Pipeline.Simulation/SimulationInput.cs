@@ -16,4 +16,8 @@ public sealed record SimulationInput(string Id, string Name, SimulationState? St
     /// <inheritdoc cref="Jobs.JobInput.Owner"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Jobs.Owner? Owner { get; init; }
+
+    /// <summary>The spec's priority; null for the default.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Priority { get; init; }
 }

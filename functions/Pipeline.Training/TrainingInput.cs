@@ -19,4 +19,8 @@ public sealed record TrainingInput(string Id, string Name, TrainingCursor? At = 
     /// <inheritdoc cref="Jobs.JobInput.Owner"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Jobs.Owner? Owner { get; init; }
+
+    /// <summary>The spec's priority; null for the default.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Priority { get; init; }
 }

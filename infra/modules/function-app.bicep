@@ -260,6 +260,7 @@ module settings 'app-settings.bicep' = {
         // Data may be bound to regions; this is where the app is.
         PipelineRegion: location
         PipelineSpillLimit: '${spillLimitMB}MB'
+        PipelineMaxSlots: string(maximumInstanceCount * activitiesAtOnce)
         PipelineDataRetentionDays: string(dataRetentionDays)
         PipelineShuffleHub: shuffleHub
         PipelineUploadHub: vnetEnabled ? uploadHub : unusedHub

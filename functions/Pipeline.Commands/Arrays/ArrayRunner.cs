@@ -22,6 +22,7 @@ internal sealed class ArrayRunner(
     private async Task<List<TaskResult>> RunAllAsync(CommandPlan plan, TaskRange range, TaskLog log, CancellationToken ct)
     {
         using var scope = new ProcessScope(plan.Spec.Env);
+        scope.SetThreads(plan.Spec);
         var program = plan.Spec.ProgramFile is { } file ? $"./{file}" : null;
         var allowed = policy.Authorize(plan.Spec);
         await using var outputs = new OutputCollector(store, dataset, range.Run, plan.Spec);
@@ -82,7 +83,7 @@ internal sealed class ArrayRunner(
                 exit = await runner.RunAsync([program, .. arguments], folder.Path, log, file, ct);
             }
             var result = exit.Error is null ? await outputs.CollectAsync(Result(exit), folder, stdout, ct) : Result(exit);
-            return result with { Seconds = time.GetElapsedTime(started).TotalSeconds };
+            return result with { Seconds = time.GetElapsedTime(started).TotalSeconds, Usage = runner.TakeUsage() };
 
             TaskResult Result(ProgramExit exit) => new(task, plan.KeyOf(task), exit, attempt, 0);
         }

@@ -7,14 +7,16 @@ namespace Pipeline.Commands;
 /// Hands out an array job's tasks in ranges. A range starts as one task and grows with the measured rate, so that short tasks share the
 /// cost of an activity. It shrinks towards the end, so that the lanes finish together.
 /// </summary>
-internal sealed class ArraySchedule(TaskOrchestrationContext context, CommandState state)
+internal sealed class ArraySchedule(TaskOrchestrationContext context, CommandState state, SlotRequest? slot)
 {
     private const int MaxRange = 1_000;
     private const int MaxGrowth = 64;
 
     // A history ends when its lanes have drained, so it should have many ranges for each.
     private readonly int _maxRanges = Math.Max(1_000, 20 * state.Shape.Parallel);
+    private readonly WaitingLanes _waiting = new(context);
     private int _ranges;
+    private int _lanes;
     private JobError? _error;
 
     public CommandState State { get; private set; } = state;
@@ -29,7 +31,9 @@ internal sealed class ArraySchedule(TaskOrchestrationContext context, CommandSta
     public async Task<JobError?> RunAsync()
     {
         Show();
-        await Task.WhenAll(Enumerable.Range(0, Math.Min(Shape.Parallel, Shape.Pending)).Select(_ => RunLaneAsync()));
+        _lanes = Math.Min(Shape.Parallel, Shape.Pending);
+        await Task.WhenAll(Enumerable.Range(0, _lanes).Select(_ => RunLaneAsync()));
+        _waiting.Close();
         return _error;
     }
 
@@ -47,9 +51,15 @@ internal sealed class ArraySchedule(TaskOrchestrationContext context, CommandSta
                 var range = new TaskRange(State.Run, first, end - first, Shape.MaxFailures - State.Failures, 2 * Shape.RangeSeconds)
                 {
                     Requires = Shape.Requires,
+                    Slot = slot is null ? null : slot with { Since = _waiting.Since },
                 };
-                var report = await context.CallActivityAsync<RangeReport>(
-                    nameof(CommandActivities.RunCommandTasks), range, JobOrchestration.Retries);
+                var report = await SlotRefusal.TryInstancesAsync(() => CallAsync(range), answer => answer.Refusal);
+                if (report.Refusal is { } refusal)
+                {
+                    await WaitAsync(refusal);
+                    continue;
+                }
+                _waiting.NoteServed();
                 _error ??= report.Error;
                 // After a crash, a turn may get the answer to a call of the turn that it replaces.
                 if (report.Error is not null || report.First != first || report.Done > end - first)
@@ -61,6 +71,22 @@ internal sealed class ArraySchedule(TaskOrchestrationContext context, CommandSta
                 Show();
             }
         }
+        _lanes--;
+        _waiting.HandOver();
+    }
+
+    private Task<RangeReport> CallAsync(TaskRange range) =>
+        context.CallActivityAsync<RangeReport>(nameof(CommandActivities.RunCommandTasks), range, JobOrchestration.Retries);
+
+    private async Task WaitAsync(SlotRefusal refusal)
+    {
+        // A refusal does not count towards the history's end, at which the running lanes would stand idle.
+        _ranges--;
+        var turn = _waiting.WaitAsync();
+        if (_waiting.Count == _lanes)
+            context.SetCustomStatus(new JobState(State.Progress() with { Note = refusal.Note }));
+        await turn;
+        Show();
     }
 
     private void Show() => context.SetCustomStatus(new JobState(State.Progress()));

@@ -59,6 +59,7 @@ internal sealed class GangHost(
         var (spec, started) = (plan.Spec, time.GetTimestamp());
         using var workspace = new Workspace(plan, stager);
         using var scope = new ProcessScope(spec.Env);
+        scope.SetThreads(spec);
         var allowed = policy.Authorize(spec);
         var program = spec.ProgramFile is { } file ? $"./{file}" : scope.Find(allowed);
         string[] command = [program, .. spec.Command.Skip(1).Select(argument => plan.Fill(argument, 0))];
@@ -78,7 +79,10 @@ internal sealed class GangHost(
         }
 
         scope.KillAll();
-        var result = new TaskResult(task.Host, plan.KeyOf(0), exit, 1, time.GetElapsedTime(started).TotalSeconds);
+        var result = new TaskResult(task.Host, plan.KeyOf(0), exit, 1, time.GetElapsedTime(started).TotalSeconds)
+        {
+            Usage = scope.TakeUsage(),
+        };
         if (exit.Error is not null)
             return result;
         await using var outputs = new OutputCollector(store, dataset, task.Run, spec);

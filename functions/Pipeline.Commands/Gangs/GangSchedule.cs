@@ -4,7 +4,7 @@ using Pipeline.Jobs;
 namespace Pipeline.Commands;
 
 /// <summary>Starts a gang until it succeeds or has used its retries. It waits for members with a timer, which holds no slot.</summary>
-internal sealed class GangSchedule(TaskOrchestrationContext context, CommandState state)
+internal sealed class GangSchedule(TaskOrchestrationContext context, CommandState state, SlotRequest? slot)
 {
     private const int MaxTurns = 100;
     private const int MaxWaitSeconds = 15;
@@ -16,22 +16,29 @@ internal sealed class GangSchedule(TaskOrchestrationContext context, CommandStat
     /// <returns>The error that ends the job, other than failed ranks.</returns>
     public async Task<JobError?> RunAsync()
     {
+        var request = slot is null ? null : slot with { Since = context.CurrentUtcDateTime };
         for (var turn = 1; turn <= MaxTurns && !IsOver; turn++)
         {
-            var task = new GangTask(State.Run, State.Next, 0);
+            var task = new GangTask(State.Run, State.Next, 0) { Slot = request };
             var places = await context.CallActivityAsync<GangPlaces>(nameof(CommandActivities.PlaceGang), task, JobOrchestration.Retries);
             if (places.Error is not null)
                 return places.Error;
             if (places.Hosts.Count == 0)
             {
-                Show("waiting for members with a free slot");
-                await context.CreateTimer(TimeSpan.FromSeconds(Math.Min(turn, MaxWaitSeconds)), CancellationToken.None);
+                await WaitAsync("waiting for members with a free slot", turn);
                 continue;
             }
             Show(State.Failures == 0 ? null : $"attempt {State.Failures + 1}");
             var report = await RunHostsAsync(task with { Address = places.Address, StartSeconds = places.StartSeconds }, places);
             if (report.Error is not null)
                 return report.Error;
+            if (report.Refusal is { } refusal)
+            {
+                await WaitAsync(refusal.Note, turn);
+                // Of several hosts, others may have joined this attempt.
+                if (places.Hosts.Count == 1)
+                    continue;
+            }
             State = State with
             {
                 Next = State.Next + 1,
@@ -58,7 +65,16 @@ internal sealed class GangSchedule(TaskOrchestrationContext context, CommandStat
         return new GangReport(GangOutcome.Completed);
     }
 
-    private async Task<GangReport> RunHostAsync(GangTask task) =>
+    private Task WaitAsync(string note, int turn)
+    {
+        Show(note);
+        return context.CreateTimer(TimeSpan.FromSeconds(Math.Min(turn, MaxWaitSeconds)), CancellationToken.None);
+    }
+
+    private Task<GangReport> RunHostAsync(GangTask task) =>
+        task.Address is null ? SlotRefusal.TryInstancesAsync(() => CallAsync(task), report => report.Refusal) : CallAsync(task);
+
+    private async Task<GangReport> CallAsync(GangTask task) =>
         await context.CallActivityAsync<GangReport?>(nameof(CommandActivities.RunGangHost), task, JobOrchestration.Retries)
             ?? new GangReport(GangOutcome.NotStarted);
 

@@ -14,6 +14,9 @@ namespace Pipeline.Commands;
 /// <param name="Seconds">How long the last attempt took.</param>
 internal sealed record TaskResult(int Task, string Key, ProgramExit Exit, int Attempts, double Seconds)
 {
+    /// <summary>What its last attempt has used.</summary>
+    public ResourceUsage? Usage { get; init; }
+
     /// <summary>The number of its artifacts.</summary>
     public int Files { get; init; }
 

@@ -14,6 +14,9 @@ internal sealed class ProgramRunner(ProcessScope scope, TimeSpan timeout, TimePr
     private static readonly TimeSpan s_lingering = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_draining = TimeSpan.FromMinutes(1);
 
+    /// <inheritdoc cref="ProcessScope.TakeUsage"/>
+    public ResourceUsage TakeUsage() => scope.TakeUsage();
+
     /// <param name="command">The program and its arguments.</param>
     /// <param name="folder">Its working folder.</param>
     /// <param name="log">Takes its output.</param>

@@ -10,6 +10,7 @@ internal static class CommandFields
     public const int MaxTasks = 100_000;
     public const int MaxRanks = 4_096;
     public const int MaxHosts = 64;
+    public const int MaxCpus = 4_096;
     public const int MaxParallel = 1_000;
     public const int MaxRetries = 100;
 
@@ -88,6 +89,12 @@ internal static class CommandFields
 
     public static readonly SpecField<int?> Parallel =
         Table.Integer("parallel", 1, MaxParallel, "Max tasks at a time. Default: the cores, a cluster's slots, or 64 on Azure.");
+
+    public static readonly SpecField<int?> Cpus =
+        Table.Integer("cpus", 1, MaxCpus, "The cores to reserve for each task or rank. It also sets OMP_NUM_THREADS and the like.");
+
+    public static readonly SpecField<long?> Memory =
+        Table.Size("memory", 1L << 20, 1L << 46, "The memory to reserve for each task or rank, such as 4GB.");
 
     public static readonly SpecTable GangTable = new();
 

@@ -42,6 +42,10 @@ internal sealed record CommandSpec(IReadOnlyList<string> Command)
 
     public int? Parallel { get; init; }
 
+    public int? Cpus { get; init; }
+
+    public long? Memory { get; init; }
+
     public GangSpec? Gang { get; init; }
 
     public IReadOnlyList<string> Requires { get; init; } = [];

@@ -32,6 +32,8 @@ internal static class CommandSpecReader
             Retries = reader.Read(F.Retries) ?? (gang is null ? 0 : GangRetries),
             ToleratedFailures = reader.Read(F.ToleratedFailures),
             Parallel = reader.Read(F.Parallel),
+            Cpus = reader.Read(F.Cpus),
+            Memory = reader.Read(F.Memory),
             Gang = gang,
             Requires = TaskPlacement.Read(reader, F.Requires),
             From = reader.Read(F.From),

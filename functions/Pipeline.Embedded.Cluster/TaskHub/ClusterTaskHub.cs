@@ -25,13 +25,14 @@ internal sealed class ClusterTaskHub : ITaskHub, IDisposable
 
     public ClusterTaskHub(
         ClusterTaskHubOptions options, IDurableFunctions functions, TaskJournal journal, ClusterDirectory directory,
-        ClusterStore store, ILoggerFactory loggers)
+        ClusterStore store, InstanceCapacity capacity, ILoggerFactory loggers)
     {
         (_options, _journal) = (options, journal);
         var counts = new DequeueCounts();
         _service = new AzureStorageOrchestrationService(EngineSettings(options, counts, loggers));
         _client = new ClusterClient(_service, options.Local, directory);
         var declined = new DeclinedTasks([.. options.Labels, TaskPlacement.LabelOf(options.Member)], options.Settings.PollingInterval);
+        capacity.Refused += declined.NoteDeclined;
         var shims = new FunctionShims(functions, options.Local, declined, loggers, _abort.Token);
         var versioning = new VersioningSettings
         {
@@ -41,7 +42,8 @@ internal sealed class ClusterTaskHub : ITaskHub, IDisposable
                 : VersioningSettings.VersionMatchStrategy.None,
         };
         var crashes = new TaskCrashes(store, directory, options.Member, options.Settings.MaxTaskCrashes);
-        var journaled = new JournaledService(_service, journal, declined, counts, crashes, loggers.CreateLogger("Pipeline.Durable"));
+        var slots = new MemberSlots(options.Local, journal, options.Settings.PollingInterval);
+        var journaled = new JournaledService(_service, journal, slots, declined, counts, crashes, loggers.CreateLogger("Pipeline.Durable"));
         _worker = new TaskHubWorker(journaled, shims, shims, versioning, loggers)
         {
             ErrorPropagationMode = ErrorPropagationMode.UseFailureDetails,

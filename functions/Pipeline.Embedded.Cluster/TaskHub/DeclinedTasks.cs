@@ -26,9 +26,11 @@ internal sealed class DeclinedTasks(IReadOnlyList<string> labels, TimeSpan polli
             && field.Value.ValueKind == JsonValueKind.Array
             && !TaskPlacement.Satisfies(labels, field.Value.EnumerateArray().Select(label => label.ToString())));
         if (isForOthers)
-            Volatile.Write(ref _declinedAt, Stopwatch.GetTimestamp());
+            NoteDeclined();
         return isForOthers;
     }
+
+    public void NoteDeclined() => Volatile.Write(ref _declinedAt, Stopwatch.GetTimestamp());
 
     /// <summary>
     /// After a task was declined, waits until the others have polled the queue. The member that runs the orchestration polls as soon as it

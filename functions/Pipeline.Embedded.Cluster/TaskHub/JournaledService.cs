@@ -9,8 +9,8 @@ namespace Pipeline.Embedded.Cluster;
 /// The engine's storage provider, with each activity in the journal from when its message is received until its result is sent.
 /// </summary>
 internal sealed class JournaledService(
-    IOrchestrationService inner, TaskJournal journal, DeclinedTasks declined, DequeueCounts counts, TaskCrashes crashes, ILogger logger)
-    : IOrchestrationService
+    IOrchestrationService inner, TaskJournal journal, MemberSlots slots, DeclinedTasks declined, DequeueCounts counts, TaskCrashes crashes,
+    ILogger logger) : IOrchestrationService
 {
     private static readonly TimeSpan s_recordTimeout = TimeSpan.FromSeconds(2);
 
@@ -22,10 +22,11 @@ internal sealed class JournaledService(
 
     public int TaskActivityDispatcherCount => inner.TaskActivityDispatcherCount;
 
-    public int MaxConcurrentTaskActivityWorkItems => inner.MaxConcurrentTaskActivityWorkItems;
+    public int MaxConcurrentTaskActivityWorkItems => slots.MaxTasks;
 
     public async Task<TaskActivityWorkItem?> LockNextTaskActivityWorkItem(TimeSpan receiveTimeout, CancellationToken cancellationToken)
     {
+        await slots.WaitAsync(cancellationToken);
         await declined.YieldAsync(cancellationToken);
         var item = await inner.LockNextTaskActivityWorkItem(receiveTimeout, cancellationToken);
         if (item?.TaskMessage is not { Event: TaskScheduledEvent task } message)

@@ -29,7 +29,8 @@ internal sealed class MemberRuntime : IAsyncDisposable
     private Task _watch = Task.CompletedTask;
     private volatile bool _runsTimers;
 
-    public MemberRuntime(Membership membership, TaskHubOptions options, IDurableFunctions functions, ILoggerFactory loggers)
+    public MemberRuntime(
+        Membership membership, TaskHubOptions options, IDurableFunctions functions, InstanceCapacity capacity, ILoggerFactory loggers)
     {
         _membership = membership;
         _logger = loggers.CreateLogger("Pipeline.Cluster");
@@ -37,7 +38,7 @@ internal sealed class MemberRuntime : IAsyncDisposable
         _slots = Has(MemberRoles.Tasks) ? options.MaxConcurrentActivities : 0;
         var hub = new ClusterTaskHubOptions(
             membership.Account, membership.Settings, options, membership.Name, Has(MemberRoles.Tasks), membership.Labels);
-        _hub = new ClusterTaskHub(hub, functions, _journal, membership.Directory, membership.Store, loggers);
+        _hub = new ClusterTaskHub(hub, functions, _journal, membership.Directory, membership.Store, capacity, loggers);
     }
 
     /// <summary>One slot per core, so that a member takes no tasks that an idle one could run.</summary>
@@ -150,6 +151,8 @@ internal sealed class MemberRuntime : IAsyncDisposable
             _journal.Running)
         {
             Labels = _membership.Labels.Count > 0 ? _membership.Labels : null,
+            Cpus = Resources.OfMachine.Cpus,
+            Memory = Resources.OfMachine.Memory,
         };
     }
 }

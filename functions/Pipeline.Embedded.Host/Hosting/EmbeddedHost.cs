@@ -42,6 +42,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
     private readonly ILoggerFactory _loggers;
     private readonly FunctionInvoker _invoker;
     private readonly ITaskHub _hub;
+    private readonly JobScheduling _scheduling;
     private readonly MemberRuntime? _member;
     private readonly WorkerApp? _worker;
     private readonly EventHubSenders _senders;
@@ -64,6 +65,9 @@ public sealed class EmbeddedHost : IAsyncDisposable
         _settings = new HostSettings(builder.Configuration);
         HostLogging.Add(builder.Logging, options, _settings);
         builder.Services.AddSingleton(options.TimeProvider);
+        _scheduling = new JobScheduling(() => _hub as TaskHub);
+        var capacity = new InstanceCapacity(Resources.OfMachine, HubOptions().MaxConcurrentActivities);
+        builder.Services.AddSingleton<ITaskQueue>(_scheduling).AddSingleton(capacity);
         builder.Services.AddSingleton(membership is null ? Topology.SingleProcess : Topology.Distributed);
         if (membership is not null)
             builder.Services.AddSingleton<IClusterDirectory>(membership.Directory).AddSingleton<IQueueProbe>(membership.Account);
@@ -100,7 +104,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         if (options.Worker is not null) _worker = new WorkerApp(options.Worker, Services, _settings.HubName, () => _hub!.Client, Urls);
         _invoker = new FunctionInvoker(Services.GetRequiredService<IServiceScopeFactory>(), _loggers, app.Middleware, _worker is null ? null : _worker.RunAsync);
         var durable = _worker?.Durable(_catalog) ?? new DurableFunctions(_catalog, _invoker);
-        if (membership is not null) _member = new MemberRuntime(membership, HubOptions(), durable, _loggers);
+        if (membership is not null) _member = new MemberRuntime(membership, HubOptions(), durable, capacity, _loggers);
         _hub = _member?.Hub ?? new TaskHub(HubOptions(), durable, _loggers);
     }
 
@@ -386,6 +390,8 @@ public sealed class EmbeddedHost : IAsyncDisposable
             DefaultVersion = _settings.DefaultVersion,
             LeavesLaterVersions = _settings.LeavesLaterVersions,
             VerifyReplay = _options.VerifyReplay,
+            Classifier = _scheduling,
+            StartsPrograms = _options.StartsPrograms,
             TimeProvider = _options.TimeProvider,
         };
         var slots = _settings.MaxConcurrentActivities

@@ -69,6 +69,9 @@ public sealed record EmbeddedHostOptions
     /// <summary>How long a stop waits for running requests and activities before it cancels them. Default 30 s.</summary>
     public TimeSpan ShutdownTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>False for an app that lives for a command that only looks: the tasks of command jobs then wait.</summary>
+    internal bool StartsPrograms { get; init; } = true;
+
     /// <summary>Makes the host a member of the cluster in <c>AzureWebJobsStorage</c>; null for one machine.</summary>
     internal MemberOptions? Member { get; init; }
 

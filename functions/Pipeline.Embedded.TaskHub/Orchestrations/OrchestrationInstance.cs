@@ -40,6 +40,9 @@ internal sealed class OrchestrationInstance : IThreadPoolWorkItem
 
     public InstanceInfo Info { get; }
 
+    /// <summary>The job that it is; null if it is none.</summary>
+    public JobShare? Share { get; set; }
+
     /// <summary>Whether the results of activities are still of use; not if the execution failed or was terminated.</summary>
     public bool WantsActivities => !discarded;
 
@@ -61,6 +64,7 @@ internal sealed class OrchestrationInstance : IThreadPoolWorkItem
     /// <param name="started">The event that starts it; null if it is to begin later.</param>
     public void Start(string? input, ExecutionStarted? started)
     {
+        Share = hub.Options.Classifier?.ShareOf(Info.Id, input);
         if (started is not null)
             execution = Create(input, []);
         hub.Instances.Set(this);
@@ -274,6 +278,8 @@ internal sealed class OrchestrationInstance : IThreadPoolWorkItem
         lock (gate)
             ended = true;
         discarded = completion.Status is OrchestrationRuntimeStatus.Failed or OrchestrationRuntimeStatus.Terminated;
+        if (discarded && Share is not null)
+            hub.Activities.DropPrograms(Share.Job);
         execution = null;
         hub.Cache.Remove(this);
     }

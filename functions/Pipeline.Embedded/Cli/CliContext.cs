@@ -35,10 +35,11 @@ internal sealed class CliContext(CliEnvironment environment, CliSettings setting
         ? new AccountSignIn(Environment.Account(), app, Time) : null;
 
     /// <summary>Connects to the app that the options name, or starts one in this process.</summary>
-    public Task<AppConnection> ConnectAsync()
+    /// <param name="startsPrograms">Whether an app in this process runs the tasks of command jobs, including those left unfinished.</param>
+    public Task<AppConnection> ConnectAsync(bool startsPrograms = false)
     {
         if (Settings.Url is not { } url)
-            return LocalApp.ConnectAsync(Settings, Note, Interrupted);
+            return LocalApp.ConnectAsync(Settings, startsPrograms, Note, Interrupted);
         if (Settings.Key is not null && url.Scheme == Uri.UriSchemeHttp && !url.IsLoopback)
             Note($"The key is sent to {url} unencrypted. Use https.");
         return Task.FromResult(new AppConnection(PipelineClient.Create(url, Settings.Key, SignIn), host: null) { EventHubs = LocalApp.EventHubsAt(url, Settings.Root) });

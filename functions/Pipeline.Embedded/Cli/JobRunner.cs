@@ -20,7 +20,7 @@ internal static class JobRunner
     /// <param name="volunteers">For a grid job: how many volunteers run in this process.</param>
     public static async Task RunAsync(CliContext context, SpecFile spec, ResultOutput.Target target, int? volunteers)
     {
-        await using var app = await context.ConnectAsync();
+        await using var app = await context.ConnectAsync(startsPrograms: spec.Kind is CommandSpec.Kind or WorkflowSpec.Kind);
         JobVolunteers.Check(context, app, spec, volunteers);
         await TorchDownload.EnsureAsync(context, app, spec);
         spec = await NearbyData.UploadMissingAsync(context, app.Client, spec);

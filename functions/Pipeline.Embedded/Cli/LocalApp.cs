@@ -21,12 +21,14 @@ internal sealed class LocalApp : IAsyncDisposable
 
     /// <summary>Connects to the app that 'serve' runs on the folder, or else starts one for the length of one verb, on a port that only
     /// this process knows.</summary>
-    public static async Task<AppConnection> ConnectAsync(CliSettings settings, Action<string> onWait, CancellationToken cancellationToken)
+    public static async Task<AppConnection> ConnectAsync(
+        CliSettings settings, bool startsPrograms, Action<string> onWait, CancellationToken cancellationToken)
     {
         if (FindServed(settings) is { } app)
             return app;
         var options = settings.App with
         {
+            StartsPrograms = startsPrograms,
             Url = new Uri("http://127.0.0.1:0"),
             // Somebody waits for the outputs of the stream that this verb runs.
             Settings = new Dictionary<string, string?>(OwnSettings(settings)) { [DatasetSinkServices.Setting] = "1s" },

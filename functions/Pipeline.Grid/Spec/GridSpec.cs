@@ -27,7 +27,6 @@ public sealed record GridSpec(
         public readonly SpecField<int?> Version = table.Integer("version", 1, int.MaxValue, "The application's version; the latest by default.");
         public readonly SpecField<SpecReader?> Input = table.Section("input", InputTable,
             "The input, a dataset or a file, unless the parameters provide it.", shorthand: "dataset");
-        public readonly SpecField<int> Priority = table.Integer("priority", -100, 100, 0, "Jobs of higher priority run first within a project.");
         public readonly UnitPolicy.Fields Policy = new(table);
         public readonly UnitBounds.Fields Bounds = new(table);
         public readonly SpecField<long?> Seed = table.Integer("seed", 0, long.MaxValue,
@@ -63,7 +62,7 @@ public sealed record GridSpec(
             reader.Fault("project", "A project name must contain only letters, digits, '-' and '_', and start with a letter or a digit.");
         var application = FindApplication(reader, reader.Read(fields.Application), reader.Read(fields.Version), applications);
         var source = ReadSource(reader, reader.Read(fields.Input), faults);
-        var (priority, policy, bounds, seed) = (reader.Read(fields.Priority), fields.Policy.Read(reader), fields.Bounds.Read(reader), reader.Read(fields.Seed));
+        var (priority, policy, bounds, seed) = (spec.Priority ?? 0, fields.Policy.Read(reader), fields.Bounds.Read(reader), reader.Read(fields.Seed));
         application?.Check(source, faults);
         reader.End();
         return faults.Count == 0 ? new GridSpec(project, application!.For(source), source, policy with { FailuresMayAgree = application.FailsAlike }, bounds, priority, seed) : throw new SpecException(faults);

@@ -42,6 +42,12 @@ internal sealed record ClusterMember(
 {
     /// <summary>The labels that jobs can require; null if it has none.</summary>
     public IReadOnlyList<string>? Labels { get; init; }
+
+    /// <summary>The cores that programs can reserve; null for a member of an earlier version.</summary>
+    public int? Cpus { get; init; }
+
+    /// <summary>The bytes of memory that programs can reserve; null for a member of an earlier version.</summary>
+    public long? Memory { get; init; }
 }
 
 /// <summary>Whether a member takes work.</summary>

@@ -58,7 +58,7 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
                 var id = WorkflowFiles.JobIdOf(attempt.Run.JobId, name, attempt.Attempt);
                 attempt.Owner?.ToCaller().Enter();
                 await jobs.AdmitAsync(id, spec, json, plan.Resumed?.Nested.GetValueOrDefault(name), token);
-                return new StepAdmission(jobs.KindOf(spec).Orchestrator, spec.Kind, spec.Name);
+                return new StepAdmission(jobs.KindOf(spec).Orchestrator, spec.Kind, spec.Name) { Priority = spec.Priority };
             }
             catch (Exception e) when (e is SpecException or DataPolicyException or ConflictException)
             {
@@ -120,7 +120,12 @@ public sealed record StepAttempt(JobRun Run, int Step, int Attempt)
 /// <param name="Kind">Its kind.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="Error">Why it must not start.</param>
-public sealed record StepAdmission(string Orchestrator, string Kind, string Name, JobError? Error = null);
+public sealed record StepAdmission(string Orchestrator, string Kind, string Name, JobError? Error = null)
+{
+    /// <summary>The spec's priority; null for the default.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Priority { get; init; }
+}
 
 /// <summary>A workflow whose steps have completed. Each list has a number for each step, which keeps the payload small.</summary>
 /// <param name="Run">Its run.</param>

@@ -143,7 +143,12 @@ public sealed class WorkflowOrchestrator
         var started = _context.CurrentUtcDateTime;
         try
         {
-            var input = new JobInput(id, admitted.Name, started, admitted.Kind) { RunSeed = _job.RunSeed, Owner = _job.Owner };
+            var input = new JobInput(id, admitted.Name, started, admitted.Kind)
+            {
+                RunSeed = _job.RunSeed,
+                Owner = _job.Owner,
+                Priority = admitted.Priority ?? _job.Priority,
+            };
             var output = await _context.CallSubOrchestratorAsync<JobOutput>(
                 admitted.Orchestrator, input, new SubOrchestrationOptions(instanceId: id));
             (_rows[index], _milliseconds[index]) = (output.Rows, (long)(_context.CurrentUtcDateTime - started).TotalMilliseconds);

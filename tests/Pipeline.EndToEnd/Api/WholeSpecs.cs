@@ -24,7 +24,7 @@ internal static class WholeSpecs
             { "kind": "command", "name": "c", "command": ["cat", "{file}", "{k}"], "each": { "file": "reads/*.txt", "values": { "k": [1, 2] } },
               "files": ["reads/index"], "tables": { "f": "flights" }, "model": "m/1", "parameters": { "n": 1 }, "env": { "A": "b" },
               "stdout": "out/{stem}.csv", "artifacts": ["logs/*"], "output": { "files": "out/*.csv", "dataset": "o", "mode": "append" },
-              "timeout": "5m", "retries": 2, "toleratedFailures": 0.1, "parallel": 4, "requires": ["gpu"] }
+              "timeout": "5m", "retries": 2, "toleratedFailures": 0.1, "parallel": 4, "cpus": 1, "memory": "64MB", "requires": ["gpu"] }
             """),
         ("command", """
             { "kind": "command", "name": "c", "command": ["python", "train.py"],

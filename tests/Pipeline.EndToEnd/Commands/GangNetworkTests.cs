@@ -15,7 +15,7 @@ public sealed class GangNetworkTests
     {
         using var programs = await NativePrograms.BuildAsync();
         await NodeTools.InstallAsync();
-        await using (var probe = HostProcess.Start([.. s_isolated, "-c", "ip link add a type veth peer name b"], programs["."]))
+        await using (var probe = HostProcess.Start([.. s_isolated, "-c", "ip link add type veth"], programs["."]))
             Skip.If(await probe.Ended != 0, $"This machine does not permit network namespaces with virtual cables: {probe.Said}");
         var expected = await programs.ExpectedRodAsync("12", "50");
         var script = Path.Combine(Repository.Root, "tests/Pipeline.EndToEnd/Commands/two-hosts.sh");

@@ -58,6 +58,20 @@ public sealed class GangTests
         await AssertPlacedAsync(cluster);
     }
 
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public async Task Torch_ARankThatRaises_FailsWithItsTraceback()
+    {
+        using var programs = await NativePrograms.BuildAsync();
+
+        await using var exec = programs.Start("exec", "--ranks", "2", "--torch", "--retries", "0", "--", "python", "-c", "dict()['rate']");
+
+        Assert.NotEqual(0, await exec.Ended);
+        var error = exec.Said[exec.Said.LastIndexOf("The gang failed", StringComparison.Ordinal)..];
+        Assert.Contains("KeyError", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("elastic", error, StringComparison.Ordinal);
+    }
+
     private static async Task AssertSurvivesAKilledMemberAsync(NativePrograms programs, ThreeMembers cluster, string[] app)
     {
         var expected = await programs.ExpectedRodAsync("12", "50");

@@ -57,6 +57,7 @@ public partial class LocalSettingsTests
         [
             "APPLICATIONINSIGHTS_CONNECTION_STRING", "APPLICATIONINSIGHTS_AUTHENTICATION_STRING", "AZURE_CLIENT_ID", "PipelineRegion",
             "PipelineSpillLimit", "PipelineDataRetentionDays", "PipelineStreamBatchInterval", "PipelineUploadConcurrency", "PipelineSignIn",
+            "PipelineMaxSlots",
         ];
         var deployed = Deployment.OfScenario(scenario).Settings.Keys
             .Where(name => !name.StartsWith("AzureFunctionsJobHost__", StringComparison.Ordinal))

@@ -42,7 +42,7 @@ internal sealed class BackfillCommand : Verb
         var spec = isSchedule ? null : await SpecFile.ReadAsync(argument, context.Environment, context.Interrupted, parameters);
         spec?.Expect(stream: false);
 
-        await using var app = await context.ConnectAsync();
+        await using var app = await context.ConnectAsync(startsPrograms: true);
         if (spec is not null)
         {
             await TorchDownload.EnsureAsync(context, app, spec);

@@ -42,7 +42,7 @@ internal sealed class ExecCommand : Verb
         }
         var json = JsonSerializer.SerializeToUtf8Bytes(document, StoredJson.Options);
         var spec = new SpecFile(json, SpecJson.Parse(json), context.Environment.WorkingFolder);
-        await using var app = await context.ConnectAsync();
+        await using var app = await context.ConnectAsync(startsPrograms: true);
         spec = await NearbyData.UploadMissingAsync(context, app.Client, spec);
         context.Interrupted.ThrowIfCancellationRequested();
         var id = (await app.Client.SubmitAsync(spec.Json, CancellationToken.None)).Id;

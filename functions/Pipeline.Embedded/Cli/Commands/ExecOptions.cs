@@ -35,6 +35,10 @@ internal sealed class ExecOptions
         CommonArguments.Number("--retries", "N", "Start a failed task again up to N times [default: 0; 3 with --ranks]", 0, MaxRetries);
     private readonly Option<string?> _tolerate = Text("--tolerate", "FRACTION", "The fraction of tasks that may fail, such as 0.05");
     private readonly Option<int?> _parallel = CommonArguments.Number("--parallel", "N", "Max tasks at a time", 1, MaxParallel);
+    private readonly Option<int?> _cpus = CommonArguments.Number("--cpus", "N", "Reserve N cores for each task or rank", 1, MaxCpus);
+    private readonly Option<string?> _memory = Text("--memory", "SIZE", "Reserve memory for each task or rank, such as 4GB");
+    private readonly Option<int?> _priority =
+        new("--priority") { Description = "Among your jobs, -100 to 100 [default: 0]", HelpName = "N" };
     private readonly Option<int?> _ranks = CommonArguments.Number("--ranks", "N", "Start N ranks together", 1, MaxRanks);
     private readonly Option<bool> _mpi = new("--mpi") { Description = "Start the ranks with mpiexec" };
     private readonly Option<bool> _torch = new("--torch") { Description = "Start the ranks with torchrun" };
@@ -48,7 +52,7 @@ internal sealed class ExecOptions
         Option[] options =
         [
             _each, _partition, _values, _count, _files, _tables, _model, _env, _artifacts, _stdout, _rows, _onnx, _into, _mode, _features,
-            _timeout, _retries, _tolerate, _parallel, _ranks, _mpi, _torch, _hosts, _checkpoint, _requires,
+            _timeout, _retries, _tolerate, _parallel, _cpus, _memory, _priority, _ranks, _mpi, _torch, _hosts, _checkpoint, _requires,
         ];
         foreach (var option in options)
             command.Options.Add(option);
@@ -83,6 +87,9 @@ internal sealed class ExecOptions
                 : double.TryParse(text, CultureInfo.InvariantCulture, out var fraction) && fraction is >= 0 and <= 1 ? fraction
                 : throw Usage($"--tolerate must be a number from 0 to 1; got '{text}'.")),
             ("parallel", parsed.GetValue(_parallel)),
+            ("cpus", parsed.GetValue(_cpus)),
+            ("memory", parsed.GetValue(_memory)),
+            ("priority", parsed.GetValue(_priority)),
             ("gang", ReadGang(parsed)),
             ("requires", Array(All(_requires))))!;
 

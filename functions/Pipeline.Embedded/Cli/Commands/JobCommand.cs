@@ -22,7 +22,7 @@ internal sealed class JobCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         var id = parsed.GetRequiredValue(_id);
-        await using var app = await context.ConnectAsync();
+        await using var app = await context.ConnectAsync(startsPrograms: parsed.GetValue(_watch));
         var job = parsed.GetValue(_watch)
             ? await JobRunner.WaitAsync(context, app, id)
             : await app.Client.GetJobAsync(id, context.Interrupted);

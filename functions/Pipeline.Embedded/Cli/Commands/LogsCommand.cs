@@ -29,7 +29,7 @@ internal sealed class LogsCommand : Verb
             (parsed.GetRequiredValue(_id), parsed.GetValue(_top) ?? JobLogFunctions.DefaultTop, parsed.GetValue(_follow));
         if (follow && context.Settings.Output is not (OutputFormat.Table or OutputFormat.Json))
             throw new CliException(CliFault.Usage("--follow prints text, or one JSON object per line with --output json."));
-        await using var app = await context.ConnectAsync();
+        await using var app = await context.ConnectAsync(startsPrograms: follow);
         var log = await app.Client.GetJobLogAsync(id, top, context.Interrupted);
         if (log.Truncated)
             context.Note("Older entries are not shown; raise --top to see them.");

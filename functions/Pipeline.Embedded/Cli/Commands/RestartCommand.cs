@@ -34,7 +34,7 @@ internal sealed class RestartCommand : Verb
             ? _workflow.Apply(await SpecFile.ReadAsync(file, context.Environment, context.Interrupted, parameters), parsed) : null;
         if (spec is null && (parameters.Count > 0 || _workflow.AreIn(parsed)))
             throw new CliException(CliFault.Usage("--set, --select and --prefix apply to a corrected spec. Name it after the job's ID."));
-        await using var app = await context.ConnectAsync();
+        await using var app = await context.ConnectAsync(startsPrograms: parsed.GetValue(_wait));
         if (spec is not null)
             spec = await NearbyData.UploadMissingAsync(context, app.Client, spec);
         var accepted = await (spec is null ? app.Client.RestartAsync(id, context.Interrupted)

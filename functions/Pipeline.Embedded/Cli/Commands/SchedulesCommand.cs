@@ -51,7 +51,7 @@ internal sealed class ScheduleRunCommand : Verb
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
-        await using var app = await context.ConnectAsync();
+        await using var app = await context.ConnectAsync(startsPrograms: parsed.GetValue(_wait));
         await StartedJob.ShowAsync(context, app, await app.Client.RunScheduleAsync(parsed.GetRequiredValue(_schedule), context.Interrupted), parsed.GetValue(_wait));
     }
 }

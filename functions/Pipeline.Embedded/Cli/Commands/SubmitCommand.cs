@@ -38,7 +38,7 @@ internal sealed class SubmitCommand : Verb
         if (spec.HasSchedule && parsed.GetValue(_wait))
             throw new CliException(
                 CliFault.Usage("--wait only applies to jobs, but this spec has a schedule. To run it once now, use 'run SPEC'."));
-        await using var app = await context.ConnectAsync();
+        await using var app = await context.ConnectAsync(startsPrograms: parsed.GetValue(_wait));
         spec = await NearbyData.UploadMissingAsync(context, app.Client, spec);
         context.Interrupted.ThrowIfCancellationRequested();
         if (spec.HasSchedule)

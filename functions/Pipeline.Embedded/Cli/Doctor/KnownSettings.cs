@@ -12,7 +12,7 @@ internal static class KnownSettings
         "PipelineHub1", "PipelineHub2", "PipelineHub3", "PipelineHub4", "PipelineShuffleHub", "PipelineConsumerGroup", "PipelineReplayGroup",
         "PipelineUploadHub", "PipelineDefaultRole", "PipelineSignIn", "PipelineEntraRequired", "PipelineWebhookHosts", "PipelineRegion", "PipelineStuckAfter", "PipelineSpillLimit", "PipelineJobRetention", "PipelineResultRetention", "PipelineQuarantineRetention",
         "PipelineCompactionMinFiles", "PipelineCompactionTargetSize", "PipelineCompactionGrace", "PipelineDatasetRetention", "PipelineStreamCommitInterval",
-        "PipelineDataRetentionDays", "PipelineCommandPrograms", "PipelineCommandRole", "PipelineLabels",
+        "PipelineDataRetentionDays", "PipelineCommandPrograms", "PipelineCommandRole", "PipelineLabels", "PipelineMaxSlots",
         "PipelineGridShards", "PipelineGridDailyResults", "PipelineGridResultsInProgress", "PipelineGridMaxPending", "PipelineGridLiveUnits", "PipelineGridUnitsPerFile",
         "PipelineGridAddressRequestsPerSecond", "PipelineGridHostRequestsPerSecond", "PipelineGridRegistrationsPerMinute", "PipelineGridRequestsAtOnce",
         "PipelineNotifyWebhook", "PipelineNotifySecret",

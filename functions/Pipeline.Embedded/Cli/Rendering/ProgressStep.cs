@@ -23,7 +23,7 @@ internal readonly record struct ProgressStep(string Label, string Detail, double
             ? string.Create(CultureInfo.InvariantCulture, $"{Shown.Text(progress.Stage)} ({progress.StageNumber}/{progress.Stages})")
             : Shown.Text(progress.Stage);
         if (progress.TasksTotal == 0)
-            return new ProgressStep(label, "", null);
+            return new ProgressStep(label, Shown.Text(progress.Note ?? ""), null);
         var detail = string.Create(CultureInfo.InvariantCulture, $"{progress.TasksDone} of {Shown.Count(progress.TasksTotal, "task")}");
         if (progress.BytesRead > 0)
             detail += $", {ByteSize.Format(progress.BytesRead)} read";

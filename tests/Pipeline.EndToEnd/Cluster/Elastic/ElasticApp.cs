@@ -142,6 +142,7 @@ internal sealed class ElasticApp : IAsyncDisposable
         {
             ["AzureWebJobsStorage"] = _account.ConnectionString,
             ["PipelineCommandPrograms"] = "sleep",
+            ["PipelineMaxSlots"] = $"{MaxInstances}",
             // Azurite shares the processor with everything else, so it gets fewer queues to be polled.
             ["AzureFunctionsJobHost__extensions__durableTask__storageProvider__partitionCount"] = "2",
         },
