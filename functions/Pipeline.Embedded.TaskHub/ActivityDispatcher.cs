@@ -99,7 +99,7 @@ internal sealed class ActivityDispatcher(TaskHubServices hub) : IDisposable
     private void Dispatch()
     {
         while (!stopping && queue.TryStart(out var work))
-            ThreadPool.UnsafeQueueUserWorkItem(next => _ = WorkAsync(next), work, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(new Worker(this, work), preferLocal: false);
         if (stopping && queue.Running == 0)
             idle.TrySetResult();
     }
@@ -159,4 +159,9 @@ internal sealed class ActivityDispatcher(TaskHubServices hub) : IDisposable
 
     private sealed record Work(OrchestrationInstance Instance, ActivityScheduled Activity, JobShare Share, TaskClass Class, Resources Needs)
         : QueuedTask(Share, Class, Needs);
+
+    private sealed class Worker(ActivityDispatcher dispatcher, Work work) : IThreadPoolWorkItem
+    {
+        public void Execute() => _ = dispatcher.WorkAsync(work);
+    }
 }

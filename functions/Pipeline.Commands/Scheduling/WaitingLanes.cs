@@ -9,7 +9,7 @@ namespace Pipeline.Commands;
 internal sealed class WaitingLanes(TaskOrchestrationContext context)
 {
     private readonly Queue<TaskCompletionSource> _lanes = [];
-    private CancellationTokenSource? _timer;
+    private Action? _cancelTimer;
     private int _batch;
     private int _handOvers;
 
@@ -25,7 +25,7 @@ internal sealed class WaitingLanes(TaskOrchestrationContext context)
         _lanes.Enqueue(turn);
         _batch = 1;
         Since ??= context.CurrentUtcDateTime;
-        if (_timer is null)
+        if (_cancelTimer is null)
             _ = TickAsync();
         return turn.Task;
     }
@@ -47,11 +47,12 @@ internal sealed class WaitingLanes(TaskOrchestrationContext context)
     }
 
     /// <summary>Cancels the timer when all lanes have ended.</summary>
-    public void Close() => _timer?.Cancel();
+    public void Close() => _cancelTimer?.Invoke();
 
     private async Task TickAsync()
     {
-        using var timer = _timer = new CancellationTokenSource();
+        using var timer = new CancellationTokenSource();
+        _cancelTimer = timer.Cancel;
         try
         {
             while (_lanes.Count > 0)
@@ -67,7 +68,7 @@ internal sealed class WaitingLanes(TaskOrchestrationContext context)
         }
         finally
         {
-            _timer = null;
+            _cancelTimer = null;
         }
     }
 }
