@@ -8,8 +8,17 @@ namespace Pipeline.Commands;
 /// <summary>The blobs of a command job's run.</summary>
 internal static class CommandFiles
 {
-    /// <summary>The folder of the <see cref="TaskResult"/>s of an array job.</summary>
+    /// <summary>The folder of the <see cref="TaskResult"/>s of an array job, and of the latest of a gang's hosts.</summary>
     public static string Results(this JobRun run) => $"{run.Folder}tasks/";
+
+    /// <summary>The <see cref="TaskResult"/>s that count, once enough tasks have succeeded.</summary>
+    public static string FinalResults(this JobRun run) => $"{run.Folder}results.json";
+
+    /// <summary>The <see cref="JobOutput"/>, once it is committed.</summary>
+    public static string Output(this JobRun run) => $"{run.Folder}output.json";
+
+    /// <summary>The folder of the markers of <see cref="ProgramSession"/>s.</summary>
+    public static string Running(this JobRun run) => $"{run.Folder}running/";
 
     /// <summary>The folder of the files that wait for the commit.</summary>
     public static string Staged(this JobRun run) => $"{run.Folder}staged/";
@@ -24,6 +33,10 @@ internal static class CommandFiles
 
     public static async Task<T?> FindAsync<T>(this IObjectStore store, string path, CancellationToken ct)
         where T : class => (await store.FindJsonAsync<T>(JobFiles.Container, path, StoredJson.Options, ct))?.Value;
+
+    /// <summary>The last run of a job; null if none has begun.</summary>
+    public static async Task<JobRun?> FindRunAsync(this IObjectStore store, string jobId, CancellationToken ct) =>
+        await LastRun.FindAsync(store, jobId, ct) is { } run ? new JobRun(jobId, run) : null;
 
     public static Task PutAsync<T>(this IObjectStore store, string path, T value, CancellationToken ct) =>
         store.WriteAsync(JobFiles.Container, path, Json(value), WriteCondition.None, ct);

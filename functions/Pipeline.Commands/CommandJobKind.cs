@@ -54,26 +54,36 @@ internal sealed class CommandJobKind(
     /// <summary>The datasets, the model and the earlier result that a command reads.</summary>
     public static List<string> InputsOf(CommandSpec command)
     {
-        var folders = command.SharedFiles.Append(command.Each.File).Concat(command.Bundles).OfType<string>()
-            .Select(CommandPlanner.DatasetOf);
+        var folders = command.SharedFiles.Append(command.Each.File).Concat(command.Bundles).Where(_ => !command.InPlace)
+            .Append(command.Snapshot).OfType<string>().Select(glob => CommandPlan.Fill(glob, command)).Select(CommandPlanner.DatasetOf);
         IEnumerable<string?> inputs =
         [
             .. folders.OfType<string>().Concat(command.Tables.Select(table => table.Value.Name)).Select(DataUse.Dataset),
             command.Model is { } model ? DataUse.Model(model.Split('/')[0]) : null,
             command.From is { } job ? DataUse.Result(job) : null,
+            .. command.FilesFrom.Select(DataUse.Result),
         ];
         return [.. inputs.OfType<string>().Distinct()];
     }
 
-    public byte[] SpecOfRestart(JobView job, JobSpec spec)
+    public byte[] SpecOfRestart(JobView job, JobSpec spec) =>
+        JsonSerializer.SerializeToUtf8Bytes(Continue(job, JsonObject.Create(spec.Document)!), StoredJson.Options);
+
+    /// <summary>Changes a job's spec into that of its restart.</summary>
+    public static JsonObject Continue(JobView job, JsonObject document)
     {
-        var document = JsonObject.Create(spec.Document)!;
         // A job that has committed its output starts over, as the rows of its tasks would be added twice.
-        if (job.Status == JobStatus.Failed || (job.Output?.Statistics.GetValueOrDefault("failed") > 0 && document["output"] is null))
+        var hasReusableTasks = job.Status == JobStatus.Completed && document["each"] is not null && document["output"] is null;
+        if (job.Status is JobStatus.Failed or JobStatus.Canceled || hasReusableTasks)
             document["from"] = job.Id;
         else if (job.Status == JobStatus.Completed)
             document.Remove("from");
-        return JsonSerializer.SerializeToUtf8Bytes(document, StoredJson.Options);
+        document.Remove("id");
+        document.Remove("relayOutput");
+        // Nobody will relay the input again. A task that finds none to inherit warns of it.
+        if (JobNode.TextOf(document["stdin"]) == ProgramStreams.Relayed)
+            document["stdin"] = ProgramStreams.Inherited;
+        return document;
     }
 
     private async Task<CommandPlan> CheckAsync(JobSpec spec, CancellationToken ct)
@@ -88,7 +98,9 @@ internal sealed class CommandJobKind(
             throw new SpecException("/output/model", fault);
         if (command.Output?.Dataset is not null)
             await dataset.CheckAsync(command.Output, ct);
-        return await planner.PlanAsync(command, ct);
+        if (command is { SendFolder: true, Snapshot: null })
+            throw new SpecException("/sendFolder", "Only the command line can send a folder. Submit the spec with it.");
+        return await planner.PlanAsync(command, ct, awaitsFiles: spec.Find<PendingFiles>() is not null);
     }
 
     private async Task CheckAsync(GangSpec gang, IReadOnlyList<string> labels, CancellationToken ct)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Pipeline.Sql;
 
 namespace Pipeline.Commands;
@@ -20,6 +21,19 @@ internal sealed record CommandPlan(
     /// <summary>A hash of all that the tasks have in common.</summary>
     public string Key { get; init; } = "";
 
+    /// <summary>The size and time of an installed program, as the instance that planned the job has it.</summary>
+    public string? ProgramVersion { get; init; }
+
+    /// <summary>The datasets and models that its outputs are made from; null in a plan of version 1.2.</summary>
+    public IReadOnlyList<string>? Sources { get; init; }
+
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The shared files that are not part of <see cref="Key"/>, by path.</summary>
+    [JsonIgnore]
+    public IReadOnlyDictionary<string, InputFile> Implicit =>
+        field ??= Shared.Where(file => file is { IsImplicit: true, IsFolder: false }).ToDictionary(file => file.Path);
+
     /// <summary>How many tasks may fail.</summary>
     public int MaxFailures() => (int)Math.Floor(((decimal)Spec.ToleratedFailures * Tasks.Count));
 
@@ -27,7 +41,7 @@ internal sealed record CommandPlan(
     public string KeyOf(int task) => Hash(new
     {
         Key,
-        Tasks[task].Files,
+        Files = Tasks[task].Files.Select(file => file.Identity),
         Values = Spec.Command.Append(Spec.Stdout ?? "").Select(text => Fill(text, task)),
     });
 
@@ -36,7 +50,13 @@ internal sealed record CommandPlan(
         ? task.ToString(CultureInfo.InvariantCulture)
         : Tasks[task].Values.GetValueOrDefault(name) ?? Spec.Parameters.GetValueOrDefault(name));
 
-    /// <summary>The same with the job's parameters alone.</summary>
+    /// <summary>A glob that matches what a path with placeholders is for any task.</summary>
+    public string Widen(string glob) => Placeholders.Fill(glob, name =>
+        name == "task" || (Tasks is [var first, ..] && first.Values.ContainsKey(name))
+            ? Placeholders.WildcardOf(name)
+            : Spec.Parameters.GetValueOrDefault(name));
+
+    /// <summary>A text with the job's parameters alone.</summary>
     public static string Fill(string text, CommandSpec spec) => Placeholders.Fill(text, spec.Parameters.GetValueOrDefault);
 
     public static string Hash<T>(T value) =>

@@ -15,13 +15,21 @@ internal sealed class CommandPreparer(
         var plan = job.Find<CommandPlan>() ?? await planner.PlanAsync(job.Once(CommandSpecReader.Read), ct);
         var spec = plan.Spec;
         var sources = plan.Shared.Concat(plan.Tasks.SelectMany(task => task.Files)).Select(file => file.Source).Distinct();
-        foreach (var bundle in sources.Where(blob => spec.Bundles.Contains(blob.Path)))
+        foreach (var bundle in sources.OfType<ObjectInfo>().Where(blob => spec.Bundles.Contains(blob.Path)))
             await Bundle.VerifyAsync(store, bundle, ct);
         await LastRun.NoteAsync(store, run.JobId, run.Run, ct);
 
-        var earlier = spec.From is { } id && await LastRun.FindAsync(store, id, ct) is { } last ? new JobRun(id, last) : null;
-        var reused = earlier is null || spec.Gang is not null ? [] : await ReuseTasksAsync(earlier, run, plan, ct);
-        plan = await plans.WriteAsync(run, plan with { Pending = [.. Enumerable.Range(0, plan.Tasks.Count).Except(reused)] }, ct);
+        var earlier = spec.From is { } id ? await store.FindRunAsync(id, ct) : null;
+        List<TaskResult> reused = [];
+        // Standard input is not part of a task's key.
+        if (earlier is not null && spec is { Gang: null, Stdin: null or ProgramStreams.Terminal })
+        {
+            reused = await ReuseTasksAsync(earlier, run, plan, ct);
+            if (reused.Count > 0)
+                plan = plan with { Warnings = [.. plan.Warnings, await DescribeReuseAsync(earlier, run, plan, reused, ct)] };
+        }
+        var pending = Enumerable.Range(0, plan.Tasks.Count).Except(reused.Select(result => result.Task));
+        plan = await plans.WriteAsync(run, plan with { Pending = [.. pending] }, ct);
         if (spec.Gang is not null)
         {
             if (earlier is not null)
@@ -37,7 +45,20 @@ internal sealed class CommandPreparer(
         };
     }
 
-    private async Task<IEnumerable<int>> ReuseTasksAsync(JobRun earlier, JobRun run, CommandPlan plan, CancellationToken ct)
+    // A task's read set cannot tell whether it would read a file that was not there.
+    private async Task<string> DescribeReuseAsync(
+        JobRun earlier, JobRun run, CommandPlan plan, List<TaskResult> reused, CancellationToken ct)
+    {
+        var text = $"{reused.Count:N0} of {plan.Tasks.Count:N0} tasks were reused from job {earlier.JobId}.";
+        if (plan.Spec.InPlace)
+            return $"{text} In place, only the program and the files that the job names are compared.";
+        var added = plan.Implicit.Keys.Except((await plans.ReadAsync<CommandPlan>(earlier, ct)).Implicit.Keys).ToList();
+        if (added.Count > 0)
+            added = [.. added.Except((await TaskArchive.ListAsync(store, run, reused, ct)).Select(entry => entry.File.Path))];
+        return added.Count == 0 ? text : $"{text} They ran without these new files: {NameList.Format(added)}.";
+    }
+
+    private async Task<List<TaskResult>> ReuseTasksAsync(JobRun earlier, JobRun run, CommandPlan plan, CancellationToken ct)
     {
         var path = $"{run.Results()}reused.json";
         var blobs = await store.ListAsync(JobFiles.Container, earlier.Staged(), ct)
@@ -45,12 +66,15 @@ internal sealed class CommandPreparer(
             .ToDictionaryAsync(blob => Path.GetFileName(blob.Path), cancellationToken: ct);
         var completed = (await TaskResult.ReadAllAsync(store, earlier.Results(), ct))
             .Where(result => result.Exit.Error is null && FilesOf(result).All(blobs.ContainsKey))
+            .Where(result => result.Reads?.IsCurrent(plan) != false && !result.HadInput)
+            .Where(result => result.ProgramVersion is null || result.ProgramVersion == plan.ProgramVersion)
+            .Where(result => !result.Missing.Intersect(plan.Spec.RequiredArtifacts).Any())
             .GroupBy(result => result.Key).ToDictionary(same => same.Key, same => new Queue<TaskResult>(same));
         var reused = new List<TaskResult>();
         for (var task = 0; task < plan.Tasks.Count; task++)
         {
             if (completed.GetValueOrDefault(plan.KeyOf(task))?.TryDequeue(out var result) == true)
-                reused.Add(result! with { Task = task, IsReused = true });
+                reused.Add(result! with { Task = task, IsReused = true, Fallback = null });
         }
         await Parallel.ForEachAsync(reused.SelectMany(FilesOf).Distinct(), CommandFiles.Concurrently(ct), async (name, token) =>
         {
@@ -58,7 +82,7 @@ internal sealed class CommandPreparer(
             await store.CopyAsync(
                 (container, source), (container, (container == JobFiles.Results ? run.Archives() : run.Staged()) + name), token);
         });
-        return (await store.GetOrAddAsync(path, reused, ct)).Select(result => result.Task);
+        return await store.GetOrAddAsync(path, reused, ct);
 
         static IEnumerable<string> FilesOf(TaskResult result) =>
             result.Staged.Select(file => file.Name).Append(result.Archive?.Split('/')[0]).OfType<string>();
@@ -66,14 +90,10 @@ internal sealed class CommandPreparer(
 
     private async Task ReuseCheckpointAsync(JobRun earlier, JobRun run, CommandPlan plan, CancellationToken ct)
     {
-        // Listed by attempt; in each, what it has saved replaces what it started from.
-        var latest = await store.ListAsync(JobFiles.Container, earlier.Gang(), ct)
-            .Where(blob => Path.GetFileName(blob.Path) is "saved.json" or "start.json")
-            .OrderBy(blob => Path.GetDirectoryName(blob.Path), StringComparer.Ordinal)
-            .ThenBy(blob => Path.GetFileName(blob.Path) == "saved.json")
-            .LastOrDefaultAsync(ct);
-        if (latest is null || await store.FindAsync<Checkpoint>(latest.Path, ct) is not { } checkpoint || checkpoint.Key != plan.KeyOf(0))
+        if (await Checkpoint.FindLatestAsync(store, earlier, ct) is not { } checkpoint || checkpoint.Key != plan.KeyOf(0))
             return;
+        for (var host = 0; host < plan.Spec.Gang!.Hosts; host++)
+            await OutputJournal.CopyAsync(store, earlier, run, host, ct);
         var layers = new List<IReadOnlyList<string?>>();
         foreach (var (layer, snapshots) in checkpoint.Layers.Index())
         {

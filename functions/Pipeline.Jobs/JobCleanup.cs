@@ -31,6 +31,11 @@ public sealed class JobCleanup(IObjectStore store, IEnumerable<IJobRemains> rema
         ];
         foreach (var room in remains)
             await room.RemoveAsync(jobId, cancellationToken);
+        foreach (var kind in remains.OfType<IRetainedRemains>())
+        {
+            if (await kind.RetainsFilesAsync(jobId, cancellationToken))
+                return;
+        }
         foreach (var (container, folder) in JobFiles.Folders(jobId))
         {
             await foreach (var blob in store.ListAsync(container, folder, cancellationToken))
@@ -40,6 +45,13 @@ public sealed class JobCleanup(IObjectStore store, IEnumerable<IJobRemains> rema
             }
         }
     }
+}
+
+/// <summary>A kind of job whose files outlast a cancellation.</summary>
+internal interface IRetainedRemains : IJobRemains
+{
+    /// <summary>Whether a job is of that kind.</summary>
+    Task<bool> RetainsFilesAsync(string jobId, CancellationToken ct);
 }
 
 /// <summary>What a room keeps of its jobs elsewhere than in the folders of <see cref="JobFiles"/>: it is removed when a job is cancelled.</summary>

@@ -18,11 +18,16 @@ public sealed partial class JobFileRetention(IObjectStore store, IConfiguration 
     /// <summary>The query history, which is swept at the same time; null for none.</summary>
     internal IQueryHistory? Queries { get; set; }
 
+    /// <summary>The snapshots of command jobs, likewise.</summary>
+    internal IExpiringFiles? Snapshots { get; set; }
+
     /// <summary>Looks at all jobs, once a day.</summary>
     public async Task SweepAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
         if (Queries is not null && time.GetUtcNow().Hour == HourOfAll)
             await Queries.SweepAsync(cancellationToken);
+        if (Snapshots is not null && time.GetUtcNow().Hour == HourOfAll)
+            await Snapshots.SweepAsync(client, cancellationToken);
         if (RetentionSetting.Read(configuration, Setting) is not { } retention || time.GetUtcNow().Hour != HourOfAll)
             return;
         var before = time.GetUtcNow() - retention;

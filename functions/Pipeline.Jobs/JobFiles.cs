@@ -14,8 +14,14 @@ public static class JobFiles
     /// <summary>The folder, in <see cref="Container"/>, of programs' claims on slots. No job can have this id.</summary>
     internal const string Slots = "_slots";
 
+    /// <summary>The folder, in <see cref="Container"/>, of the local files that users have sent for command jobs.</summary>
+    internal const string Snapshots = "_snapshots";
+
+    /// <summary>The extension of the blobs that carry a program's standard streams.</summary>
+    internal const string StreamExtension = ".stdio";
+
     // What people put into the container of jobs, and the answers to them.
-    private static readonly string[] s_noJobs = ["inbox", "receipts", "subscriptions", "uploads", ExportRecord.Folder, Slots];
+    private static readonly string[] s_noJobs = ["inbox", "receipts", "subscriptions", "uploads", ExportRecord.Folder, Slots, Snapshots];
 
     /// <summary>Whether a folder of <see cref="Container"/> is a job's.</summary>
     internal static bool IsJob(string folder) => !s_noJobs.Contains(folder);

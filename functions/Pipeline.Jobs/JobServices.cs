@@ -36,6 +36,7 @@ public static class JobServices
         {
             var retention = ActivatorUtilities.CreateInstance<JobFileRetention>(provider);
             retention.Queries = provider.GetService<IQueryHistory>();
+            retention.Snapshots = provider.GetService<IExpiringFiles>();
             return retention;
         })
         .AddTransient<InboxFunctions>();

@@ -90,6 +90,8 @@ internal sealed class JobSubjects(
             }
         }
 
+        if (await store.ListAsync(JobFiles.Container, $"{JobFiles.Snapshots}/chunks/", cancellationToken).AnyAsync(cancellationToken))
+            others.Add(new("local files that were sent with command jobs, which cannot be searched", "until 7 days after their last use"));
         return others;
     }
 
@@ -117,7 +119,8 @@ internal sealed class JobSubjects(
     // What a user's program writes may have any format.
     private ValueTask<List<SubjectRest>> ArchivesAsync(string name, CancellationToken cancellationToken) => s_containers.ToAsyncEnumerable()
         .SelectMany(container => store.ListAsync(container, name, cancellationToken))
-        .Where(file => file.Path.EndsWith(".tar", StringComparison.Ordinal)).Select(file => file.Path.Split('/')[0]).Distinct()
+        .Where(file => Path.GetExtension(file.Path) is ".tar" or JobFiles.StreamExtension)
+        .Select(file => file.Path.Split('/')[0]).Distinct()
         .Select(job => new SubjectRest(
             $"files that the program of job '{job}' wrote, which cannot be searched", $"until you delete it: pipeline jobs delete {job}"))
         .ToListAsync(cancellationToken);

@@ -8,11 +8,15 @@ internal sealed class TaskLog(IJobObserver? observer, string jobId) : IAsyncDisp
 
     private volatile bool _hasLines;
 
+    /// <summary>Also receives the task and the text of each line that is not a program's.</summary>
+    public Func<string, string, Task>? OnNote { get; set; }
+
     /// <inheritdoc cref="IJobObserver.WriteAsync"/>
     public Task WriteAsync(string task, string? stream, string text)
     {
         _hasLines = true;
-        return observer?.WriteAsync(jobId, task, stream, text) ?? Task.CompletedTask;
+        var logged = observer?.WriteAsync(jobId, task, stream, text) ?? Task.CompletedTask;
+        return stream is null && OnNote is { } notify ? Task.WhenAll(logged, notify(task, text)) : logged;
     }
 
     /// <summary>Stores the lines, so that every instance has them when the job ends.</summary>

@@ -15,6 +15,7 @@ internal sealed partial record RouteParameter(string Name, string About, JsonObj
         ["copies/{name}"] = "The dataset that will hold the copy.",
         ["jobs/{id}"] = "The job's id.",
         ["artifacts/{file}"] = "The name of a file that the job produced, for example confusion.png.",
+        ["archives/{file}"] = "The name of a tar file in the job's list of archives.",
         ["frames/{file}"] = "The zero-based frame number, followed by .png.",
         ["datasets/{name}"] = "The dataset.",
         ["files/{file}"] = "The name of a model file, for example model.onnx.",

@@ -6,11 +6,14 @@ using Listing = System.Collections.Generic.Dictionary<string, (long Length, Syst
 
 namespace Pipeline.Commands;
 
-/// <summary>A host's checkpoint folder. A snapshot holds what the host has written and deleted since the folder was restored.</summary>
-internal sealed class CheckpointFolder(string path)
+/// <summary>A host's checkpoint folder or file. A snapshot holds what the host has written and deleted since it was restored.</summary>
+internal sealed class CheckpointFolder(string path, bool createsFolder = true)
 {
-    private const string Deleted = "deleted.json";
-    private const string Files = "files/";
+    public const string Deleted = "deleted.json";
+    public const string Files = "files/";
+
+    /// <summary>The name, in a snapshot, of a checkpoint that is one file.</summary>
+    public const string Itself = ".";
 
     private Listing _restored = [];
 
@@ -22,7 +25,7 @@ internal sealed class CheckpointFolder(string path)
     /// <summary>Gives it the files of all hosts, as a shared file system would. Where they wrote the same path, its own wins.</summary>
     public async Task<Listing> RestoreAsync(IObjectStore store, Checkpoint checkpoint, int host, CancellationToken ct)
     {
-        Directory.CreateDirectory(path);
+        Directory.CreateDirectory(createsFolder && !File.Exists(path) ? path : System.IO.Path.GetDirectoryName(path)!);
         foreach (var layer in checkpoint.Layers)
         {
             var written = new HashSet<string>();
@@ -41,6 +44,10 @@ internal sealed class CheckpointFolder(string path)
     {
         try
         {
+            if (new FileInfo(path) is { Exists: true } single)
+                return new Listing { [Itself] = (single.Length, single.LastWriteTimeUtc) };
+            if (!Directory.Exists(path))
+                return [];
             var options = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
             return new DirectoryInfo(path).EnumerateFiles("*", options)
                 .ToDictionary(file => System.IO.Path.GetRelativePath(path, file.FullName), file => (file.Length, file.LastWriteTimeUtc));
@@ -62,9 +69,7 @@ internal sealed class CheckpointFolder(string path)
             foreach (var (name, stamp) in listing.Where(file => _restored.GetValueOrDefault(file.Key) != file.Value))
             {
                 await using var content = stamp.Length == 0 ? new MemoryStream() : Posix.OpenUnlocked(FileOf(name));
-                var entry =
-                    new PaxTarEntry(TarEntryType.RegularFile, Files + name) { DataStream = content, ModificationTime = stamp.Modified };
-                await tar.WriteEntryAsync(entry, ct);
+                await tar.WriteEntryAsync(TaskArchive.FileEntry(Files + name, new FileInfo(FileOf(name)), content), ct);
             }
         }
         catch (IOException) when (!AreSame(listing, List()))
@@ -90,8 +95,12 @@ internal sealed class CheckpointFolder(string path)
         File.SetLastWriteTimeUtc(FileOf(name), entry.ModificationTime.UtcDateTime);
     }
 
-    private string FileOf(string name) =>
-        FileGlob.Fault(name) is { } fault
+    private string FileOf(string name)
+    {
+        if (name == Itself)
+            return path;
+        return FileGlob.Fault(name) is { } fault
             ? throw new CommandException($"The checkpoint is damaged: {fault}")
             : System.IO.Path.Combine(path, name);
+    }
 }

@@ -21,14 +21,22 @@ internal sealed class CheckpointSaver(
     private IReadOnlyList<int>? _committed;
     private long? _behindSince;
 
+    /// <summary>Saves the host's other files with the checkpoint.</summary>
+    public OutputJournal? Outputs { get; init; }
+
     private HostState Own => board.States[host]!;
 
     public async Task RestoreAsync(CancellationToken ct)
     {
         _start = await store.ReadJsonAsync<Checkpoint>(JobFiles.Container, attempt.Start, StoredJson.Options, ct);
+        var isResumed = _start.Layers.Count > 0;
+        if (isResumed && Outputs is not null && !await Outputs.RestoreAsync(ct))
+            await log.NoteAsync("Warning: the checkpoint is from version 1.2, so the other files from before it are lost.");
         _saved = await folder.RestoreAsync(store, _start, host, ct);
-        if (host == 0 && _start.Layers.Count > 0)
+        if (host == 0 && isResumed)
             await log.NoteAsync("Restored the checkpoint.");
+        else if (host == 0 && _saved.Count > 0)
+            await log.NoteAsync("Starting from the local checkpoint.");
     }
 
     /// <summary>Saves until it is cancelled.</summary>
@@ -44,18 +52,28 @@ internal sealed class CheckpointSaver(
             else if (Own.IsChanging)
                 board.Update(state => state with { IsChanging = false });
             else if (proposed?[host] == Own.Snapshot && Own.Confirmed?.SequenceEqual(proposed) != true)
-                board.Update(state => state with { Confirmed = proposed });
+                await ConfirmAsync(proposed, ct);
             if (host == 0)
                 await LeadAsync(ct);
         }
+    }
+
+    // Every host confirms each checkpoint, also one whose ranks write no part of it.
+    private async Task ConfirmAsync(IReadOnlyList<int> proposed, CancellationToken ct)
+    {
+        if (Outputs is not null && proposed.Any(version => version > 0))
+            await Outputs.SaveAsync(ct);
+        board.Update(state => state with { Confirmed = proposed });
     }
 
     private async Task TrySnapshotAsync(Listing? listing, ProcessScope processes, CancellationToken ct)
     {
         board.Update(state => state with { IsChanging = true });
         var now = time.GetUtcNow().UtcDateTime;
-        if (listing is null || listing.Values.Any(file => (now - file.Modified).Duration() < s_minAge)
-            || processes.HasOpenFile(folder.Path))
+        // A program may rename its only file before it writes the next.
+        if (listing is null || (listing.Count == 0 && !Directory.Exists(folder.Path)))
+            return;
+        if (listing.Values.Any(file => (now - file.Modified).Duration() < s_minAge) || processes.HasOpenFile(folder.Path))
             return;
         using var scratch = TaskFolder.Create();
         if (!await folder.TryPackAsync(listing, scratch.File("snapshot"), ct))
@@ -77,7 +95,10 @@ internal sealed class CheckpointSaver(
         _committed ??= new int[latest.Length];
         // A single host has just found its folder unchanged.
         if (states.Count == 1 && isSettled && !_committed.SequenceEqual(latest))
-            board.Update(state => state with { Proposed = latest, Confirmed = latest });
+        {
+            board.Update(state => state with { Proposed = latest });
+            await ConfirmAsync(latest, ct);
+        }
         if (Own.Proposed is { } proposed && !_committed.SequenceEqual(proposed)
             && board.States.All(state => state?.Confirmed?.SequenceEqual(proposed) == true))
             await CommitAsync(proposed, ct);

@@ -41,4 +41,17 @@ internal sealed class GangAttempt(IObjectStore store, JobRun run, int number)
 /// <summary>The checkpoint folders of all hosts at one instant.</summary>
 /// <param name="Key">See <see cref="CommandPlan.KeyOf"/>.</param>
 /// <param name="Layers">For each attempt that saved one, each host's tar file of what it had changed; null if nothing.</param>
-internal sealed record Checkpoint(string Key, IReadOnlyList<IReadOnlyList<string?>> Layers);
+internal sealed record Checkpoint(string Key, IReadOnlyList<IReadOnlyList<string?>> Layers)
+{
+    /// <summary>The last one of a run; null if it has no gang that has started.</summary>
+    public static async Task<Checkpoint?> FindLatestAsync(IObjectStore store, JobRun run, CancellationToken ct)
+    {
+        // Listed by attempt; in each, what it has saved replaces what it started from.
+        var latest = await store.ListAsync(JobFiles.Container, run.Gang(), ct)
+            .Where(blob => Path.GetFileName(blob.Path) is "saved.json" or "start.json")
+            .OrderBy(blob => Path.GetDirectoryName(blob.Path), StringComparer.Ordinal)
+            .ThenBy(blob => Path.GetFileName(blob.Path) == "saved.json")
+            .LastOrDefaultAsync(ct);
+        return latest is null ? null : await store.FindAsync<Checkpoint>(latest.Path, ct);
+    }
+}

@@ -60,7 +60,11 @@ internal sealed class GangLauncher(GangSpec gang, GangTask task, GangBoard board
     {
         var lines = new ConcurrentQueue<string>();
         var printed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var output = new ProgramLog(log, Name) { Intercept = line => !printed.Task.IsCompleted && Take(line) };
+        var output = new ProgramLog(log, Name)
+        {
+            Intercept = line => !printed.Task.IsCompleted && Take(line),
+            IsLaunching = () => !printed.Task.IsCompleted,
+        };
         // Hydra never connects to these names, but it merges equal ones, and two members may share an address.
         var hosts = string.Join(',', Enumerable.Range(0, gang.Hosts).Select(host => $"127.0.1.{host + 1}:{gang.RanksOf(host)}"));
         string[] options =

@@ -6,40 +6,15 @@ using Pipeline.Storage;
 namespace Pipeline.Commands;
 
 /// <summary>
-/// Local files of a job, as one uncompressed tar file: one upload, from which each task reads its ranges. It is named after its checksum,
+/// Files of a job, as a plain tar file in a dataset's folder, from which each task reads its ranges. It is named after its checksum,
 /// so that nobody can change the program of another's schedule.
 /// </summary>
 internal static partial class Bundle
 {
     private const int MaxEntries = 2 * CommandFields.MaxTasks;
-    private const UnixFileMode Readable = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>The checksum in a bundle's path; null if it is no such path.</summary>
     public static string? ChecksumOf(string path) => Name().Match(path) is { Success: true } match ? match.Groups[1].Value : null;
-
-    /// <summary>Packs files. The same files give the same bytes.</summary>
-    /// <returns>The bundle's file name.</returns>
-    public static async Task<string> WriteAsync(string root, IEnumerable<string> paths, string target, CancellationToken ct)
-    {
-        await using var file = File.Create(target);
-        await using (var tar = new TarWriter(file, leaveOpen: true))
-        {
-            foreach (var path in paths)
-            {
-                var source = Path.Combine(root, path);
-                var mode = OperatingSystem.IsWindows() ? UnixFileMode.UserExecute : File.GetUnixFileMode(source);
-                await using var content = LocalFiles.OpenRead(source);
-                await tar.WriteEntryAsync(new GnuTarEntry(TarEntryType.RegularFile, path)
-                {
-                    DataStream = content,
-                    Mode = Readable | (mode & UnixFileMode.UserExecute),
-                    ModificationTime = DateTimeOffset.UnixEpoch,
-                }, ct);
-            }
-        }
-        file.Position = 0;
-        return $"{Convert.ToHexStringLower(await SHA256.HashDataAsync(file, ct))}.dat";
-    }
 
     /// <summary>Lists a bundle's files.</summary>
     /// <exception cref="InvalidDataException">It is no tar file of regular files with relative paths.</exception>

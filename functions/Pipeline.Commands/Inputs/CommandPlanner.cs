@@ -5,24 +5,128 @@ using Pipeline.Storage;
 namespace Pipeline.Commands;
 
 /// <summary>Finds a spec's inputs and lists its tasks.</summary>
-internal sealed class CommandPlanner(IObjectStore store, DatasetCatalog datasets, IModelFiles models)
+internal sealed class CommandPlanner(
+    IObjectStore store, DatasetCatalog datasets, IModelFiles models, JobPlans plans, SnapshotStore snapshots, InPlaceAccess inPlace)
 {
     /// <summary>The dataset whose folder a glob may refer to.</summary>
     public static string? DatasetOf(string glob) =>
         new FileGlob(glob).Folder.Split('/')[0] is var first && ObjectName.IsSegment(first) ? first : null;
 
+    /// <param name="spec">The spec.</param>
+    /// <param name="ct">Cancels it.</param>
+    /// <param name="awaitsFiles">Whether earlier steps have yet to run, so that a glob need not match.</param>
     /// <exception cref="SpecException">Inputs are missing; all at once.</exception>
-    public async Task<CommandPlan> PlanAsync(CommandSpec spec, CancellationToken ct)
+    public async Task<CommandPlan> PlanAsync(CommandSpec spec, CancellationToken ct, bool awaitsFiles = false)
     {
-        var (faults, shared, bundled) = (new List<SpecFault>(), new List<InputFile>(), await ListBundlesAsync(spec, ct));
+        var context = await inPlace.AuthorizeAsync(spec, ct);
+        var upstream = new UpstreamFiles(store, plans);
+        foreach (var job in spec.FilesFrom)
+            await upstream.AddAsync(job, ct);
+        var local = spec.Snapshot is null ? [] : await snapshots.ListAsync(spec.Snapshot, ct);
+        var warnings = new List<string>();
+        var available = upstream.Overlay(local.Concat(await ListBundlesAsync(spec, ct)), spec, warnings);
+        var inputs = CommandJobKind.InputsOf(spec);
+        IFileFinder finder = context is null ? new StoredFileFinder(store, available, inputs) : new InPlaceFileFinder(context.Folder);
+
+        var search = new Search(finder, awaitsFiles);
+        var plan = await AddFilesAsync(await ListTasksAsync(spec, search, ct), search, ct);
+        if (search.Errors.Count > 0)
+            throw new SpecException(search.Errors);
+        var shared = WithImplicit(plan, ImplicitFiles(spec, available, upstream));
+        var named = shared.Where(file => !file.IsImplicit).Select(file => file.Identity);
+        return plan with
+        {
+            Shared = shared,
+            Key = CommandPlan.Hash(new
+            {
+                Shared = named,
+                spec.Env,
+                Artifacts = spec.NamedOutputs,
+                spec.Output,
+                spec.Gang,
+                context?.Folder,
+                Travels = spec.SendFolder || spec.ReturnChanges ? new { spec.SendFolder, spec.ReturnChanges } : null,
+            }),
+            ProgramVersion = VersionOfProgram(spec, context),
+            Sources = [.. inputs.Where(input => !DataUse.IsResult(input)).Union(upstream.Sources)],
+            Warnings = warnings,
+        };
+    }
+
+    // What the tasks get although no glob names it.
+    private static IEnumerable<InputFile> ImplicitFiles(CommandSpec spec, FileIndex available, UpstreamFiles upstream)
+    {
+        if (spec.SendFolder)
+            return available.All;
+        var checkpoint = spec.Gang?.Checkpoint is { } path ? available.Find(path) : [];
+        return spec is { Files.Count: 0, Each.File: null } ? checkpoint.Concat(upstream.Files) : checkpoint;
+    }
+
+    private static List<InputFile> WithImplicit(CommandPlan plan, IEnumerable<InputFile> unnamed)
+    {
+        var own = plan.Tasks.SelectMany(task => task.Files).Select(file => file.Path).ToHashSet();
+        var outputs = plan.Spec.NamedOutputs.Select(glob => new FileGlob(plan.Widen(glob))).ToList();
+        var named = plan.Shared.Select(file => file with
+        {
+            IsExecutable = file.IsExecutable || file.Path == plan.Spec.ProgramFile,
+            // An argument may name what the last run has written.
+            IsImplicit = file.Chunks is not null && outputs.Exists(glob => glob.IsMatch(file.Path)),
+        });
+        var others = unnamed.Where(file => !own.Contains(file.Path) && !IsInTable(file)).Select(file => file with { IsImplicit = true });
+        return [.. named.Concat(others).DistinctBy(file => file.Path)];
+
+        bool IsInTable(InputFile file) => file.Path.Split('/') is ["tables", var name, ..] && plan.Columns.ContainsKey(name);
+    }
+
+    // Null if the job brings its program along, or if this instance does not have it.
+    private static string? VersionOfProgram(CommandSpec spec, UserContext? context)
+    {
+        if (spec.ProgramFile is { } file)
+            return context is null ? null : LocalFiles.VersionOf(Path.Combine(context.Folder, file));
+        try
+        {
+            using var scope = new ProcessScope(spec.Env) { BaseEnvironment = context?.Environment };
+            return LocalFiles.VersionOf(scope.Find(spec.Command[0]));
+        }
+        catch (CommandException)
+        {
+            return null;
+        }
+    }
+
+    // A glob with a task's placeholders names files of that task.
+    private static async Task<CommandPlan> AddFilesAsync(CommandPlan plan, Search search, CancellationToken ct)
+    {
+        var shared = new List<InputFile>();
+        var tasks = plan.Tasks.ToList();
+        foreach (var (index, glob) in plan.Spec.SharedFiles.Index())
+        {
+            var pointer = index < plan.Spec.Files.Count ? $"/files/{index}" : "/command/0";
+            var common = CommandPlan.Fill(glob, plan.Spec);
+            if (plan.Widen(glob) == common)
+            {
+                shared.AddRange(await search.FindAsync(common, pointer, ct));
+                continue;
+            }
+            for (var task = 0; task < tasks.Count && search.Errors.Count < NameList.MaxNames; task++)
+            {
+                var files = await search.FindAsync(plan.Fill(glob, task), pointer, ct);
+                tasks[task] = tasks[task] with { Files = [.. tasks[task].Files.UnionBy(files, file => file.Path)] };
+            }
+        }
+        return plan with { Shared = [.. shared, .. plan.Shared], Tasks = tasks };
+    }
+
+    private async Task<CommandPlan> ListTasksAsync(CommandSpec spec, Search search, CancellationToken ct)
+    {
+        var faults = search.Errors;
+        var shared = new List<InputFile>();
         var columns = new Dictionary<string, IReadOnlyList<ColumnSchema>>();
         List<IReadOnlyList<CommandTask>> axes = [];
-        foreach (var (index, glob) in spec.SharedFiles.Index())
-            shared.AddRange(await FindAsync(glob, index < spec.Files.Count ? $"/files/{index}" : "/command/0", bundled, faults, ct));
         if (spec.Each.File is { } each)
         {
-            var files = await FindAsync(each, "/each/file", bundled, faults, ct);
-            axes.Add([.. files.Select(file => new CommandTask(file.Path, Placeholders.OfFile(file.Path), [file]))]);
+            var files = await search.FindAsync(CommandPlan.Fill(each, spec), "/each/file", ct);
+            axes.Add([.. files.Select(file => new CommandTask(file.Path, Placeholders.OfFile(file.Path, spec), [file]))]);
         }
         foreach (var (name, dataset) in spec.Tables)
         {
@@ -43,14 +147,7 @@ internal sealed class CommandPlanner(IObjectStore store, DatasetCatalog datasets
         axes.Add([.. Enumerable.Repeat(new CommandTask("", new Dictionary<string, string>(), []), spec.Each.Count ?? 1)]);
         if (axes.Aggregate(1.0, (count, axis) => count * axis.Count) is > CommandFields.MaxTasks and var tasks)
             faults.Add(new SpecFault("/each", $"There are {tasks:N0} tasks; the limit is {CommandFields.MaxTasks:N0}. Split the job."));
-        if (faults.Count > 0)
-            throw new SpecException(faults);
-
-        shared = [.. shared.DistinctBy(file => file.Path).Select(f => f.Path == spec.ProgramFile ? f with { IsExecutable = true } : f)];
-        return new CommandPlan(spec, shared, axes.Aggregate(Combine), columns)
-        {
-            Key = CommandPlan.Hash(new { shared, spec.Env, spec.Artifacts, spec.Output, spec.Gang }),
-        };
+        return new CommandPlan(spec, shared, faults.Count > 0 ? [] : axes.OrderBy(axis => axis.Count > 0).Aggregate(Combine), columns);
     }
 
     private static IReadOnlyList<CommandTask> Combine(IReadOnlyList<CommandTask> left, IReadOnlyList<CommandTask> right) =>
@@ -89,24 +186,6 @@ internal sealed class CommandPlanner(IObjectStore store, DatasetCatalog datasets
                 throw new SpecException($"/bundles/{index}", $"Cannot read the bundle '{path}'. {e.Message}");
             }
         }
-        return [.. files.DistinctBy(file => file.Path).OrderBy(file => file.Path, StringComparer.Ordinal)];
-    }
-
-    // A table's folder also holds the files of its earlier versions, so those are not matched.
-    private async Task<List<InputFile>> FindAsync(
-        string pattern, string pointer, List<InputFile> bundled, List<SpecFault> faults, CancellationToken ct)
-    {
-        var glob = new FileGlob(pattern);
-        var first = glob.Prefix is [var name, ..] ? name : "";
-        var files = bundled.FindAll(file => file.Path.StartsWith(first, StringComparison.Ordinal) && glob.IsMatch(file.Path));
-        if (files.Count == 0 && DatasetOf(pattern) is { } dataset)
-        {
-            files = await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct)
-                .Where(blob => DatasetFolders.IsFileByName(blob.Path) && !DatasetFolders.IsHiddenFile(blob.Path) && glob.IsMatch(blob.Path))
-                .Select(blob => InputFile.Of(blob.Path, blob)).ToListAsync(ct);
-        }
-        if (files.Count == 0)
-            faults.Add(new SpecFault(pointer, $"No file matches '{pattern}', neither beside the spec nor in a dataset's folder."));
         return files;
     }
 
@@ -135,6 +214,20 @@ internal sealed class CommandPlanner(IObjectStore store, DatasetCatalog datasets
         {
             faults.Add(new SpecFault("/model", e.Message));
             return null;
+        }
+    }
+
+    private sealed class Search(IFileFinder finder, bool awaitsFiles)
+    {
+        public List<SpecFault> Errors { get; } = [];
+
+        public async Task<List<InputFile>> FindAsync(string pattern, string pointer, CancellationToken ct)
+        {
+            var error = FileGlob.Fault(pattern);
+            var files = error is null ? await finder.FindAsync(pattern, ct) : [];
+            if (files.Count == 0 && !awaitsFiles)
+                Errors.Add(new SpecFault(pointer, error ?? $"No file matches '{pattern}', {finder.Where}."));
+            return files;
         }
     }
 }

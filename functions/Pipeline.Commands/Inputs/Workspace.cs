@@ -2,67 +2,72 @@ using Pipeline.Storage;
 
 namespace Pipeline.Commands;
 
-/// <summary>
-/// A job's shared files on the local disk, for one task at a time. Each attempt gets a new folder with hard links to them.
-/// </summary>
+/// <summary>A staged job's folder on the local disk, for one task at a time. Before each, what the last one changed is undone.</summary>
 internal sealed class Workspace(CommandPlan plan, InputStager stager) : IDisposable
 {
     private readonly TaskFolder _root = TaskFolder.Create();
-    private readonly Dictionary<string, (long, DateTime)> _stamps = [];
+    private readonly HashSet<string> _shared =
+        [.. plan.Shared.SelectMany(file => LocalFiles.Ancestors(file.Path).Select(folder => $"{folder}/").Append(file.Path))];
 
-    private string Shared => _root.File("shared");
+    private TaskFolder? _folder;
+    private WorkingFolder? _last;
 
-    /// <summary>Creates the working folder of an attempt, with its inputs and the folders of its outputs.</summary>
-    public async Task<WorkingFolder> CreateAsync(int task, CancellationToken ct)
+    /// <summary>Prepares the working folder of an attempt, with its inputs and the folders of its outputs.</summary>
+    /// <param name="task">The task.</param>
+    /// <param name="context">Has the folder if the job runs in place. That is left as it is.</param>
+    /// <param name="ct">Cancels it.</param>
+    public async Task<WorkingFolder> CreateAsync(int task, UserContext? context, CancellationToken ct)
     {
-        // An earlier task may have written to a shared file through its link.
-        var stale = plan.Shared.Where(file =>
-            !_stamps.TryGetValue(file.Path, out var stamp) || stamp != LocalFiles.StampOf(Path.Combine(Shared, file.Path))).ToList();
-        await stager.StageAsync(plan, stale, Shared, ct);
-        stale.ForEach(file => _stamps[file.Path] = LocalFiles.StampOf(Path.Combine(Shared, file.Path)));
-
-        var folder = _root.CreateChild();
-        foreach (var file in plan.Shared)
+        if (context is not null)
+            return WorkingFolder.InPlace(context.Folder, plan.Spec.NamedOutputs.Select(glob => plan.Fill(glob, task)));
+        var intact = _last is null ? null : TryReset(_last);
+        _last = null;
+        if (intact is null || _folder is null)
         {
-            var (source, target) = (Path.Combine(Shared, file.Path), folder.File(file.Path));
-            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
-            if (Posix.Link(source, target) != 0)
-                File.Copy(source, target);
+            _folder?.Dispose();
+            _folder = _root.CreateChild();
         }
-        var own = plan.Tasks[task].Files.Where(file => !_stamps.ContainsKey(file.Path)).ToList();
-        await stager.StageAsync(plan, own, folder.Path, ct);
+        var own = plan.Tasks[task].Files.Where(file => !_shared.Contains(file.Path));
+        await stager.StageAsync(plan, [.. plan.Shared.Where(file => intact?.Contains(file.Path) != true), .. own], _folder.Path, ct);
 
-        var spec = plan.Spec;
-        var outputs = spec.Artifacts.Append(spec.Output?.Files).OfType<string>().Select(glob => new FileGlob(glob).Folder);
+        var outputs = plan.Spec.Artifacts.Append(plan.Spec.Output?.Files).OfType<string>().Select(glob => plan.Fill(glob, task))
+            .Where(glob => FileGlob.Fault(glob) is null).Select(glob => new FileGlob(glob).Folder);
         foreach (var path in outputs.Concat(plan.Columns.Keys.Select(table => $"tables/{table}")))
-            Directory.CreateDirectory(folder.File(path));
-        var inputs = own.ToDictionary(file => file.Path, file => LocalFiles.StampOf(folder.File(file.Path)));
-        return new WorkingFolder(folder, path => inputs.TryGetValue(path, out var stamp) ? stamp : _stamps.GetValueOrDefault(path));
+            Directory.CreateDirectory(_folder.File(path));
+        return _last = new WorkingFolder(_folder.Path, FileStatus.Scan(_folder.Path));
     }
 
-    public void Dispose() => _root.Dispose();
-}
-
-/// <summary>The folder in which a program runs.</summary>
-/// <param name="folder">The folder.</param>
-/// <param name="stampOfInput">How an input was when it was staged; the default for other paths.</param>
-internal sealed class WorkingFolder(TaskFolder folder, Func<string, (long, DateTime)> stampOfInput) : IDisposable
-{
-    public string Path => folder.Path;
-
-    public string File(string path) => folder.File(path);
-
-    /// <summary>The files that match and that the program has written.</summary>
-    /// <exception cref="InvalidDataException">One is a link to elsewhere, which may be a file of the app.</exception>
-    public List<string> FindOutputs(IEnumerable<string> globs)
+    public void Dispose()
     {
-        List<string> files = [.. globs.SelectMany(glob => new FileGlob(glob).Find(Path)).Distinct()];
-        files.RemoveAll(path => stampOfInput(path) == LocalFiles.StampOf(File(path)));
-        var root = files.Count == 0 ? "" : $"{Posix.RealPath(Path)}/";
-        return files.Find(path => Posix.RealPath(File(path))?.StartsWith(root, StringComparison.Ordinal) != true) is { } link
-            ? throw new InvalidDataException($"The output '{link}' is a link that leads out of the working folder.")
-            : files;
+        _folder?.Dispose();
+        _root.Dispose();
     }
 
-    public void Dispose() => folder.Dispose();
+    // Returns the shared paths that are as they were staged; null if it takes a new folder.
+    private HashSet<string>? TryReset(WorkingFolder last)
+    {
+        var intact = new HashSet<string>();
+        try
+        {
+            // A folder comes after its entries.
+            foreach (var (path, status) in last.After.OrderByDescending(entry => entry.Key, StringComparer.Ordinal))
+            {
+                if (status == default)
+                    return null;
+                if (_shared.Contains(path) && !last.IsChanged(path))
+                    intact.Add(path);
+                else if (status.IsFolder)
+                    Directory.Delete(last.File(path));
+                else
+                    File.Delete(last.File(path));
+            }
+            foreach (var path in intact.Where(path => last.After[path].IsFile && last.WasAccessed(path)))
+                ReadSet.MarkUnread(last.File(path));
+            return FileStatus.Read(last.Path).IsFolder ? intact : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
 }

@@ -9,7 +9,7 @@ internal sealed class CommandCommitter(
 {
     public async Task<JobOutput> CommitAsync(CommandEnd end, CancellationToken ct)
     {
-        var (run, path) = (end.Run, $"{end.Run.Folder}output.json");
+        var (run, path) = (end.Run, end.Run.Output());
         workspaces.Clear(run);
         var output = await store.FindAsync<JobOutput>(path, ct);
         try
@@ -31,7 +31,9 @@ internal sealed class CommandCommitter(
     private async Task<JobOutput> WriteAsync(CommandEnd end, CancellationToken ct)
     {
         var (run, plan) = (end.Run, await plans.ReadAsync<CommandPlan>(end.Run, ct));
-        var results = plan.Spec.Gang is null ? await JudgeTasksAsync(run, plan, ct) : await JudgeGangAsync(end, plan.Spec.Gang, ct);
+        if (plan.Spec.Stdin == ProgramStreams.Relayed)
+            await new InputRelay(store, run.JobId).DeleteAsync(ct);
+        var results = plan.Spec.Gang is null ? await JudgeTasksAsync(run, plan, ct) : await JudgeGangAsync(end, plan.Spec, ct);
         var statistics = new Dictionary<string, long>
         {
             ["tasks"] = results.Count,
@@ -47,8 +49,30 @@ internal sealed class CommandCommitter(
         await using var rows = await ResultTable.WriteAsync(plan, results, ct);
         var file = await store.CommitAsync(JobFiles.Results, $"{JobFiles.Result(run.JobId)}{run.Run}/part-00000.parquet", rows, ct);
         return new JobOutput(ResultTable.Columns, JobFiles.Results, [file.Path], 1, results.Count, file.Length, statistics,
-            statistics["files"] > 0 ? [$"{JobFiles.Results}/{run.Archives()}"] : null);
+            results.Exists(result => result.Archive is not null) ? [$"{JobFiles.Results}/{run.Archives()}"] : null)
+        {
+            Warnings = plan.Warnings.Concat(WarningsOf(plan.Spec, results)).ToList() is { Count: > 0 } warnings ? warnings : null,
+        };
     }
+
+    // They go to the task hub, so they quote the spec, but no name that a program has chosen.
+    private static IEnumerable<string> WarningsOf(CommandSpec spec, List<TaskResult> results)
+    {
+        var missing = results.Where(result => result.Exit.Error is null).SelectMany(result => result.Missing).CountBy(glob => glob);
+        foreach (var (glob, count) in missing.Take(NameList.MaxNames))
+        {
+            if (count == results.Count)
+                yield return $"Warning: the program wrote no output '{glob}'.";
+            else if (spec.Gang is null)
+                yield return $"Warning: {count:N0} of {results.Count:N0} tasks wrote no output '{glob}'.";
+        }
+        if (results.Exists(result => result.LackedInput))
+            yield return "Warning: the program's standard input was empty, as that of the first command is gone. Run 'exec' again.";
+    }
+
+    private static string AdviceOn(JobRun run, CommandSpec spec, string restart) => $"See: pipeline logs {run.JobId}. "
+        + (spec.InPlace ? "" : $"For all that it wrote: pipeline result {run.JobId} --files FOLDER. ")
+        + $"To {restart}: pipeline restart {run.JobId}";
 
     // The first attempt's choice among the results holds for all: a task of a lost turn may still store another.
     private async Task<List<TaskResult>> JudgeTasksAsync(JobRun run, CommandPlan plan, CancellationToken ct)
@@ -56,8 +80,8 @@ internal sealed class CommandCommitter(
         var results = await TaskResult.ReadAllAsync(store, run.Results(), ct);
         var failed = results.FindAll(result => result.Exit.Error is not null);
         if (failed.Count <= plan.MaxFailures() && failed.Count < plan.Tasks.Count && results.Count == plan.Tasks.Count)
-            return await store.GetOrAddAsync($"{run.Folder}results.json", results, ct);
-        var advice = $"See: pipeline logs {run.JobId}. To run the tasks that have not completed: pipeline restart {run.JobId}";
+            return await store.GetOrAddAsync(run.FinalResults(), results, ct);
+        var advice = AdviceOn(run, plan.Spec, "run the tasks that have not completed");
         if (failed is not [var first, ..])
             throw new CommandException($"The results of {plan.Tasks.Count - results.Count:N0} tasks are missing.", advice);
         var count = plan.Tasks.Count == 1 ? ""
@@ -66,15 +90,22 @@ internal sealed class CommandCommitter(
         throw new CommandException(count + input + first.Exit.Error, advice, $"task {first.Task}");
     }
 
-    private async Task<List<TaskResult>> JudgeGangAsync(CommandEnd end, GangSpec gang, CancellationToken ct)
+    private async Task<List<TaskResult>> JudgeGangAsync(CommandEnd end, CommandSpec spec, CancellationToken ct)
     {
         var attempt = new GangAttempt(store, end.Run, end.Attempt);
         var results = await TaskResult.ReadAllAsync(store, attempt.Results, ct);
-        if (results.Count == gang.Hosts)
-            return [.. results.Select(result => result with { Attempts = end.Starts })];
+        if (results.Count == spec.Gang!.Hosts)
+        {
+            results = results.ConvertAll(result => result with { Attempts = end.Starts });
+            results = await store.GetOrAddAsync(end.Run.FinalResults(), results, ct);
+            return spec.RequiredArtifacts.FirstOrDefault(glob => results.TrueForAll(host => host.Missing.Contains(glob))) is { } missing
+                ? throw new CommandException($"The program did not write the required output '{missing}'.", task: "gang")
+                : results;
+        }
+        var hasCheckpoint = await Checkpoint.FindLatestAsync(store, end.Run, ct) is { Layers.Count: > 0 };
         throw new CommandException(
             $"The gang failed {(end.Starts == 1 ? "once" : $"{end.Starts} times")}. {await attempt.StopAsync("A host was lost.", ct)}",
-            $"See: pipeline logs {end.Run.JobId}. To continue from its last checkpoint: pipeline restart {end.Run.JobId}", "gang");
+            AdviceOn(end.Run, spec, hasCheckpoint ? "continue from its last checkpoint" : "run it again"), "gang");
     }
 
     private async Task CommitOutputAsync(
@@ -89,7 +120,8 @@ internal sealed class CommandCommitter(
         }
         if (output.Dataset is not null)
         {
-            var sources = CommandJobKind.InputsOf(plan.Spec).Where(input => !DataUse.IsResult(input)).Select(name => new DataSource(name));
+            var sources = (plan.Sources ?? CommandJobKind.InputsOf(plan.Spec)).Where(input => !DataUse.IsResult(input))
+                .Select(name => new DataSource(name));
             statistics["rowsWritten"] = await dataset.CommitAsync(run, output, files, [.. sources], ct);
             return;
         }

@@ -1,75 +1,92 @@
-using System.Formats.Tar;
-using System.Globalization;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.Commands;
 
-/// <summary>Stores the outputs of the tasks of one activity. Their artifacts share one tar file.</summary>
-internal sealed class OutputCollector(IObjectStore store, DatasetOutput dataset, JobRun run, CommandSpec spec) : IAsyncDisposable
+/// <summary>Stores the outputs of the tasks of one activity.</summary>
+internal sealed class OutputCollector(IObjectStore store, DatasetOutput dataset, JobRun run, CommandPlan plan) : IAsyncDisposable
 {
+    private const int Readable = 4;
+
     private readonly string _id = Guid.NewGuid().ToString("n")[..12];
-    private readonly Lazy<TaskFolder> _folder = new(TaskFolder.Create);
+    private readonly TaskArchive _returned = new(store, run);
+    private readonly TaskArchive _fallback = new(store, run);
     private KnownColumns? _columns;
-    private TarWriter? _tar;
-    private string? _archive;
+
+    private CommandSpec Spec => plan.Spec;
 
     /// <summary>Adds the outputs of a task that has succeeded. If they are not valid, it has failed after all.</summary>
     public async Task<TaskResult> CollectAsync(TaskResult result, WorkingFolder folder, string? stdout, CancellationToken ct)
     {
+        // The hosts of a gang are one task, and its outputs may come from any of them.
+        var task = Spec.Gang is null ? result.Task : 0;
         List<string> artifacts;
         try
         {
-            artifacts = folder.FindOutputs(spec.Artifacts);
-            if (stdout is not null && !artifacts.Contains(stdout))
-                artifacts.AddRange(folder.FindOutputs([stdout]));
-            if (spec.Output is { } output)
-                result = result with { Staged = await StageAsync(result.Task, output, folder, ct) };
+            result = result with { Missing = [.. Spec.NamedOutputs.Where(glob => folder.FindWritten(plan.Fill(glob, task)).Count == 0)] };
+            if (Spec.Gang is null && result.Missing.Intersect(Spec.RequiredArtifacts).FirstOrDefault() is { } required)
+                throw new InvalidDataException($"The program did not write the required output '{plan.Fill(required, task)}'.");
+            if (Spec.InPlace)
+                return result;
+            result = result with { Reads = ReadSet.Record(plan, folder) };
+            var globs = Spec.NamedOutputs.Select(glob => plan.Fill(glob, task)).Append(stdout).OfType<string>();
+            artifacts = [.. globs.SelectMany(folder.FindOutputs).Distinct()];
+            if (Spec.Output is { } output)
+                result = result with { Staged = await StageAsync(result.Task, output, plan.Fill(output.Files, task), folder, ct) };
         }
         catch (Exception e) when (e is InvalidDataException or DamagedFileException or CorruptParquetException
             or InvalidObjectNameException)
         {
             return result with { Exit = result.Exit with { Error = e.Message } };
         }
-        if (artifacts.Count == 0)
-            return result;
-
-        _archive ??= $"{CommandFiles.Number(result.Task)}-{_id}.tar";
-        _tar ??= new TarWriter(File.Create(_folder.Value.File(_archive)));
-        var prefix = string.Create(CultureInfo.InvariantCulture, $"task-{result.Task}");
-        foreach (var path in artifacts)
-        {
-            await using var content = LocalFiles.OpenRead(folder.File(path));
-            var entry = new GnuTarEntry(TarEntryType.RegularFile, $"{prefix}/{path}") { DataStream = content };
-            if (!OperatingSystem.IsWindows())
-                entry.Mode |= File.GetUnixFileMode(folder.File(path)) & UnixFileMode.UserExecute;
-            await _tar.WriteEntryAsync(entry, ct);
-        }
-        return result with { Files = artifacts.Count, Archive = $"{_archive}/{prefix}" };
+        if (Spec.Output?.Model is not null)
+            result = result with { Fallback = (await ArchiveAsync(_fallback, result, folder, [], withChanges: true, ct)).Archive };
+        return await ArchiveAsync(_returned, result, folder, artifacts, Spec.ReturnChanges, ct);
     }
 
-    /// <summary>Stores the tar file. Call it before storing the results that name it.</summary>
+    /// <summary>Adds all that a failed task has changed in its folder.</summary>
+    public async Task<TaskResult> CollectFailedAsync(TaskResult result, WorkingFolder folder, CancellationToken ct) =>
+        Spec.InPlace ? result : await ArchiveAsync(_returned, result, folder, [], withChanges: true, ct);
+
+    /// <inheritdoc cref="TaskArchive.SaveAsync"/>
     public async Task SaveAsync(CancellationToken ct)
     {
-        if (_tar is null)
-            return;
-        await _tar.DisposeAsync();
-        await using var content = File.OpenRead(_folder.Value.File(_archive!));
-        await store.WriteAsync(JobFiles.Results, run.Archives() + _archive, content, WriteCondition.None, ct);
+        await _returned.SaveAsync(ct);
+        await _fallback.SaveAsync(ct);
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (_tar is not null)
-            await _tar.DisposeAsync();
-        if (_folder.IsValueCreated)
-            _folder.Value.Dispose();
+        await _returned.DisposeAsync();
+        await _fallback.DisposeAsync();
     }
 
-    private async Task<List<StagedFile>> StageAsync(int task, OutputSpec output, WorkingFolder folder, CancellationToken ct)
+    private static async Task<TaskResult> ArchiveAsync(
+        TaskArchive archive, TaskResult result, WorkingFolder folder, List<string> artifacts, bool withChanges, CancellationToken ct)
+    {
+        var others = folder.Changed.Except(artifacts).ToList();
+        var changes = others.FindAll(path => withChanges && CanTravel(folder, path));
+        var left = others.Except(changes).Except(result.Staged.Select(file => file.Path)).Where(path => !path.EndsWith('/')).ToList();
+        return result with
+        {
+            Archive = await archive.AddAsync(result.Task, folder, artifacts, changes, withChanges ? [.. folder.Deleted] : [], ct),
+            Files = artifacts.Count + changes.Count(path => !path.EndsWith('/')),
+            LeftBehind = [.. left.Take(NameList.MaxNames)],
+            LeftBehindCount = left.Count,
+        };
+    }
+
+    private static bool CanTravel(WorkingFolder folder, string path) => folder.After[path] switch
+    {
+        { IsLink: true } => new FileInfo(folder.File(path)).LinkTarget is { } target && LocalFiles.IsInnerLink(path, target),
+        { IsFile: true } => Posix.Access(folder.File(path), Readable) == 0,
+        var other => other.IsFolder,
+    };
+
+    private async Task<List<StagedFile>> StageAsync(int task, OutputSpec output, string glob, WorkingFolder folder, CancellationToken ct)
     {
         var staged = new List<StagedFile>();
-        foreach (var path in folder.FindOutputs([output.Files]).Where(path => new FileInfo(folder.File(path)).Length > 0))
+        foreach (var path in folder.FindOutputs(glob).Where(path => new FileInfo(folder.File(path)).Length > 0))
         {
             using var scratch = TaskFolder.Create();
             var file = folder.File(path);

@@ -26,6 +26,28 @@ internal sealed record TaskResult(int Task, string Key, ProgramExit Exit, int At
     /// <summary>Its files for the dataset or the model.</summary>
     public IReadOnlyList<StagedFile> Staged { get; init; } = [];
 
+    /// <summary>An archive of all that it has written, in case its model is rejected. The commit deletes it.</summary>
+    public string? Fallback { get; init; }
+
+    /// <summary>The globs of the spec for which it has written nothing.</summary>
+    public IReadOnlyList<string> Missing { get; init; } = [];
+
+    /// <summary>The first of the files that it has written and that were not stored.</summary>
+    public IReadOnlyList<string> LeftBehind { get; init; } = [];
+
+    public int LeftBehindCount { get; init; }
+
+    public ReadSet? Reads { get; init; }
+
+    /// <inheritdoc cref="CommandPlan.ProgramVersion"/>
+    public string? ProgramVersion { get; init; }
+
+    /// <summary>Whether its standard input was redirected.</summary>
+    public bool HadInput { get; init; }
+
+    /// <inheritdoc cref="ProgramStreams.LacksInput"/>
+    public bool LackedInput { get; init; }
+
     /// <summary>Whether an earlier job has run it.</summary>
     public bool IsReused { get; init; }
 

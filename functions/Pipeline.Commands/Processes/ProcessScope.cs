@@ -135,12 +135,12 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
         }
     }
 
-    /// <summary>Whether one of the processes has a file below a folder open.</summary>
+    /// <summary>Whether one of the processes has a file open, or one below it.</summary>
     public bool HasOpenFile(string folder)
     {
         var prefix = $"{Posix.RealPath(folder) ?? folder}/";
         return Tagged().Any(id => Try(() => new DirectoryInfo($"/proc/{id}/fd").EnumerateFileSystemInfos()
-            .Any(descriptor => descriptor.LinkTarget?.StartsWith(prefix, StringComparison.Ordinal) == true)));
+            .Any(descriptor => $"{descriptor.LinkTarget}/".StartsWith(prefix, StringComparison.Ordinal))));
     }
 
     /// <summary>Kills all processes. One may fork meanwhile, so it looks again.</summary>

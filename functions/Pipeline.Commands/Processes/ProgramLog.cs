@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using Pipeline.Jobs;
 
@@ -14,6 +15,9 @@ internal sealed class ProgramLog(TaskLog log, string task)
 
     private readonly ErrorExcerpt _tail = new();
     private int _lines;
+
+    /// <summary>Whether standard output is still the launcher's own, which is not relayed.</summary>
+    public Func<bool>? IsLaunching { get; init; }
 
     /// <summary>Takes lines of standard output that are not for the log, and says whether it did.</summary>
     public Func<string, bool>? Intercept { get; init; }
@@ -32,11 +36,25 @@ internal sealed class ProgramLog(TaskLog log, string task)
     public Task NoteAsync(string text) => log.WriteAsync(task, null, text);
 
     /// <summary>Reads a stream to its end. A carriage return ends a line too, as progress bars write no other.</summary>
-    public async Task CopyAsync(StreamReader reader, string stream, CancellationToken ct)
+    public async Task CopyAsync(Stream pipe, string stream, ProgramStreams? relay, CancellationToken ct)
     {
-        var (buffer, line, previous) = (new char[1_024], new StringBuilder(), '\n');
-        while (await reader.ReadAsync(buffer, ct) is > 0 and var count)
+        var decoder = Encoding.UTF8.GetDecoder();
+        var line = new StringBuilder();
+        var previous = '\n';
+        var isBinary = false;
+        using var bytes = MemoryPool<byte>.Shared.Rent(64 << 10);
+        while (await pipe.ReadAsync(bytes.Memory, ct) is > 0 and var length)
         {
+            var data = bytes.Memory[..length].ToArray();
+            if (relay is { RelaysOutput: true } && (stream == TaskLog.Stderr || IsLaunching?.Invoke() != true))
+            {
+                await relay.WriteAsync(stream, data);
+                isBinary |= data.Contains((byte)0);
+            }
+            if (stream == TaskLog.Stdout && (isBinary || _lines > MaxLines))
+                continue;
+            var buffer = new char[Encoding.UTF8.GetMaxCharCount(length)];
+            var count = decoder.GetChars(data, buffer, flush: false);
             for (var i = 0; i < count; previous = buffer[i++])
             {
                 var isEnd = buffer[i] is '\n' or '\r';
@@ -63,7 +81,7 @@ internal sealed class ProgramLog(TaskLog log, string task)
                 _tail.Add(text);
             _lines = Math.Min(_lines + 1, MaxLines + 2);
             return _lines <= MaxLines ? log.WriteAsync(task, stream, text)
-                : _lines == MaxLines + 1 ? NoteAsync($"Output after {MaxLines:N0} lines is not logged. Set 'stdout' to keep all of it.")
+                : _lines == MaxLines + 1 ? NoteAsync($"Output after {MaxLines:N0} lines is not in the job's log.")
                 : Task.CompletedTask;
         }
     }

@@ -14,8 +14,8 @@ internal sealed class ProgramRunner(ProcessScope scope, TimeSpan timeout, TimePr
     private static readonly TimeSpan s_lingering = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_draining = TimeSpan.FromMinutes(1);
 
-    /// <inheritdoc cref="ProcessScope.TakeUsage"/>
-    public ResourceUsage TakeUsage() => scope.TakeUsage();
+    /// <summary>Connects the program to its user's command; null for an empty input, and output to the log alone.</summary>
+    public ProgramStreams? Streams { get; init; }
 
     /// <param name="command">The program and its arguments.</param>
     /// <param name="folder">Its working folder.</param>
@@ -26,17 +26,21 @@ internal sealed class ProgramRunner(ProcessScope scope, TimeSpan timeout, TimePr
         IEnumerable<string> command, string folder, ProgramLog log, Stream? stdout, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
-        using var process = scope.Start(command, folder);
+        var input = Streams?.TakeInput();
+        using var process = scope.Start(command, folder, input);
         using var limit = new CancellationTokenSource(timeout, time);
         using var drain = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
-        using StreamReader output = new(process.StandardOutput), error = new(process.StandardError);
+        using var ended = new CancellationTokenSource();
         var id = process.Id;
         var copying = Task.WhenAll(
-            KillOnFailureAsync(stdout is null ? log.CopyAsync(output, TaskLog.Stdout, drain.Token)
-                : output.BaseStream.CopyToAsync(stdout, drain.Token)),
-            KillOnFailureAsync(log.CopyAsync(error, TaskLog.Stderr, drain.Token)));
+            KillOnFailureAsync(stdout is null ? log.CopyAsync(process.StandardOutput, TaskLog.Stdout, Streams, drain.Token)
+                : process.StandardOutput.CopyToAsync(stdout, drain.Token)),
+            KillOnFailureAsync(log.CopyAsync(process.StandardError, TaskLog.Stderr, Streams, drain.Token)),
+            KillOnFailureAsync(
+                input == Stdio.Pipe ? Streams!.Input.FeedAsync(process.StandardInput, time, ended.Token) : Task.CompletedTask));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
         var hasTimedOut = await scope.WaitAsync(process, stop.Token);
+        await ended.CancelAsync();
         Posix.KillGroup(id);
         if (process.ExitCode == 0)
             await copying.WaitAsync(s_lingering, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -58,9 +62,9 @@ internal sealed class ProgramRunner(ProcessScope scope, TimeSpan timeout, TimePr
             {
                 await copy;
             }
-            catch (OperationCanceledException) when (drain.IsCancellationRequested)
+            catch (OperationCanceledException) when (ended.IsCancellationRequested)
             {
-                // A process that has removed its tag still holds the pipe.
+                // The input has not ended, or a process that has removed its tag still holds the pipe.
             }
             catch
             {

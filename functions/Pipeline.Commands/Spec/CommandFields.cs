@@ -36,10 +36,35 @@ internal static class CommandFields
     public static readonly SpecField<SpecReader> Each = Table.SectionOrEmpty("each", EachTable, "The tasks; one by default.");
 
     public static readonly SpecField<IReadOnlyList<string>> Files = Table.Strings("files",
-        "Globs of the files that every task gets: from beside the spec, or else from a dataset's folder.", maxCount: 10_000);
+        "Globs of input files: from earlier steps, beside the spec or in a dataset's folder. {file}.bai is one for each task.",
+        maxCount: 10_000);
+
+    public static readonly SpecField<bool> InPlace =
+        Table.Flag("inPlace", false, "Runs in the spec's folder with the user's environment. No files are copied.");
+
+    public static readonly SpecField<bool> SendFolder =
+        Table.Flag("sendFolder", false, "Tasks get the spec's whole folder, without what its .pipelineignore names.");
+
+    public static readonly SpecField<bool> ReturnChanges =
+        Table.Flag("returnChanges", false, "Returns all that a task creates, changes or deletes in its folder.");
+
+    public static readonly SpecField<IReadOnlyList<string>> FilesFrom = Table.Strings("filesFrom",
+        "Completed command jobs whose files this one reads. A workflow adds the steps before it.", maxCount: 2_000);
+
+    public static readonly SpecField<string?> Snapshot = Table.Text("snapshot", "The job's local files. The command line sets this.");
+
+    public static readonly SpecField<string?> Origin =
+        Table.Text("origin", "A hash of the machine and the folder that the job came from. The command line sets this.");
+
+    public static readonly SpecField<string?> Stdin = Table.Choice(
+        "stdin", [ProgramStreams.Terminal, ProgramStreams.Inherited, ProgramStreams.Relayed],
+        "How the program gets the standard input of 'exec', which sets this.");
+
+    public static readonly SpecField<bool> RelayOutput =
+        Table.Flag("relayOutput", false, "Stores the exact output until 'exec', which sets this, has shown it.");
 
     public static readonly SpecField<IReadOnlyList<string>> Bundles = Table.Strings("bundles",
-        "Tar files in the datasets container that hold the job's local files. The command line sets this.");
+        "Tar files in the datasets container with files for the job, each named DATASET/SHA256.dat.");
 
     public static readonly SpecField<IReadOnlyList<KeyValuePair<string, DatasetVersion>>> Tables =
         Table.Datasets("tables", "Datasets by name. Each appears as Parquet files in tables/NAME/.");
@@ -56,6 +81,9 @@ internal static class CommandFields
         Table.Text("stdout", "A file that takes standard output instead of the log, such as out/{stem}.sam. It is an artifact.");
 
     public static readonly SpecField<IReadOnlyList<string>> Artifacts = Table.Strings("artifacts", "Globs of the files to return.");
+
+    public static readonly SpecField<IReadOnlyList<string>> RequiredArtifacts =
+        Table.Strings("requiredArtifacts", "Artifacts without which a task has failed.");
 
     public static readonly SpecTable OutputTable = new();
 
@@ -106,7 +134,10 @@ internal static class CommandFields
     public static readonly SpecField<int> Hosts = GangTable.Integer("hosts", 1, MaxHosts, 1, "The cluster members that share the ranks.");
 
     public static readonly SpecField<string?> Checkpoint =
-        GangTable.Text("checkpoint", "The folder in which the program saves its state, and finds it again after a failure.");
+        GangTable.Text("checkpoint", "The folder or file in which the program saves its state, and finds it after a failure.");
+
+    public static readonly SpecField<bool?> CheckpointIsFile =
+        GangTable.Flag("checkpointIsFile", "Whether the checkpoint is one file. By default, an extension such as .pt or .cpt says so.");
 
     public static readonly SpecField<SpecReader?> Gang = Table.Section("gang", GangTable, "Ranks that start together, instead of 'each'.");
 

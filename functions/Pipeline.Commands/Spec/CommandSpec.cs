@@ -9,8 +9,20 @@ internal sealed record CommandSpec(IReadOnlyList<string> Command)
 {
     public const string Kind = "command";
 
-    /// <summary>The dataset folder to which the command line uploads bundles.</summary>
-    public const string BundleFolder = "command-files";
+    public bool InPlace { get; init; }
+
+    public bool SendFolder { get; init; }
+
+    public bool ReturnChanges { get; init; }
+
+    public string? Snapshot { get; init; }
+
+    public IReadOnlyList<string> FilesFrom { get; init; } = [];
+
+    /// <summary>One of the constants of <see cref="ProgramStreams"/>; null for an empty input.</summary>
+    public string? Stdin { get; init; }
+
+    public bool RelayOutput { get; init; }
 
     public IReadOnlyList<string> Bundles { get; init; } = [];
 
@@ -31,6 +43,11 @@ internal sealed record CommandSpec(IReadOnlyList<string> Command)
     public string? Stdout { get; init; }
 
     public IReadOnlyList<string> Artifacts { get; init; } = [];
+
+    public IReadOnlyList<string> RequiredArtifacts { get; init; } = [];
+
+    [JsonIgnore]
+    public IEnumerable<string> NamedOutputs => Artifacts.Union(RequiredArtifacts);
 
     public OutputSpec? Output { get; init; }
 
@@ -56,9 +73,9 @@ internal sealed record CommandSpec(IReadOnlyList<string> Command)
     [JsonIgnore]
     public string? ProgramFile => IsProgramFile(Command[0]) ? FileGlob.Normalize(Command[0]) : null;
 
-    /// <summary>The globs of the files that every task gets.</summary>
+    /// <summary>The globs of the files that tasks get, other than by <see cref="Each"/>.</summary>
     [JsonIgnore]
-    public IEnumerable<string> SharedFiles => ProgramFile is { } program ? Files.Append(program) : Files;
+    public IEnumerable<string> SharedFiles => ProgramFile is { } program && !InPlace ? Files.Append(program) : Files;
 
     public static bool IsProgramFile(string program) => program.Contains('/', StringComparison.Ordinal) && program[0] != '/';
 }
@@ -83,6 +100,15 @@ internal sealed record GangSpec(string Launcher, int Ranks, int Hosts, string? C
 {
     public const string Mpi = "mpi";
     public const string Torch = "torch";
+
+    private static readonly string[] s_fileExtensions =
+        [".pt", ".pth", ".cpt", ".restart", ".h5", ".pkl", ".npz", ".safetensors", ".json"];
+
+    public bool? CheckpointIsFile { get; init; }
+
+    /// <summary>Whether the checkpoint is a folder to create, unless a local file has its name.</summary>
+    [JsonIgnore]
+    public bool HasCheckpointFolder => !(CheckpointIsFile ?? s_fileExtensions.Contains(Path.GetExtension(Checkpoint ?? "")));
 
     public int RanksOf(int host) => (Ranks / Hosts) + (host < Ranks % Hosts ? 1 : 0);
 }

@@ -16,10 +16,21 @@ internal static class CommandSpecReader
         var faults = new List<SpecFault>();
         var reader = job.Read(faults);
         var gang = reader.Read(F.Gang) is { } ranks ? ReadGang(ranks) : null;
+        var inPlace = reader.Read(F.InPlace);
+        // In place, a second attempt finds what the first has left, which only a program with checkpoints expects.
+        var isRepeatable = gang is not null && (!inPlace || gang.Checkpoint is not null);
+        reader.Read(F.Origin);
         var spec = new CommandSpec(reader.Read(F.Command))
         {
             Each = ReadEach(reader.Read(F.Each)),
             Files = Paths(reader, F.Files),
+            InPlace = inPlace,
+            SendFolder = reader.Read(F.SendFolder),
+            ReturnChanges = reader.Read(F.ReturnChanges),
+            FilesFrom = reader.Read(F.FilesFrom),
+            Snapshot = reader.Read(F.Snapshot),
+            Stdin = reader.Read(F.Stdin),
+            RelayOutput = reader.Read(F.RelayOutput),
             Bundles = reader.Read(F.Bundles),
             Tables = reader.Read(F.Tables),
             Model = reader.Read(F.Model),
@@ -27,9 +38,10 @@ internal static class CommandSpecReader
             Env = reader.Read(F.Env).ToDictionary(),
             Stdout = Path(reader, F.Stdout),
             Artifacts = Paths(reader, F.Artifacts),
+            RequiredArtifacts = Paths(reader, F.RequiredArtifacts),
             Output = reader.Read(F.Output) is { } output ? ReadOutput(output) : null,
             Timeout = reader.Read(F.Timeout),
-            Retries = reader.Read(F.Retries) ?? (gang is null ? 0 : GangRetries),
+            Retries = reader.Read(F.Retries) ?? (isRepeatable ? GangRetries : 0),
             ToleratedFailures = reader.Read(F.ToleratedFailures),
             Parallel = reader.Read(F.Parallel),
             Cpus = reader.Read(F.Cpus),
@@ -40,6 +52,7 @@ internal static class CommandSpecReader
         };
         CheckCommand(reader, spec);
         CheckNames(reader, spec);
+        CheckFiles(reader, spec);
         reader.End();
         return faults.Count == 0 ? spec : throw new SpecException(faults);
     }
@@ -51,7 +64,7 @@ internal static class CommandSpecReader
             if (reader.Has("command"))
                 reader.Fault("command", "Must be an array that starts with a program, such as [\"./align\", \"{file}\"].");
         }
-        else if (CommandSpec.IsProgramFile(program) && FileGlob.Fault(program) is { } fault)
+        else if (!spec.InPlace && CommandSpec.IsProgramFile(program) && FileGlob.Fault(program) is { } fault)
         {
             reader.Fault("command", 0, fault);
         }
@@ -76,6 +89,17 @@ internal static class CommandSpecReader
             reader.Fault("each", $"'{table}' is not in 'tables'. Add \"tables\": {{ \"{table}\": \"{table}\" }}.");
         if (spec.From is not null && JobId.Fault(spec.From) is { } fault)
             reader.Fault("from", fault);
+    }
+
+    private static void CheckFiles(SpecReader reader, CommandSpec spec)
+    {
+        if (spec.Snapshot is not null && SnapshotStore.NamesIn(spec.Snapshot).FirstOrDefault() != spec.Snapshot)
+            reader.Fault("snapshot", "This is no name of a snapshot. Remove it, and submit the spec with the command line.");
+        foreach (var (index, error) in spec.FilesFrom.Select(id => JobId.Fault(id)).Index().Where(error => error.Item is not null))
+            reader.Fault("filesFrom", index, error!);
+        string[] staged = ["sendFolder", "returnChanges", "filesFrom", "bundles", "tables", "model", "artifacts", "output"];
+        foreach (var field in staged.Where(field => spec.InPlace && reader.Has(field)))
+            reader.Fault(field, $"'{field}' needs a working folder of its own. Remove it, or do not run the job in place.");
     }
 
     private static EachSpec ReadEach(SpecReader reader)
@@ -114,7 +138,10 @@ internal static class CommandSpecReader
     private static GangSpec ReadGang(SpecReader reader)
     {
         var gang = new GangSpec(
-            reader.Read(F.Launcher) ?? "", reader.Read(F.Ranks) ?? F.MaxRanks, reader.Read(F.Hosts), Path(reader, F.Checkpoint));
+            reader.Read(F.Launcher) ?? "", reader.Read(F.Ranks) ?? F.MaxRanks, reader.Read(F.Hosts), Path(reader, F.Checkpoint))
+        {
+            CheckpointIsFile = reader.Read(F.CheckpointIsFile),
+        };
         if (gang.Hosts > gang.Ranks)
             reader.Fault("hosts", $"{gang.Hosts} hosts need at least as many ranks.");
         reader.End();

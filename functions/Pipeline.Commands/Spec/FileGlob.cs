@@ -3,14 +3,17 @@ using System.IO.Enumeration;
 namespace Pipeline.Commands;
 
 /// <summary>
-/// A relative path with wildcards: <c>*</c> and <c>?</c> within a name, <c>**</c> for any number of folders. A folder stands for the files
-/// below it. As in a shell, wildcards skip names that start with a dot.
+/// A relative path with wildcards: <c>*</c> and <c>?</c> within a name, <c>**</c> for any number of folders. A folder stands for all files
+/// below it, hidden ones too. As in a shell, wildcards skip names that start with a dot.
 /// </summary>
 internal sealed class FileGlob(string pattern)
 {
     private const int MaxDepth = 32;
 
     private readonly string[] _segments = Split(pattern);
+
+    /// <summary>Whether wildcards match hidden names too, and a folder stands only for itself.</summary>
+    public bool IsExact { get; init; }
 
     /// <summary>The names before the first wildcard.</summary>
     public IReadOnlyList<string> Prefix => [.. _segments.TakeWhile(segment => !segment.AsSpan().ContainsAny('*', '?'))];
@@ -34,7 +37,11 @@ internal sealed class FileGlob(string pattern)
     public List<string> Find(string root)
     {
         var found = new List<string>();
-        Walk("", Expand([0]), 0);
+        var start = string.Join('/', Prefix);
+        if (Directory.Exists(Path.Combine(root, start)))
+            Walk(start.Length == 0 ? "" : $"{start}/", Expand([Prefix.Count]), 0);
+        else if (Prefix.Count == _segments.Length && File.Exists(Path.Combine(root, start)))
+            found.Add(start);
         found.Sort(StringComparer.Ordinal);
         return found;
 
@@ -62,7 +69,10 @@ internal sealed class FileGlob(string pattern)
         foreach (var state in states)
         {
             var segment = state < _segments.Length ? _segments[state] : "**";
-            if (name[0] == '.' && segment[0] != '.')
+            // After a last ** the state is final too, but that is a wildcard.
+            var isInMatchedFolder = state == _segments.Length && _segments is not [.., "**"];
+            var isHidden = name[0] == '.' && segment[0] != '.' && !isInMatchedFolder;
+            if (IsExact ? isInMatchedFolder : isHidden)
                 continue;
             if (segment == "**")
                 next.Add(state);

@@ -11,6 +11,9 @@ internal sealed class ProgramPolicy(IConfiguration configuration)
     /// <summary>The setting with the lowest role that may run any program, including its own.</summary>
     public const string RoleSetting = "PipelineCommandRole";
 
+    /// <summary>Whether the caller may run any program.</summary>
+    public bool AllowsAnyProgram => Privileged is { } role && Caller.Current?.Has(role) != false;
+
     private string[] Allowed =>
         (configuration[ProgramsSetting] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
@@ -40,7 +43,7 @@ internal sealed class ProgramPolicy(IConfiguration configuration)
             ? Array.Find(Allowed, entry => entry == program || Path.GetFileName(entry) == program)
             : null;
         // Variables such as LD_PRELOAD make any program run the submitter's code.
-        if ((allowed is not null && spec.Env.Count == 0) || (Privileged is { } role && Caller.Current?.Has(role) != false))
+        if ((allowed is not null && spec.Env.Count == 0) || AllowsAnyProgram)
             return allowed ?? program;
         throw Forbidden((allowed is null ? $"The program '{program}' is not allowed" : "Setting 'env' is not allowed")
             + $"{(Privileged is null ? "" : " without the operator role")}: native programs are not sandboxed. "

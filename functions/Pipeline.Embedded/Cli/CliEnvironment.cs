@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Azure.Core;
 using Azure.Identity;
+using Pipeline.Commands;
 using Pipeline.Embedded.Cli.Doctor;
 using Pipeline.Embedded.Hosting;
 using Pipeline.Embedded.Volunteer;
@@ -10,6 +11,14 @@ using Pipeline.Grid.Applications;
 using PrettyPrompt.Consoles;
 
 namespace Pipeline.Embedded.Cli;
+
+/// <summary>What standard input is connected to.</summary>
+internal enum InputKind
+{
+    Empty,
+    Terminal,
+    Redirected,
+}
 
 /// <summary>What the command line uses of the process around it, so that tests can put their own in its place.</summary>
 internal sealed record CliEnvironment
@@ -28,6 +37,15 @@ internal sealed record CliEnvironment
 
     /// <summary>Opens standard output for answers that are no text; null where there is none.</summary>
     public Func<Stream>? OpenOutput { get; init; }
+
+    /// <summary>The same for standard error.</summary>
+    public Func<Stream>? OpenError { get; init; }
+
+    /// <inheritdoc cref="InputKind"/>
+    public Func<InputKind> Input { get; init; } = () => InputKind.Empty;
+
+    /// <inheritdoc cref="OwnStreams.IsOutputClosed"/>
+    public Func<bool> IsOutputClosed { get; init; } = () => false;
 
     /// <summary>Whether answers are read from a terminal by a person.</summary>
     public bool OutIsTerminal { get; init; }
@@ -84,6 +102,9 @@ internal sealed record CliEnvironment
             OpenInput = Console.OpenStandardInput,
             PromptConsole = Console.IsInputRedirected || Console.IsOutputRedirected || dumb ? null : () => new SystemConsole(),
             OpenOutput = Console.OpenStandardOutput,
+            OpenError = Console.OpenStandardError,
+            Input = InputOfProcess,
+            IsOutputClosed = () => OwnStreams.IsOutputClosed(),
             OutIsTerminal = !Console.IsOutputRedirected && !dumb,
             ErrorIsTerminal = !Console.IsErrorRedirected && !dumb,
             Variable = Environment.GetEnvironmentVariable,
@@ -93,6 +114,13 @@ internal sealed record CliEnvironment
             Interrupted = interrupted,
             PressedKey = Console.IsInputRedirected ? null : () => Console.KeyAvailable ? Console.ReadKey(intercept: true).KeyChar : null,
         };
+    }
+
+    private static InputKind InputOfProcess()
+    {
+        if (!Console.IsInputRedirected)
+            return InputKind.Terminal;
+        return OwnStreams.IsInputNull() ? InputKind.Empty : InputKind.Redirected;
     }
 
     // A program that needs .NET installed may only have found it because 'dotnet run' told it where: so 'dotnet' itself is to run it.

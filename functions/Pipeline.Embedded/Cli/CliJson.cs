@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Pipeline.Commands;
 using Pipeline.Embedded.Cli.Doctor;
 using Pipeline.Embedded.Cli.Sending;
 using Pipeline.Embedded.Volunteer;
@@ -21,6 +22,10 @@ namespace Pipeline.Embedded.Cli;
     MaxDepth = Nesting.MaxDocumentDepth)]
 [JsonSerializable(typeof(JobAccepted))]
 [JsonSerializable(typeof(JobPage))]
+[JsonSerializable(typeof(JobArchives))]
+[JsonSerializable(typeof(OutputPage))]
+[JsonSerializable(typeof(SnapshotReceipt))]
+[JsonSerializable(typeof(SnapshotSettings))]
 [JsonSerializable(typeof(JobView))]
 [JsonSerializable(typeof(JobPlan))]
 [JsonSerializable(typeof(ScheduleList))]

@@ -31,6 +31,8 @@ internal static class JobRunner
         if (volunteers is { } count)
             await new JobVolunteers(context, app, count).WhileAsync(() => WaitOrCancelAsync(context, app, accepted.Id));
         await FinishAsync(context, app, accepted.Id, target);
+        if (spec.Steps.Any(step => CommandSteps.WritesFiles(step.Document) && !step.Document.TryGetProperty("inPlace", out _)))
+            context.Note($"Save the files of its steps with: result {accepted.Id} --files FOLDER");
     }
 
     /// <summary>Waits for a job that belongs to this command, and writes its rows.</summary>

@@ -48,7 +48,7 @@ internal sealed class LocalApp : IAsyncDisposable
     /// <summary>Connects to the app that 'serve' runs on the folder, or else to the folder's datasets alone, without an app.</summary>
     public static AppConnection ConnectToData(CliSettings settings) =>
         FindServed(settings)
-            ?? new AppConnection(LocalFunctions.Connect(settings.App with { Settings = OwnSettings(settings) }), host: null);
+            ?? new AppConnection(LocalFunctions.Connect(WithPasses(settings.App with { Settings = OwnSettings(settings) })), host: null);
 
     /// <summary>Connects to the app that 'serve' runs on the folder.</summary>
     /// <exception cref="CliException">None does.</exception>
@@ -59,6 +59,12 @@ internal sealed class LocalApp : IAsyncDisposable
     // An app that lives for one command has no other user, and runs programs as the one who typed it.
     private static Dictionary<string, string?> OwnSettings(CliSettings settings) =>
         new(settings.App.Settings) { [ProgramPolicy.RoleSetting] = nameof(Role.Submitter) };
+
+    // The other members of a cluster could not read a pass.
+    private static EmbeddedHostOptions WithPasses(EmbeddedHostOptions options) => options.Member is not null ? options : options with
+    {
+        Settings = new Dictionary<string, string?>(options.Settings) { [LocalPass.FolderSetting] = LocalPass.FolderIn(options.Root) },
+    };
 
     private static AppConnection? FindServed(CliSettings settings)
     {
@@ -87,7 +93,7 @@ internal sealed class LocalApp : IAsyncDisposable
             Backups.FolderSnapshot.DeleteAbandoned(options.Root);
             var store = HostConfiguration.StoreOf(options);
             FileTimes.Restore(store);
-            return new LocalApp(claim, await EmbeddedHost.StartAsync(options, cancellationToken), store);
+            return new LocalApp(claim, await EmbeddedHost.StartAsync(WithPasses(options), cancellationToken), store);
         }
         catch (Exception e) when (IsOfTheSettings(e))
         {

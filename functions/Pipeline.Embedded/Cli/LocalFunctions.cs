@@ -11,6 +11,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Pipeline.Batch;
+using Pipeline.Commands;
 using Pipeline.Embedded.Hosting;
 using Pipeline.Governance;
 using Pipeline.Jobs;
@@ -25,7 +26,7 @@ namespace Pipeline.Embedded.Cli;
 internal sealed class LocalFunctions : HttpMessageHandler
 {
     private static readonly Type[] s_classes =
-        [typeof(QueryFunctions), typeof(DatasetFunctions), typeof(JobsFunctions), typeof(GrantFunctions)];
+        [typeof(QueryFunctions), typeof(DatasetFunctions), typeof(JobsFunctions), typeof(GrantFunctions), typeof(SnapshotFunctions)];
 
     private readonly ServiceProvider _services;
     private readonly List<Route> _routes = [.. s_classes.SelectMany(type => type.GetMethods()).Select(Route.Of).OfType<Route>()];

@@ -109,6 +109,9 @@ internal sealed partial class StepTemplate(IReadOnlyDictionary<string, JsonEleme
     {
         if (!values.TryGetValue(name, out var value))
         {
+            // In a program's arguments, it is a variable of a shell.
+            if (pointer.Split('/') is ["", "steps", _, "command", not "0"])
+                return null;
             faults.Add(new SpecFault(pointer,
                 $"There is no parameter '{name}'.{NearestName.Hint(name, values.Keys)} Add it to the workflow's \"parameters\"."));
             return null;

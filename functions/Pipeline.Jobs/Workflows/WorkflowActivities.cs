@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Microsoft.Azure.Functions.Worker;
 using Pipeline.Sql;
@@ -32,7 +33,10 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
                     step.Name, step.Kind, graph.DependsOn[i], step.Retries, step.RetryDelay,
                     resumed?.Completed.GetValueOrDefault(step.Name)))],
                 graph.Spec.ParallelSteps);
-            await plans.WriteAsync(run, new Plan(shape, [.. graph.Spec.Steps.Select(step => step.Job)], resumed), token);
+            await plans.WriteAsync(run, new Plan(shape, [.. graph.Spec.Steps.Select(step => step.Job)], resumed)
+            {
+                IsBackfill = graph.Spec.IsBackfill,
+            }, token);
             await WorkflowFiles.WriteAsync(store, WorkflowFiles.Shape(run.JobId), shape, token);
             return shape.Page(0);
         }, error => new StepPage([], 0, 0, error), cancellationToken);
@@ -53,8 +57,11 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
             var name = plan.Shape.Steps[attempt.Step].Name;
             try
             {
+                var job = plan.IsBackfill
+                    ? JsonObject.Create(plan.Jobs[attempt.Step])
+                    : await CommandSteps.LinkAsync(attempt, plan.Shape, plan.Jobs, plan.Resumed, specs, token);
                 var (spec, json) = await jobs.ExpandAsync(
-                    jobs.Read(JsonSerializer.SerializeToUtf8Bytes(plan.Jobs[attempt.Step], StoredJson.Options)), token, isStep: true);
+                    jobs.Read(JsonSerializer.SerializeToUtf8Bytes(job, StoredJson.Options)), token, isStep: true);
                 var id = WorkflowFiles.JobIdOf(attempt.Run.JobId, name, attempt.Attempt);
                 attempt.Owner?.ToCaller().Enter();
                 await jobs.AdmitAsync(id, spec, json, plan.Resumed?.Nested.GetValueOrDefault(name), token);
@@ -101,7 +108,11 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
         JobRun run, string task, Func<CancellationToken, Task<T>> work, Func<JobError, T> failed, CancellationToken ct) =>
         JobTask.GuardAsync(store, time, run.JobId, task, work, JobFaults.Describe, failed, ct);
 
-    private sealed record Plan(WorkflowShape Shape, IReadOnlyList<JsonElement> Jobs, Resumption? Resumed);
+    private sealed record Plan(WorkflowShape Shape, IReadOnlyList<JsonElement> Jobs, Resumption? Resumed)
+    {
+        /// <summary>Whether the steps are independent runs, which pass no files on.</summary>
+        public bool IsBackfill { get; init; }
+    }
 }
 
 /// <summary>One attempt at a step.</summary>

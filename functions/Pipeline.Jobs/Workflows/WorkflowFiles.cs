@@ -39,7 +39,11 @@ public sealed record StepPage(IReadOnlyList<StepShape> Steps, int Total, int Par
 /// <summary>What a new workflow takes over from earlier ones.</summary>
 /// <param name="Completed">The jobs of the steps that need not run again, by step name.</param>
 /// <param name="Nested">The same for steps that are workflows and did not complete.</param>
-internal sealed record Resumption(Dictionary<string, string> Completed, Dictionary<string, Resumption> Nested);
+internal sealed record Resumption(Dictionary<string, string> Completed, Dictionary<string, Resumption> Nested)
+{
+    /// <summary>The last jobs of command steps, whose unchanged tasks are reused if the step runs again; null if there are none.</summary>
+    public Dictionary<string, string>? CommandJobs { get; set; }
+}
 
 /// <summary>The state of a step in the custom status, as two characters.</summary>
 internal readonly record struct StepState(StepStatus Status, int Attempts)

@@ -100,6 +100,9 @@ internal sealed class WorkflowJobKind(
                 : toRun.Keys.Where(i => job.IsFaulty || graph.Faults.Count > 0 ? i != index : ancestors[index].Contains(i));
             HashSet<string> pending = [.. outer, .. earlier.SelectMany(i => graph.Jobs[i].Use.Outputs)];
             if (earlier.Any(i => changesCatalog[i])) pending.Add(Catalog);
+            if (step.Kind == CommandSteps.Kind && !job.IsFaulty
+                && ancestors[index].Any(i => CommandSteps.WritesFiles(graph.Jobs[i].Step.Job)))
+                job.Spec.Keep(new PendingFiles());
             var found = job.Nested is { } nested
                 ? await ValidateAsync(nested, name, resumed?.Nested.GetValueOrDefault(step.Name), pending, cancellationToken)
                 : await ValidateAsync(job, pending, outputs, cancellationToken);

@@ -99,6 +99,8 @@ internal sealed class WorkflowService(JobService jobs, IObjectStore store, TimeP
         var steps = await ReadAsync(client, id, cancellationToken);
         foreach (var step in steps.Where(step => step.LastJob is not null))
         {
+            if (step.Shape.Kind == CommandSteps.Kind)
+                (resumed.CommandJobs ??= [])[step.Shape.Name] = step.LastJob!;
             // A job may have completed just as its workflow was cancelled.
             if (step.State.Status is StepStatus.Completed or StepStatus.Reused
                 || IsSuccess(step, await jobs.FindAsync(client, step.LastJob!, cancellationToken)))

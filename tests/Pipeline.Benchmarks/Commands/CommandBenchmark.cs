@@ -44,7 +44,9 @@ internal sealed class CommandBenchmark : IBenchmark
         var samples = new Samples();
         foreach (var (name, peer, exec) in Enumerable.Repeat(cases, run.Quick ? 1 : 3).SelectMany(round => round))
         {
-            samples.Add($"{name}_peer_s", await TimeAsync(["sh", "-c", $"rm -rf state; {peer}"]));
+            samples.Add($"{name}_peer_s", await TimeAsync(["sh", "-c", peer]));
+            // A gang would start from the checkpoint that its peer has left.
+            await TimeAsync(["rm", "-rf", "state"]);
             foreach (var root in (string[])["alone", "served"])
                 samples.Add($"{name}_{root}_s",
                     await TimeAsync(HostProcess.Command("Pipeline.Embedded", ["exec", "--root", root, .. exec.Split(' ')])));

@@ -51,6 +51,8 @@ internal static class SettingsPage
         ("`PipelineNotifyWebhook`, `PipelineNotifySecret`", "the HTTPS URL for failures, and the secret that signs them", ""),
         ("`PipelineCommandPrograms`", "native programs that every submitter may run, without `env`: comma-separated names or paths", ""),
         ("`PipelineCommandRole`", "`submitter` or `operator`: who may run any program, also one that the job brings along", ""),
+        ("`PipelineCommandSharedFolders`",
+            "folders, separated by commas, that all instances and their users share. That role may run programs in place below them", ""),
         ("`PipelineRegion`", "the app's region, for residency policies", "on Azure, `AZURE_LOCATION`"),
         ("`PipelineReleaseKeys__REGION`", "comma-separated hashes of the keys with which that region reads released totals", ""),
         ("`PipelineRegionApps__REGION__url`, `…__key`", "that region's `https://` app, and the key to ask it for totals with", ""),

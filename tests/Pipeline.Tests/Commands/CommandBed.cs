@@ -27,6 +27,8 @@ internal sealed class CommandBed(WholeApp app) : IDisposable
 
     public string Key { get; set; } = app.Host.FunctionKey;
 
+    public CancellationToken Interrupted { get; set; }
+
     public string this[string path] => _folder[path];
 
     public void Dispose() => _folder.Dispose();
@@ -41,7 +43,7 @@ internal sealed class CommandBed(WholeApp app) : IDisposable
     public string Read(string file) => File.ReadAllText(_folder[file]);
 
     public Task<CliRun> TryAsync(params string[] args) => CliRun.OfAsync(
-        environment => environment with { WorkingFolder = _folder.Path },
+        environment => environment with { WorkingFolder = _folder.Path, Interrupted = Interrupted },
         [args[0], "--url", app.Host.BaseAddress.ToString(), "--key", Key, .. args[1..]]);
 
     public async Task<CliRun> RunAsync(params string[] args)

@@ -12,7 +12,8 @@ public sealed class FileGlobTests
     [InlineData("./in//?.txt", "in/c.txt")]
     [InlineData("**/*.txt", "a.txt in/c.txt in/deep/d.txt")]
     [InlineData("in/**/**/*.csv", "in/deep/e.csv")]
-    [InlineData("in/", "in/c.txt in/deep/d.txt in/deep/e.csv")]
+    [InlineData("in/", "in/.git/x.txt in/c.txt in/deep/d.txt in/deep/e.csv")]
+    [InlineData("in/**", "in/c.txt in/deep/d.txt in/deep/e.csv")]
     [InlineData("*/deep", "in/deep/d.txt in/deep/e.csv")]
     [InlineData(".e*", ".env")]
     [InlineData("A.txt", "")]
@@ -25,5 +26,7 @@ public sealed class FileGlobTests
 
         Assert.Equal(expected, string.Join(' ', glob.Find(folder.Path)));
         Assert.Equal(expected, string.Join(' ', s_files.Where(glob.IsMatch)));
+        var index = new FileIndex(s_files.Select(path => new InputFile(path, null, 0, 0)));
+        Assert.Equal(expected, string.Join(' ', index.Find(pattern).Select(file => file.Path)));
     }
 }

@@ -1,3 +1,4 @@
+using System.Formats.Tar;
 using System.Net;
 using System.Text;
 using System.Text.Json;
@@ -66,6 +67,7 @@ public sealed class ProgramPolicyTests
         ];
         foreach (var arguments in refused)
             Assert.Contains("not allowed without the operator role", (await bed.TryAsync(arguments)).Error, StringComparison.Ordinal);
+        Assert.Contains("takes the role", (await bed.TryAsync("exec", "--in-place", "--", "echo")).Error, StringComparison.Ordinal);
         var second = await bed.TryAsync("exec", "--ranks", "1", "--mpi", "--", "echo", ":", "sh");
         Assert.Contains("cannot be ':'", second.Error, StringComparison.Ordinal);
         await app.DisposeAsync();
@@ -77,10 +79,10 @@ public sealed class ProgramPolicyTests
         using var folder = new TemporaryFolder();
         await using var services = Services(folder);
         var store = services.GetRequiredService<IObjectStore>();
-        await File.WriteAllTextAsync(folder["tool"], "original");
-        var path = $"files/{await Bundle.WriteAsync(folder.Path, ["tool"], folder["bundle"], default)}";
+        var path = $"files/{Manifest.Hash("original"u8)}.dat";
         await File.WriteAllTextAsync(folder["tool"], "replaced");
-        await Bundle.WriteAsync(folder.Path, ["tool"], folder["bundle"], default);
+        await using (var tar = new TarWriter(File.Create(folder["bundle"])))
+            await tar.WriteEntryAsync(folder["tool"], "tool");
         await store.WriteAsync(
             DatasetFolders.Container, path, new MemoryStream(await File.ReadAllBytesAsync(folder["bundle"])), WriteCondition.None, default);
         var spec = JsonSerializer.SerializeToUtf8Bytes(

@@ -1,27 +1,34 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using Pipeline.Commands;
+using Pipeline.Embedded.Cli.Programs;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Embedded.Cli.Uploads;
 using Pipeline.Jobs;
-using Pipeline.Monitoring;
 
 namespace Pipeline.Embedded.Cli.Commands;
 
 /// <summary><c>exec -- PROGRAM ARGUMENTS</c>: a command job, with its output shown live and its files saved here.</summary>
 internal sealed class ExecCommand : Verb
 {
-    // A quiet program is polled less often: ranks that use every core wait for each other whenever one is interrupted.
-    private static readonly TimeSpan s_minPollInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan s_maxPollInterval = TimeSpan.FromSeconds(2);
     private static readonly JsonSerializerOptions s_indented = new(StoredJson.Options) { WriteIndented = true };
 
     private readonly ExecOptions _options = new();
     private readonly Option<bool> _printSpec = new("--print-spec") { Description = "Print the job's spec instead of running it" };
+    private readonly Option<bool> _resume = new("--resume")
+    {
+        Description = "Reuse the tasks of this command's last run whose program, arguments and inputs are unchanged",
+    };
+
+    private readonly Option<bool> _exitCode = new("--exit-code") { Description = "If the program fails, exit with its code instead of 4" };
 
     public ExecCommand()
         : base("exec", "Run a program of your own for each of many inputs, or as MPI or PyTorch ranks")
     {
         _options.AddTo(this);
+        Options.Add(_resume);
+        Options.Add(_exitCode);
         Options.Add(_printSpec);
     }
 
@@ -34,73 +41,124 @@ internal sealed class ExecCommand : Verb
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
-        var document = _options.Read(parsed, context.Environment.WorkingFolder);
+        var folder = context.Environment.WorkingFolder;
+        var document = _options.Read(parsed, folder, isLocal: context.Settings.Url is null);
         if (parsed.GetValue(_printSpec))
         {
             context.Out.Writer.WriteLine(JsonSerializer.Serialize(document, s_indented));
             return;
         }
+        await using var app = await context.ConnectAsync(startsPrograms: true);
+        var settings = await app.Client.GetSnapshotSettingsAsync(context.Interrupted);
+        // The folder's app may be a member of a cluster.
+        if (!settings.AcceptsPasses)
+            document = _options.Read(parsed, folder, isLocal: false);
+        if (parsed.GetValue(_resume))
+            await ResumeAsync(context, app.Client, document, settings.User);
+        var id = JobId.New(context.Time.GetUtcNow());
+        var stdin = ConnectInput(context, app, document, id);
+        document["id"] = id;
+        document["origin"] = SnapshotUploader.OriginOf(folder);
+        document["relayOutput"] = true;
+        if (stdin is not null)
+            document["stdin"] = stdin;
+
+        var uploader = new SnapshotUploader(context, app.Client) { ReportsUnnamed = true };
+        await SubmitAsync(context, app.Client, document, uploader);
+        using var output = new ProgramOutput(context, groupsByTask: document["each"] is not null && !context.Out.IsTerminal);
+        var attached = new AttachedJob(context, app, id, output);
+        var job = await attached.FollowAsync(relaysInput: stdin == ProgramStreams.Relayed);
+        if (job.Status is JobStatus.Completed or JobStatus.Failed or JobStatus.Canceled)
+        {
+            uploader.RevokePass();
+            if (document["inPlace"] is null)
+                await SaveFilesAsync(context, app.Client, job, document, uploader.Sent);
+        }
+        if (attached.Failure is { } failure)
+            throw new CliException(parsed.GetValue(_exitCode) ? await WithProgramCodeAsync(app.Client, job, failure) : failure);
+        Report(context, job);
+    }
+
+    private static async Task ResumeAsync(CliContext context, PipelineClient client, JsonObject document, string? user)
+    {
+        if (await new EarlierJobs(context, client).FindLastAsync(document, user) is { } earlier)
+            document["from"] = earlier;
+        else
+            context.Note("No earlier job from this folder has this program and these arguments, so all tasks run.");
+    }
+
+    // Returns the spec's 'stdin'. A program inherits the input where it can, and so reads no more of it than it wants.
+    private static string? ConnectInput(CliContext context, AppConnection app, JsonObject document, string id)
+    {
+        var input = context.Environment.Input();
+        var isArray = document["each"] is not null;
+        if (input == InputKind.Empty || (isArray && input == InputKind.Terminal))
+            return null;
+        if (isArray || (input == InputKind.Terminal && !app.InProcess))
+        {
+            context.Note(isArray ? "The tasks of an array get no standard input." : "What you type does not reach the program.");
+            return null;
+        }
+        var mayRunAgain = document["gang"] is not null || document["retries"] is not null;
+        if (input == InputKind.Redirected && (mayRunAgain || !app.InProcess))
+            return ProgramStreams.Relayed;
+        ProgramStreams.ShareInputWith(id);
+        return input == InputKind.Terminal ? ProgramStreams.Terminal : ProgramStreams.Inherited;
+    }
+
+    private static async Task SubmitAsync(CliContext context, PipelineClient client, JsonObject document, SnapshotUploader uploader)
+    {
         var json = JsonSerializer.SerializeToUtf8Bytes(document, StoredJson.Options);
         var spec = new SpecFile(json, SpecJson.Parse(json), context.Environment.WorkingFolder);
-        await using var app = await context.ConnectAsync(startsPrograms: true);
-        spec = await NearbyData.UploadMissingAsync(context, app.Client, spec);
-        context.Interrupted.ThrowIfCancellationRequested();
-        var id = (await app.Client.SubmitAsync(spec.Json, CancellationToken.None)).Id;
+        try
+        {
+            await NearbyData.UploadDataAsync(context, client, spec);
+            spec = await uploader.UploadAsync(spec);
+            context.Interrupted.ThrowIfCancellationRequested();
+            await client.SubmitAsync(spec.Json, CancellationToken.None);
+        }
+        catch
+        {
+            uploader.RevokePass();
+            throw;
+        }
+    }
 
-        var job = await FollowAsync(context, app, id);
+    private static async Task SaveFilesAsync(CliContext context, PipelineClient client, JobView job, JsonObject document, Manifest sent)
+    {
+        // The first Ctrl-C has cancelled the job, whose files are still wanted.
+        if (context.Interrupted.IsCancellationRequested)
+            context = new CliContext(context.Environment with { Interrupted = CancellationToken.None }, context.Settings);
+        var areAllChanges = document["returnChanges"] is not null;
+        var files = new ReturnedFiles(context, client, job.Id, ".")
+        {
+            Sent = sent,
+            AreAllChanges = areAllChanges,
+            Failed = areAllChanges && document["each"] is null ? FailedFiles.Merged : FailedFiles.Skipped,
+            ExpectsFiles = job.Status == JobStatus.Completed && document["artifacts"] is not null,
+        };
+        await files.SaveAsync();
+        if (job.Status == JobStatus.Canceled)
+            context.Note($"For all that it wrote: result {job.Id} --files FOLDER");
+    }
+
+    private static async Task<CliFault> WithProgramCodeAsync(PipelineClient client, JobView job, CliFault failure)
+    {
+        var tasks = job.Status == JobStatus.Failed ? (await client.ListArchivesAsync(job.Id, CancellationToken.None)).Tasks : [];
+        return failure with { ExitCode = tasks.FirstOrDefault(task => task.ExitCode > 0)?.ExitCode ?? failure.ExitCode };
+    }
+
+    private static void Report(CliContext context, JobView job)
+    {
         var statistics = job.Output!.Statistics;
-        if (document["artifacts"] is not null || document["stdout"] is not null)
-            await new ReturnedFiles(context, app.Client, id, ".").SaveAsync();
+        JobText.Warn(context, job.Output.Warnings);
         if (statistics["failed"] > 0)
-            context.Note(
-                $"Warning: {Shown.Number(statistics["failed"])} of {Shown.Count(statistics["tasks"], "task")} failed. See: result {id}");
+        {
+            context.Note($"Warning: {Shown.Number(statistics["failed"])} of {Shown.Count(statistics["tasks"], "task")} failed. "
+                + $"See: result {job.Id}");
+        }
         if (context.Settings.Output != OutputFormat.Table)
             JobText.Answer(context, job);
         context.Note(JobText.Summary(job));
-    }
-
-    private static async Task<JobView> FollowAsync(CliContext context, AppConnection app, string id)
-    {
-        // A progress bar would be drawn over the program's lines.
-        var quiet = new CliContext(context.Environment, context.Settings with { Quiet = true });
-        var (running, printed) = (JobRunner.WaitOrCancelAsync(quiet, app, id), new HashSet<string>());
-        try
-        {
-            for (var (isOver, interval) = (false, s_minPollInterval); !isOver;)
-            {
-                var (pause, before) = (Task.Delay(interval, context.Time, CancellationToken.None), printed.Count);
-                isOver = await Task.WhenAny(running, pause) == running;
-                await PrintAsync(context, app.Client, id, printed);
-                interval = printed.Count > before ? s_minPollInterval : interval * 2 < s_maxPollInterval ? interval * 2 : s_maxPollInterval;
-            }
-        }
-        catch (Exception e) when (e is CliException or OperationCanceledException)
-        {
-            if (!context.Interrupted.IsCancellationRequested)
-                context.Note($"The program's output is not shown any further. See: logs {id} --follow");
-        }
-        return await running;
-    }
-
-    private static async Task PrintAsync(CliContext context, PipelineClient client, string id, HashSet<string> printed)
-    {
-        var log = await client.GetJobLogAsync(id, JobLogFunctions.DefaultTop, context.Interrupted);
-        if (HasGap())
-            log = await client.GetJobLogAsync(id, JobLogFunctions.MaxTop, context.Interrupted);
-        if (HasGap())
-            context.Error.WriteLine("Some output is not shown. To keep all of it, use --stdout FILE.");
-        foreach (var entry in log.Entries.Where(
-            entry => printed.Add(entry.Id) && entry is { Status: null, Task: not null, Message: not null }))
-        {
-            var terminal = entry.Stream == TaskLog.Stdout && context.Settings.Output == OutputFormat.Table ? context.Out : context.Error;
-            if (entry.Stream is null)
-                context.Note(Shown.Text($"{entry.Task}: {entry.Message}"));
-            else
-                terminal.Writer.WriteLine(
-                    terminal.IsTerminal ? string.Join('\t', entry.Message!.Split('\t').Select(Shown.Text)) : entry.Message);
-        }
-        await context.Out.Writer.FlushAsync(context.Interrupted);
-
-        bool HasGap() => log.Truncated && !printed.Contains(log.Entries[0].Id);
     }
 }

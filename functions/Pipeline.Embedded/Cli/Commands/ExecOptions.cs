@@ -11,7 +11,7 @@ internal sealed class ExecOptions
 {
     private readonly Argument<string[]> _command = new("PROGRAM")
     {
-        Description = "After --: the program and its arguments. Files that they name are sent along",
+        Description = "After --: the program and its arguments",
         Arity = ArgumentArity.OneOrMore,
     };
 
@@ -19,11 +19,14 @@ internal sealed class ExecOptions
     private readonly Option<string?> _partition = Text("--each-partition", "DATASET", "One task for each partition, as {partition}");
     private readonly Option<string[]> _values = List("--each-value", "NAME=A,B", "One task for each value, as {NAME}");
     private readonly Option<int?> _count = CommonArguments.Number("--count", "N", "N tasks, numbered from 0 as {task}", 1, MaxTasks);
-    private readonly Option<string[]> _files = List("--file", "GLOB", "Files that every task gets");
+    private readonly Option<string[]> _files = List("--file", "GLOB", "Send these files instead of the folder, such as {file}.bai");
+    private readonly Option<bool> _inPlace = new("--in-place") { Description = "Run in this folder, with your environment" };
+    private readonly Option<bool> _staged = new("--staged") { Description = "Run in a copy of this folder, and bring back the changes" };
+    private readonly Option<string[]> _required = List("--require-artifact", "GLOB", "An output without which a task has failed");
     private readonly Option<string[]> _tables = List("--table", "DATASET", "A dataset, as Parquet files in tables/DATASET/");
     private readonly Option<string?> _model = Text("--model", "MODEL", "A model, as model/model.onnx");
     private readonly Option<string[]> _env = List("--env", "NAME=VALUE", "Set an environment variable");
-    private readonly Option<string[]> _artifacts = List("--artifact", "GLOB", "Files to bring back and save here");
+    private readonly Option<string[]> _artifacts = List("--artifact", "GLOB", "Bring back these files, and send only named ones");
     private readonly Option<string?> _stdout = Text("--stdout", "FILE", "Save each task's standard output, such as out/{stem}.txt");
     private readonly Option<string?> _rows = Text("--rows", "GLOB", "Table files whose rows go to the dataset --into");
     private readonly Option<string?> _onnx = Text("--onnx", "FILE", "An ONNX file that becomes a version of the model --into");
@@ -43,7 +46,8 @@ internal sealed class ExecOptions
     private readonly Option<bool> _mpi = new("--mpi") { Description = "Start the ranks with mpiexec" };
     private readonly Option<bool> _torch = new("--torch") { Description = "Start the ranks with torchrun" };
     private readonly Option<int?> _hosts = CommonArguments.Number("--hosts", "N", "Spread the ranks over N cluster members", 1, MaxHosts);
-    private readonly Option<string?> _checkpoint = Text("--checkpoint", "DIR", "The folder that the ranks find again after a failure");
+    private readonly Option<string?> _checkpoint = Text("--checkpoint", "PATH", "The folder or file that the ranks find after a failure");
+    private readonly Option<bool> _checkpointIsFile = new("--checkpoint-is-file") { Description = "Do not create it as a folder" };
     private readonly Option<string[]> _requires = List("--require", "LABEL", "Run only on members with this label");
 
     public void AddTo(Command command)
@@ -52,14 +56,16 @@ internal sealed class ExecOptions
         Option[] options =
         [
             _each, _partition, _values, _count, _files, _tables, _model, _env, _artifacts, _stdout, _rows, _onnx, _into, _mode, _features,
-            _timeout, _retries, _tolerate, _parallel, _cpus, _memory, _priority, _ranks, _mpi, _torch, _hosts, _checkpoint, _requires,
+            _required, _inPlace, _staged,
+            _timeout, _retries, _tolerate, _parallel, _cpus, _memory, _priority, _ranks, _mpi, _torch, _hosts, _checkpoint,
+            _checkpointIsFile, _requires,
         ];
         foreach (var option in options)
             command.Options.Add(option);
     }
 
     /// <exception cref="CliException">The options do not go together.</exception>
-    public JsonObject Read(ParseResult parsed, string folder)
+    public JsonObject Read(ParseResult parsed, string folder, bool isLocal)
     {
         var command = parsed.GetRequiredValue(_command);
         // Otherwise a mistyped option, or the rest of an unquoted glob, would be taken for the program.
@@ -67,6 +73,9 @@ internal sealed class ExecOptions
             throw Usage($"'{command[0]}' is not expected here. Write -- before the program, and put globs in quotes.");
         var tables = All(_tables).Append(parsed.GetValue(_partition)).OfType<string>().Distinct();
         var name = string.Concat(Path.GetFileName(command[0]).Where(c => !char.IsControl(c)).Take(100));
+        var namesFiles = All(_files).Concat(All(_artifacts)).Any(glob => !IsWholeFolder(glob)) || parsed.GetValue(_into) is not null;
+        var inPlace = RunsInPlace(parsed, isLocal);
+        var isAutomatic = !inPlace && !namesFiles;
         return Object(
             ("kind", CommandSpec.Kind),
             ("name", name.Length > 0 ? name : "exec"),
@@ -74,12 +83,16 @@ internal sealed class ExecOptions
             ("each", Object(
                 ("file", parsed.GetValue(_each)), ("partition", parsed.GetValue(_partition)), ("count", parsed.GetValue(_count)),
                 ("values", Object([.. Pairs(_values).Select(pair => (pair.Name, (JsonNode?)Array(pair.Value.Split(','))))])))),
-            ("files", Array(All(_files).Union(NamedFiles(parsed, command, folder)))),
+            ("inPlace", Flag(inPlace)),
+            ("sendFolder", Flag(isAutomatic || All(_files).Any(IsWholeFolder))),
+            ("returnChanges", Flag(isAutomatic || All(_artifacts).Any(IsWholeFolder))),
+            ("files", Array(All(_files).Where(glob => !IsWholeFolder(glob)).Union(NamedFiles(parsed, command, folder)))),
             ("tables", Object([.. tables.Select(table => (table, (JsonNode?)table))])),
             ("model", parsed.GetValue(_model)),
             ("env", Object([.. Pairs(_env).Select(pair => (pair.Name, (JsonNode?)pair.Value))])),
             ("stdout", parsed.GetValue(_stdout)),
-            ("artifacts", Array(All(_artifacts))),
+            ("artifacts", Array(All(_artifacts).Where(glob => !IsWholeFolder(glob)))),
+            ("requiredArtifacts", Array(All(_required))),
             ("output", ReadOutput(parsed)),
             ("timeout", parsed.GetValue(_timeout)),
             ("retries", parsed.GetValue(_retries)),
@@ -121,11 +134,22 @@ internal sealed class ExecOptions
 
     private static CliException Usage(string message) => new(CliFault.Usage(message));
 
-    // Arguments such as params.nml or --config=a.toml, but not what an earlier run has written.
+    private static JsonValue? Flag(bool isSet) => isSet ? JsonValue.Create(true) : null;
+
+    private static bool IsWholeFolder(string glob) => glob is "." or "./";
+
+    private bool RunsInPlace(ParseResult parsed, bool isLocal)
+    {
+        if (parsed.GetValue(_staged))
+            return parsed.GetValue(_inPlace) ? throw Usage("Use either --in-place or --staged.") : false;
+        Option[] staging = [_each, _partition, _values, _count, _files, _artifacts, _stdout, _tables, _model, _into];
+        return parsed.GetValue(_inPlace) || (isLocal && staging.All(option => parsed.GetResult(option) is null or { Implicit: true }));
+    }
+
+    // Arguments such as params.nml or --config=a.toml, but not the rows of an earlier run. A checkpoint is sent as such.
     private IEnumerable<string> NamedFiles(ParseResult parsed, string[] command, string folder)
     {
-        var outputs = (parsed.GetValue(_artifacts) ?? []).Append(parsed.GetValue(_rows)).Append(parsed.GetValue(_onnx))
-            .Append(parsed.GetValue(_checkpoint)).OfType<string>().Select(glob => new FileGlob(glob)).ToList();
+        var outputs = new[] { parsed.GetValue(_rows), parsed.GetValue(_checkpoint) }.OfType<string>().Select(g => new FileGlob(g)).ToList();
         return command.Skip(1).SelectMany(argument => new[] { argument, argument[(argument.IndexOf('=', StringComparison.Ordinal) + 1)..] })
             .Where(path => FileGlob.Fault(path) is null && File.Exists(Path.Combine(folder, path)) && !outputs.Exists(o => o.IsMatch(path)))
             .Select(FileGlob.Normalize);
@@ -146,7 +170,8 @@ internal sealed class ExecOptions
         var (mpi, torch) = (parsed.GetValue(_mpi), parsed.GetValue(_torch));
         var gang = Object(
             ("launcher", mpi ? GangSpec.Mpi : torch ? GangSpec.Torch : null), ("ranks", parsed.GetValue(_ranks)),
-            ("hosts", parsed.GetValue(_hosts)), ("checkpoint", parsed.GetValue(_checkpoint)));
+            ("hosts", parsed.GetValue(_hosts)), ("checkpoint", parsed.GetValue(_checkpoint)),
+            ("checkpointIsFile", Flag(parsed.GetValue(_checkpointIsFile))));
         return gang is null || (mpi != torch && gang["ranks"] is not null)
             ? gang
             : throw Usage("A gang needs --ranks N, and --mpi or --torch.");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Pipeline.Embedded.Cli.Programs;
 using Pipeline.Embedded.Cli.Uploads;
 
 namespace Pipeline.Embedded.Cli.Commands;
@@ -37,8 +38,9 @@ internal sealed class RestartCommand : Verb
         await using var app = await context.ConnectAsync(startsPrograms: parsed.GetValue(_wait));
         if (spec is not null)
             spec = await NearbyData.UploadMissingAsync(context, app.Client, spec);
-        var accepted = await (spec is null ? app.Client.RestartAsync(id, context.Interrupted)
-            : app.Client.RestartAsync(id, spec.Json, context.Interrupted));
+        var accepted = spec is null
+            ? await new EarlierJobs(context, app.Client).TryRestartAsync(id) ?? await app.Client.RestartAsync(id, context.Interrupted)
+            : await app.Client.RestartAsync(id, spec.Json, context.Interrupted);
         await StartedJob.ShowAsync(context, app, accepted, parsed.GetValue(_wait));
     }
 }

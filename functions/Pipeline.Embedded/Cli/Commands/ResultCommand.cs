@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Pipeline.Embedded.Cli.Programs;
 using Pipeline.Embedded.Cli.Rendering;
 
 namespace Pipeline.Embedded.Cli.Commands;
@@ -16,7 +17,7 @@ internal sealed class ResultCommand : Verb
 
     private readonly Option<string?> _files = new("--files")
     {
-        Description = "Save the files that a command job's tasks, or a grid job's modules, returned into a folder instead",
+        Description = "Save the files of a command job (also a failed one), a workflow or a grid job into a folder instead",
         HelpName = "DIR",
     };
 

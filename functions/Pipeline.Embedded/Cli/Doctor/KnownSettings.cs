@@ -15,7 +15,7 @@ internal static class KnownSettings
         "PipelineDataRetentionDays", "PipelineCommandPrograms", "PipelineCommandRole", "PipelineLabels", "PipelineMaxSlots",
         "PipelineGridShards", "PipelineGridDailyResults", "PipelineGridResultsInProgress", "PipelineGridMaxPending", "PipelineGridLiveUnits", "PipelineGridUnitsPerFile",
         "PipelineGridAddressRequestsPerSecond", "PipelineGridHostRequestsPerSecond", "PipelineGridRegistrationsPerMinute", "PipelineGridRequestsAtOnce",
-        "PipelineNotifyWebhook", "PipelineNotifySecret",
+        "PipelineCommandSharedFolders", "PipelineNotifyWebhook", "PipelineNotifySecret",
         "PipelinePseudonymKeyReference", "PipelineStreamBatchInterval", "PipelineUploadConcurrency",
         "PipelineGridTitle", "PipelineGridDescription", "PipelineGridDownloadUrl",
         "PipelineGridWaitsAtOnce", "PipelineGridTransfersAtOnce", "PipelineGridProjectKey", "PipelinePseudonymKey", "AzureWebJobsDisableHomepage",

@@ -9,14 +9,15 @@ internal static class NearbyData
     /// Uploads the local files that a query names, and the datasets and raw files of a spec that are in a <c>data</c> folder beside or
     /// above it. What the app already has is replaced only as far as <see cref="SpecFile.Updates"/> allows.
     /// </summary>
-    /// <returns>The spec to send: that of a command job names the bundles with its local files.</returns>
+    /// <returns>The spec to send: that of a command job names the snapshot of its local files.</returns>
     public static async Task<SpecFile> UploadMissingAsync(CliContext context, PipelineClient client, SpecFile spec)
     {
         await UploadDataAsync(context, client, spec);
-        return await CommandBundles.UploadAsync(context, client, spec);
+        return await new Programs.SnapshotUploader(context, client).UploadAsync(spec);
     }
 
-    private static async Task UploadDataAsync(CliContext context, PipelineClient client, SpecFile spec)
+    /// <summary>The same without the snapshot.</summary>
+    public static async Task UploadDataAsync(CliContext context, PipelineClient client, SpecFile spec)
     {
         Nesting.EnsureStack();
         foreach (var step in WorkflowFile.WithDistinctInputs(spec.Steps))

@@ -1,0 +1,30 @@
+using Pipeline.EndToEnd.Faults;
+using Pipeline.EndToEnd.Fixtures;
+
+namespace Pipeline.EndToEnd.Commands;
+
+/// <summary>Debian's LAMMPS and samtools, from the commands that their users would type first.</summary>
+[Trait("Tier", "Long")]
+public sealed class RealProgramTests
+{
+    [SkippableTheory]
+    [InlineData("lmp", "lammps.sh")]
+    [InlineData("samtools", "samtools.sh")]
+    public async Task Exec_FromTheFirstNaturalCommand_GivesWhatTheProgramGivesDirectly(string program, string script)
+    {
+        Requires.That(File.Exists($"/usr/bin/{program}"), "Install Debian's packages lammps and samtools.");
+        var folder = Directory.CreateTempSubdirectory("pipeline-programs-");
+        var path = Path.Combine(Repository.Root, "tests/Pipeline.EndToEnd/Commands", script);
+        var variables = new Dictionary<string, string> { ["Pipeline__EventHubs__Port"] = "0", ["Pipeline__EventHubs__KafkaPort"] = "0" };
+        try
+        {
+            await using var shell =
+                HostProcess.Start(["bash", path, .. HostProcess.Command("Pipeline.Embedded")], folder.FullName, variables);
+            Assert.True(await shell.Ended == 0, shell.Said);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+}
