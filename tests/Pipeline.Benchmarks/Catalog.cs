@@ -28,6 +28,7 @@ internal static class Catalog
         new FlinkBenchmark(), new ChangesBenchmark(), new SuiteBenchmark(), new FlexBenchmark(), new WorkflowBenchmark(),
         new MergeBenchmark(), new IncrementalBenchmark(), new ViewsBenchmark(), new FunctionBenchmark(), new PublishBenchmark(),
         new CommandBenchmark(), new H2oBenchmark(), new StandaloneBenchmark(), new ClusteringBenchmark(), new GatewayBenchmark(),
+        new FairnessBenchmark(),
         new GrantsBenchmark(),
     ];
 

@@ -60,6 +60,7 @@ internal sealed class CommandBenchmark : IBenchmark
         }
         foreach (var (key, value) in samples.Medians)
             figures.Add(key, value);
+        figures.Add("array_served_ratio", samples["array_served_s"] / samples["array_peer_s"]);
         table.WriteTo(run.Output);
         if (prefix is null)
             run.Output.WriteLine($"Gangs are left out: set {Variable} to a conda environment with mpich, pytorch and onnx.");

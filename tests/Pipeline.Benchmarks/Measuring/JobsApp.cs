@@ -4,6 +4,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Pipeline.Embedded.Hosting;
 using Pipeline.Jobs;
+using Pipeline.Monitoring;
 
 namespace Pipeline.Benchmarks.Measuring;
 
@@ -41,6 +42,7 @@ internal sealed class JobsApp : IAsyncDisposable
                 Root = root.Path,
                 Url = new Uri("http://127.0.0.1:0"),
                 LogLevel = LogLevel.Warning,
+                Settings = new Dictionary<string, string?> { ["PipelineCommandPrograms"] = "sleep" },
             },
             cancellationToken));
     }
@@ -82,6 +84,20 @@ internal sealed class JobsApp : IAsyncDisposable
     {
         using var ended = await _http.GetAsync(Relative($"wait/{id}"), cancellationToken);
         await CheckAsync(ended, cancellationToken);
+    }
+
+    public async Task CancelAsync(string id, CancellationToken cancellationToken)
+    {
+        using var answer = await _http.DeleteAsync(Relative($"api/jobs/{id}"), cancellationToken);
+        await CheckAsync(answer, cancellationToken);
+    }
+
+    /// <summary>The median duration of the latest tasks in a job's log.</summary>
+    public async Task<double> MedianTaskMillisecondsAsync(string id, CancellationToken cancellationToken)
+    {
+        var log = await _http.GetFromJsonAsync<JobLog>(Relative($"api/jobs/{id}/logs"), Responses.Json, cancellationToken);
+        var times = log!.Entries.Select(entry => (double?)entry.Milliseconds).OfType<double>().Order().ToList();
+        return times[times.Count / 2];
     }
 
     /// <summary>A pattern for the Parquet files of a job's result.</summary>
