@@ -44,6 +44,9 @@ internal sealed class ElasticApp : IAsyncDisposable
     /// <summary>The most instances that ran at a time.</summary>
     public int Peak { get; private set; }
 
+    /// <summary>An activity whose first instance is stopped, whatever the scaler wants. It is null again once that has happened.</summary>
+    public string? StopsInstanceOf { get; set; }
+
     /// <summary>Every instance that was started.</summary>
     public IReadOnlyCollection<MemberProcess> Workers => _workers;
 
@@ -111,6 +114,12 @@ internal sealed class ElasticApp : IAsyncDisposable
         var sinceAllWereWanted = Stopwatch.StartNew();
         while (await timer.WaitForNextTickAsync(Token))
         {
+            if (StopsInstanceOf is { } activity && _active.Find(worker => worker.Output.Contains($"Activity '{activity}' of")) is { } busy)
+            {
+                await StopAsync(busy);
+                StopsInstanceOf = null;
+            }
+
             var target = Math.Min(await scaler.TargetAsync(), MaxInstances);
             if (target >= _active.Count)
             {
@@ -119,12 +128,14 @@ internal sealed class ElasticApp : IAsyncDisposable
             }
 
             while (target < _active.Count && sinceAllWereWanted.Elapsed >= s_scaleInDelay)
-            {
-                var victim = _active[random.Next(_active.Count)];
-                await victim.Process.SignalAsync("TERM");
-                _active.Remove(victim);
-            }
+                await StopAsync(_active[random.Next(_active.Count)]);
         }
+    }
+
+    private async Task StopAsync(MemberProcess worker)
+    {
+        await worker.Process.SignalAsync("TERM");
+        _active.Remove(worker);
     }
 
     private Task StartWorkerAsync()

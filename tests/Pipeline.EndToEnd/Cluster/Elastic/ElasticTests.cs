@@ -74,6 +74,7 @@ public sealed class ElasticTests(ITestOutputHelper output)
     public async Task ArrayJob_ThatOutlastsTheGracePeriod_CompletesOnOtherInstances()
     {
         await using var app = await StartAsync();
+        app.StopsInstanceOf = "RunCommandTasks";
 
         var job = await app.RunAsync("naps", """
             { "kind": "command", "name": "naps", "command": ["sleep", "22"], "each": { "count": 4 }, "parallel": 2 }
@@ -81,7 +82,7 @@ public sealed class ElasticTests(ITestOutputHelper output)
 
         Assert.Equal((4, 0), (job.Output!.Rows, job.Output.Statistics.GetValueOrDefault("failed")));
         Assert.True(job.UpdatedAt - job.CreatedAt > ElasticApp.GracePeriod);
-        Assert.True(app.Workers.Count > app.Peak, "No instance was stopped while the job ran.");
+        Assert.True(app.StopsInstanceOf is null, "No instance was stopped while the job ran.");
     }
 
     private static async Task RunFlightsAsync(ElasticApp app)
