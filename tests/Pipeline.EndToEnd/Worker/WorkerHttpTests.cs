@@ -112,7 +112,7 @@ public sealed partial class WorkerHttpTests(OfficialWorker worker) : IClassFixtu
     }
 
     // Times, keys and what is signed with them, and ids made at random.
-    [GeneratedRegex(@"(?<=code=|""key:)\w+|(?<=""(publicKey|signature)"":"")[^""]+|\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)?|[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}")]
+    [GeneratedRegex(@"(?<=code=|""key:|""command-files-)\w+|(?<=""(publicKey|signature)"":"")[^""]+|\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)?|[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}")]
     private static partial Regex Changing();
 
     [GeneratedRegex("^(\\w+) started$")]

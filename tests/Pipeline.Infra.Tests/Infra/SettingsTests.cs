@@ -29,7 +29,7 @@ public partial class SettingsTests
     public void Code_EverySettingThatItAsksFor_IsNamedLikeOne()
     {
         // The platform's own, and what the embedded host alone sets.
-        string[] others = ["REGION_NAME", "Pipeline:StoreRoot"];
+        string[] others = ["REGION_NAME", "Pipeline:StoreRoot", "Embedded:CommandPasses"];
 
         Assert.Contains("PipelineShuffleHub", AppCode.Asked);
         Assert.All(AppCode.Asked.Except(others), name => Assert.True(AppCode.IsSetting(name), $"'{name}' is read from the configuration; begin its name with Pipeline, so that the tests of the templates see it."));
