@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Pipeline.Jobs;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Streams;
@@ -24,6 +25,7 @@ public sealed class StreamService
     private readonly SourceSetup _sources;
     private readonly StreamStatusReader _status;
     private readonly StaleRowGuard _staleRows;
+    private readonly ReplayGuard _replays;
 
     internal StreamService(
         DefinitionStore definitions, StreamCompiler compiler, StreamCatalog catalog, StateStore states, SinkStates sinkStates,
@@ -33,6 +35,7 @@ public sealed class StreamService
         (_definitions, _compiler, _catalog, _states, _sinkStates, _log) = (definitions, compiler, catalog, states, sinkStates, log);
         (_generations, _end, _changes, _runtime, _quarantine) = (generations, end, changes, runtime, quarantine);
         (_time, _sources, _move, _status, _staleRows) = (time, sources, move, status, staleRows);
+        _replays = new ReplayGuard(changes, log);
     }
 
     /// <summary>Makes a stream, or changes it: see <see cref="StreamChanges"/>.</summary>
@@ -48,15 +51,16 @@ public sealed class StreamService
         CheckName(name);
         var document = await _sources.ResolveAsync(SpecJson.Parse(json), cancellationToken);
         document = await _compiler.ResolveDatasetsAsync(document, cancellationToken);
-        await using var made = await _compiler.CompileAsync(name, document, null, cancellationToken);
+        var found = await _definitions.FindAsync(name, cancellationToken);
+        var active = found is null ? null : await CurrentAsync(found.Value.Definition, cancellationToken);
+        var continued = found?.Definition is { } stored && StreamChanges.KeepsLayout(stored, active, document) ? stored : null;
+        await using var made = await _compiler.CompileAsync(name, document, null, cancellationToken, continued);
         await AuditScope.FlushAsync();
         var newHubs = await _sources.PrepareAsync(made, isTrial, cancellationToken);
         var compiled = made.GathersEvents && !(isTrial && newHubs.Count > 0)
             && (await HubPartition.AllAsync(_log, made.Spec.Sources.Select(s => s.Hub), cancellationToken)).Count == 1
                 ? made with { GathersEvents = false } : made;
         var now = _time.GetUtcNow();
-        var found = await _definitions.FindAsync(name, cancellationToken);
-        var active = found is null ? null : await CurrentAsync(found.Value.Definition, cancellationToken);
         if (!isTrial && active is { Definition.Status: StreamStatus.Running } && MustDrain(active, document, compiled))
             await _runtime.DrainAsync(active, cancellationToken);
         await using var suspension = isTrial ? null : await _runtime.SuspendAsync(active, cancellationToken);
@@ -79,9 +83,10 @@ public sealed class StreamService
         definition = await _staleRows.UpdateAsync(active, definition with { Model = compiled.Model }, compiled, cancellationToken);
         if (found is null || change.From is not null)
             definition = await _generations.LayOutAsync(definition, compiled, cancellationToken);
-        // States that were compared with those of a new generation have its layout.
-        else if (active is not null && compiled.Query.SharesStateWith(active.Query, compiled.Spec.PartitionKey))
-            definition = definition with { Layout = StreamDefinition.CurrentLayout };
+        definition = definition with { StateLayout = compiled.Spec.Rules.Layout };
+        var loss = active is not null && change.IsReplay
+            ? await _replays.CheckAsync(active, definition, change.Retained, compiled.Spec.Rules.AllowsDataLoss, cancellationToken)
+            : null;
         if (!isTrial)
         {
             DataFlow.Enter(compiled.Use(name));
@@ -94,7 +99,7 @@ public sealed class StreamService
             if (change.From is not null && !StreamChanges.ReadsOtherHub(found!.Value.Definition, document))
                 await _quarantine.ForgetReadAgainAsync(definition, _log, cancellationToken);
         }
-        var says = change.Says + string.Concat(newHubs.Select(_sources.DescribeNew));
+        var says = $"{change.Says} {loss}".TrimEnd() + string.Concat(newHubs.Select(_sources.DescribeNew));
         return (View(definition, compiled with { GathersEvents = definition.GathersEvents }) with { Change = says }, found is null);
     }
 
@@ -206,13 +211,18 @@ public sealed class StreamService
             Origin = retained.Count == 0 || to.Earliest ? null : definition.Origin ?? definition.From,
             IsReplay = true,
             Truncations = null,
+            StateLayout = active?.Query.IsTotal == true && retained.Count == 0 ? StateLayout.Current : definition.ReplayLayout,
         };
+        // Windows whose first events have expired are not computed again, so only totals can shrink.
+        var loss = active?.Query.IsTotal == true
+            ? await _replays.CheckAsync(active, definition, retained, active.Spec.Rules.AllowsDataLoss, cancellationToken)
+            : null;
         if (active is not null)
             definition = await _staleRows.RewindAsync(active, definition, cancellationToken);
         definition = await _sources.PinStartAsync(definition, now, cancellationToken);
         definition = await _generations.BeginAsync(active, etag, definition, retained, cancellationToken);
         await _quarantine.ForgetReadAgainAsync(definition, _log, cancellationToken);
-        return View(definition, null);
+        return View(definition, null) with { Change = loss };
     }
 
     /// <summary>Lets a stream continue in event hubs that replace lost ones; null if it has no position in those.</summary>

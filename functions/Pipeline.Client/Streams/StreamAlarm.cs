@@ -39,6 +39,9 @@ public sealed record StreamAlarm(string Kind, string Message, DateTimeOffset Sin
     /// <summary>A sink has rejected rows that it can never take, and they are dead letters.</summary>
     public const string RowsRejected = "rows-rejected";
 
+    /// <summary>The stream has a plan of an earlier version that can give wrong results.</summary>
+    public const string OutdatedPlan = "outdated-plan";
+
     /// <summary>Updates have left out large values of rows that were not stored, so these values are null.</summary>
     public const string ValuesMissing = "values-missing";
 

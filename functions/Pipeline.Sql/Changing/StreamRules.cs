@@ -21,14 +21,29 @@ internal sealed record StreamRules
     /// <summary>Whether an update or a rewind may leave rows in a keyed sink that the query no longer has.</summary>
     public bool KeepsStaleRows { get; init; }
 
-    /// <summary>Whether the stream's state was laid out and partitioned by an earlier version, and must stay so.</summary>
-    public bool HasFormerLayout { get; init; }
+    /// <summary>Whether an update or a rewind may lose the events that a hub no longer has.</summary>
+    public bool AllowsDataLoss { get; init; }
 
-    /// <summary>Whether its state was laid out and partitioned by version 1.1 or earlier, and must stay so.</summary>
-    public bool HasReleasedLayout { get; init; }
+    /// <summary>The rules by which the stream's state was laid out and partitioned. They hold as long as that state lives.</summary>
+    public StateLayout Layout { get; init; } = StateLayout.Current;
 
     /// <summary>Whether events have the column <see cref="Retractions.Gone"/>.</summary>
     public bool HasDeletes => Changelog != ChangelogKind.None || PrimaryKey.Count > 0;
+}
+
+/// <summary>The release whose planner laid out a state. The numbers are stored.</summary>
+internal enum StateLayout
+{
+    /// <summary>Windows do not retract rows, and grouping sets are partitioned by all their keys.</summary>
+    Release10 = -1,
+
+    /// <summary>Sums of DOUBLE values are rounded, and the keys of sinks do not affect the partitioning.</summary>
+    Release11 = 0,
+
+    /// <summary>The spelling of a query affects its plan, and rows are retracted through reference tables.</summary>
+    Release12 = 1,
+
+    Current = 2,
 }
 
 /// <summary>How it is known that events carry the previous and the new image of a row.</summary>

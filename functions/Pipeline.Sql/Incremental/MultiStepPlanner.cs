@@ -101,7 +101,7 @@ internal sealed class MultiStepPlanner(
             Description = [.. inner.Description, .. note],
             Incremental = incremental,
             Windowed = totals.PartitionedBy(
-                rules.HasReleasedLayout ? former.Select(totals.PartitionColumnOf) : candidates.Where(key => key.Results is not null)),
+                rules.Layout <= StateLayout.Release11 ? former.Select(totals.PartitionColumnOf) : candidates.Where(key => key.Results is not null)),
             ResultKey = KeyFlow.ResultKey(whole, result, _ => null),
         };
     }
@@ -243,9 +243,9 @@ internal sealed class MultiStepPlanner(
         var single = query.Copy();
         var isSingle = CteInliner.Run(single).Count == 0 && sources.Sum(source => Reads(single, source.Schema).Count()) == 1;
         var key = _state.Tables[0].Key.Select(column => column.Column.Name).ToList();
-        var partitioning = sources[0].Rules.HasReleasedLayout && isSingle && HasDeletes
+        var partitioning = sources[0].Rules.Layout <= StateLayout.Release11 && isSingle && HasDeletes
             ? KeyFlow.Separating(key, single, checks).Select(plan.Windowed!.PartitionColumnOf)
-            : sources[0].Rules.HasReleasedLayout && HasDeletes ? [] : Partitioning(root);
+            : sources[0].Rules.Layout <= StateLayout.Release11 && HasDeletes ? [] : Partitioning(root);
         return plan with
         {
             Description = [.. plan.Description, .. note],

@@ -48,7 +48,7 @@ internal static class Retractions
             throw checks.Fault($"Aggregates over a changelog must read it in the outermost FROM. Use FROM {table}, without a subquery", query);
         foreach (var call in RowWise.OwnExpressions(query).Where(AggregateCall.Is).Select(n => new AggregateCall(n)).ToList())
         {
-            var total = call.Name is "sum" or "avg" or "mean" && !events.Rules.HasReleasedLayout && await IsFloatAsync(call.Arguments[0])
+            var total = call.Name is "sum" or "avg" or "mean" && events.Rules.Layout > StateLayout.Release11 && await IsFloatAsync(call.Arguments[0])
                 ? ExactSum.Sql(Value, $"CASE WHEN {Gone} THEN -1 ELSE 1 END")
                 : Sum;
             var template = (call.Name, call.IsDistinct) switch

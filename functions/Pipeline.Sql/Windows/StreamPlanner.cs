@@ -339,7 +339,7 @@ internal sealed class StreamPlanner
         var groups = grouping.Names(query, [.. texts]);
         var finalSql = before + split.FinalSql + after;
         var keys = partial.GroupColumns.Where(g => g != partial.StartColumn).ToList();
-        var shuffleKeys = _rules.HasFormerLayout ? null : KeysOfAllSets(query, keys.Count);
+        var shuffleKeys = _rules.Layout == StateLayout.Release10 ? null : KeysOfAllSets(query, keys.Count);
         looksAcrossGroups |= shuffleKeys is [];
         return new StreamPlan(
             result,

@@ -65,7 +65,7 @@ internal static class ChangingSources
                 && spec.Joins.Count == 0;
             var hasWindowsOfRows = query.IsWindowed && query.TimeColumn != EventBatch.EnqueuedTimeColumn
                 && !envelope.Any(name => Mentions($"{spec.Query} {spec.TimeExpression}", name));
-            if (isOfRows && (query.IsTotal || (!spec.Rules.HasFormerLayout && hasWindowsOfRows)))
+            if (isOfRows && (query.IsTotal || (spec.Rules.Layout > StateLayout.Release10 && hasWindowsOfRows)))
                 return Retracting(spec, ChangelogKind.Implied, isWrapped);
             if (isWrapped && (images.Contains(RowChanges.After) || images.Contains(RowChanges.Before)))
                 return spec with { Format = spec.Format with { Rows = new RowChanges(spec, isWrapped) } };

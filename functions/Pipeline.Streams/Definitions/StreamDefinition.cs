@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Pipeline.Jobs;
+using Pipeline.Sql;
 
 namespace Pipeline.Streams;
 
@@ -26,14 +27,23 @@ public sealed record StreamDefinition(
     /// </summary>
     public bool HasCurrentLayout { get; init; }
 
-    /// <summary>The <see cref="Layout"/> of new generations.</summary>
-    internal const int CurrentLayout = 1;
-
-    /// <summary>
-    /// 0 in a generation that version 1.1 or earlier began: it stays partitioned as then, and sums DOUBLE values as then.
-    /// </summary>
+    /// <summary>The stored number of the <see cref="StateLayout"/>.</summary>
     [JsonInclude]
     internal int Layout { get; init; }
+
+    /// <summary>How the generation's state is laid out. Version 1.2 raised the number alone where the layouts were equal.</summary>
+    internal StateLayout StateLayout
+    {
+        get => HasCurrentLayout || Layout == (int)StateLayout.Release12 ? (StateLayout)Layout : StateLayout.Release10;
+        init
+        {
+            HasCurrentLayout = value > StateLayout.Release10;
+            Layout = Math.Max(0, (int)value);
+        }
+    }
+
+    /// <summary>The layout of a replay that must keep the kind of plan.</summary>
+    internal StateLayout ReplayLayout => StateLayout < StateLayout.Release12 ? StateLayout.Release12 : StateLayout;
 
     /// <summary>How often the spec was applied again.</summary>
     [JsonInclude]

@@ -105,7 +105,7 @@ public sealed class StreamQuery
     /// <param name="isSeeded">Whether its partitions begin with rows of an earlier generation, which must be routed to them.</param>
     internal StreamQuery ForSinks(IReadOnlyList<IEnumerable<int>> sinkKeys, bool isSeeded)
     {
-        if (!IsTotal || Source.Rules.HasReleasedLayout)
+        if (!IsTotal)
             return this;
         var windowed = Plan.Windowed!;
         var keys = (windowed.LooksAcrossGroups ? [] : windowed.Partitioning)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Streams;
@@ -58,6 +59,15 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
         if (hasSameEvents && KeepsColumns(old.Spec, document) && active.Compiled.Result.SequenceEqual(changed.Result) && changed.Query.SharesStateWith(active.Query, changed.Spec.PartitionKey))
             return new StreamChange("It keeps its open windows.");
         return new StreamChange("It restarts at the first event of its oldest open window.", await OldestOpenAsync(active, now, cancellationToken), IsReplay: true);
+    }
+
+    /// <summary>Whether a spec computes the same as the stored one, so that it must be planned as that was.</summary>
+    public static bool KeepsLayout(StreamDefinition old, ActiveStream? active, JsonElement document)
+    {
+        // Applying the spec again is how the windows of version 1.0 begin to retract rows. Only open windows are replayed for it.
+        var isUpgraded = old.StateLayout == StateLayout.Release10 && active?.Query is { IsWindowed: true, IsTotal: false };
+        return !isUpgraded && document.ValueKind == JsonValueKind.Object
+            && s_events.Concat(["from", "query"]).All(field => Same(field, old.Spec, document));
     }
 
     /// <summary>Whether a stream that looks at other events goes on with those that it remembers.</summary>

@@ -27,15 +27,13 @@ internal sealed class StreamGenerations(
         await services.States.RemoveStreamAsync(definition.Name, generation => generation < definition.Generation, cancellationToken);
     }
 
-    /// <summary>A generation with the layout and the shuffle that its spec needs.</summary>
+    /// <summary>A generation with the shuffle that its spec needs.</summary>
     public async Task<StreamDefinition> LayOutAsync(
         StreamDefinition definition, CompiledStream compiled, CancellationToken cancellationToken) =>
         definition with
         {
             ShufflePartitions = compiled.IsShuffled ? await services.Shuffle.CountPartitionsAsync(cancellationToken) : 0,
             GathersEvents = compiled.GathersEvents,
-            HasCurrentLayout = true,
-            Layout = StreamDefinition.CurrentLayout,
         };
 
     /// <summary>Begins a generation, with what it takes over from the last one.</summary>
@@ -54,7 +52,7 @@ internal sealed class StreamGenerations(
         next = next with { CatchUpTo = null };
         if (old is not null)
         {
-            await using var compiled = await compiler.CompileAsync(next.Name, next.Spec, next.Model, cancellationToken);
+            await using var compiled = await compiler.CompileAsync(next.Name, next.Spec, next.Model, cancellationToken, next);
             next = await LayOutAsync(next, compiled with { GathersEvents = next.GathersEvents }, cancellationToken);
         }
         if (old is not null && (old.Query.IsTotal || next.Truncations is not null))
@@ -94,8 +92,24 @@ internal sealed class StreamGenerations(
             Origin = old.Origin ?? old.From,
             IsReplay = true,
             Truncations = truncations,
+            StateLayout = old.ReplayLayout,
         };
         await BeginAsync(stream, stream.ETag, next, [.. Enumerable.Range(0, old.Hubs.Count).Except([source])], cancellationToken);
+    }
+
+    /// <summary>Hands a stream's state over to partitions that follow the keys of its sinks. These then get all rows again.</summary>
+    public async Task RepartitionAsync(ActiveStream stream, CancellationToken cancellationToken)
+    {
+        var old = stream.Definition;
+        var now = services.Time.GetUtcNow();
+        var next = old with
+        {
+            Generation = old.Generation + 1,
+            UpdatedAt = now,
+            From = await changes.BehindAsync(old, now, cancellationToken),
+            Origin = old.Origin ?? old.From,
+        };
+        await BeginAsync(stream, stream.ETag, next, [.. Enumerable.Range(0, old.Hubs.Count)], cancellationToken);
     }
 
     private static ConflictException Conflict(StreamDefinition stream) =>
@@ -108,7 +122,7 @@ internal sealed class StreamGenerations(
         var rows = new GenerationRows(old, services, folder);
         await rows.LoadAsync(cancellationToken);
         var seeded = next with { CatchUpTo = new Dictionary<int, long>() };
-        await using var made = await compiler.CompileAsync(next.Name, next.Spec, next.Model, cancellationToken, seeded);
+        await using var made = await compiler.CompileAsync(next.Name, next.Spec, next.Model, cancellationToken, seeded, checksOutputs: false);
         var compiled = made with { GathersEvents = next.GathersEvents };
         if (compiled.Query.IsTotal && (retained.Count > 0 || StateHandover.InheritsResult(old.Compiled, compiled)))
         {

@@ -130,6 +130,8 @@ internal class ShuffledPartials(PartitionSession session, EventIntake intake) : 
     {
         var targets = Session.Stream.Definition.ShufflePartitions;
         var isBehind = !idle && Intake.LastSequence < Session.Stream.Definition.CatchUpTo?.GetValueOrDefault(Session.Place.Partition, -1);
+        // A partition that has read only a TRUNCATE has no watermark, which the first output of its generation would wait for.
+        idle |= Session.Stream.Definition.CatchUpTo is not null && !isBehind && Intake.Watermark is null;
         var parts = await TakeAsync(targets, cancellationToken);
         for (var target = 0; target < targets; target++)
         {

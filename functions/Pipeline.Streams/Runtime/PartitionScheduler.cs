@@ -11,7 +11,8 @@ namespace Pipeline.Streams;
 /// </summary>
 internal sealed partial class PartitionScheduler(
     StreamCatalog catalog, PartitionWorkers workers, IPartitionOwnership ownership, WorkerServices services,
-    Func<ActiveStream, TableTruncatedException, CancellationToken, Task> truncate) : IAsyncDisposable
+    Func<ActiveStream, TableTruncatedException, CancellationToken, Task> truncate,
+    Func<ActiveStream, CancellationToken, Task> repartition) : IAsyncDisposable
 {
     // A tick that loads a state may go on to replay the hub's log. One stream must not take all of these slots.
     private const int MaxLoads = 16;
@@ -36,6 +37,7 @@ internal sealed partial class PartitionScheduler(
 
     private enum Activity
     {
+        Repartition,
         Adopt,
         Renew,
         Schedule,
@@ -140,6 +142,13 @@ internal sealed partial class PartitionScheduler(
         var freeSince = new Dictionary<StreamPlace, long>();
         foreach (var stream in streams)
         {
+            // Events that are on their way through the shuffle cannot be handed over; such a stream has an alarm instead.
+            if (IsRunning(stream) && stream.SplitsSinkKeys && !stream.Compiled.GathersEvents)
+            {
+                _ = Run(Activity.Repartition, stream.Place(StreamStage.Input, 0), token => repartition(stream, token));
+                continue;
+            }
+
             var places = await PlacesAsync(stream, cancellationToken);
             var listing = _listed is { } listed && time.GetElapsedTime(listed.At) < 2 * services.Options.TickInterval
                 ? listed.Listing

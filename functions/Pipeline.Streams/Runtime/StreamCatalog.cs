@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Pipeline.Sql;
 
 namespace Pipeline.Streams;
 
@@ -90,7 +91,8 @@ internal sealed partial class StreamCatalog(DefinitionStore definitions, StreamC
         {
             if (await definitions.FindAsync(name, cancellationToken) is not var (definition, version))
                 return null;
-            var compiled = await compiler.CompileAsync(name, definition.Spec, definition.Model, cancellationToken, definition);
+            var compiled = await compiler.CompileAsync(
+                name, definition.Spec, definition.Model, cancellationToken, definition, checksOutputs: false);
             var stream = new ActiveStream(definition, version, compiled with { GathersEvents = definition.GathersEvents });
             lock (_broken)
                 _broken.Remove(name);
@@ -121,6 +123,13 @@ internal sealed record ActiveStream(StreamDefinition Definition, string ETag, Co
 
     /// <summary>The query.</summary>
     public StreamQuery Query => Compiled.Query;
+
+    /// <summary>Whether several partitions write the same key of a sink, so that one may delete what another has inserted.</summary>
+    public bool SplitsSinkKeys => Definition.StateLayout <= StateLayout.Release11 && Query is { IsTotal: true, HasHistory: false }
+        && Query.Shuffle([]) == ShuffleBy.Keys && !Query.ShuffleKeys.SequenceEqual(Query.ForSinks(KeysOfSinks, false).ShuffleKeys);
+
+    private List<IEnumerable<int>> KeysOfSinks =>
+        [.. Compiled.Sinks.Where(sink => sink.Key is not null).Select(sink => TotalsChanges.PositionsOf(sink.Key!, Compiled.Result))];
 
     /// <summary>The partitions of its hubs, by <see cref="HubPartition"/>.</summary>
     public Task<IReadOnlyList<int>> InputsAsync(IPartitionLog log, CancellationToken cancellationToken) => HubPartition.AllAsync(log, Spec.Sources.Select(s => s.Hub), cancellationToken);

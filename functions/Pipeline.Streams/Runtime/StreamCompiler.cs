@@ -39,19 +39,17 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     /// <param name="pin">The version of its model that it was put with; null where it is put right now.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="generation">The generation whose layout it must have; null for a new one.</param>
+    /// <param name="checksOutputs">Whether to check the datasets of its sinks, which a stored stream has passed already.</param>
     /// <exception cref="SpecException">It is not valid; all faults at once.</exception>
     public async Task<CompiledStream> CompileAsync(
-        string name, JsonElement document, ModelPin? pin, CancellationToken cancellationToken, StreamDefinition? generation = null)
+        string name, JsonElement document, ModelPin? pin, CancellationToken cancellationToken, StreamDefinition? generation = null,
+        bool checksOutputs = true)
     {
         var faults = new List<SpecFault>();
         var (spec, sinkReaders) = ReadFields(SpecReader.Open(document, faults), name);
         setup.Check(spec, faults);
 
-        var rules = spec.Rules with
-        {
-            HasFormerLayout = generation is { HasCurrentLayout: false },
-            HasReleasedLayout = generation is { Layout: < StreamDefinition.CurrentLayout },
-        };
+        var rules = spec.Rules with { Layout = generation?.StateLayout ?? StateLayout.Current };
         spec = ChangingSources.Declare(spec with { Rules = rules }, faults);
         var query = await QueryAsync(spec, faults, cancellationToken);
         if (query is not null && ChangingSources.Imply(spec, query) is { } following)
@@ -71,8 +69,8 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
                 sinks.Add(sink);
         }
         var late = spec.Late.Dataset is { } dataset ? LateSink(name, spec, dataset, sinkReaders.Count, faults) : null;
-        if (faults.Count == 0 && generation is null) await CheckOutputNamesAsync(document, faults, cancellationToken);
-        if (faults.Count == 0 && generation is null)
+        if (faults.Count == 0 && checksOutputs) await CheckOutputNamesAsync(document, faults, cancellationToken);
+        if (faults.Count == 0 && checksOutputs)
         {
             foreach (var (index, sink) in sinks.Index())
                 await CheckPseudonymsAsync(sink, result!, $"/sinks/{index}/dataset", faults, cancellationToken);
@@ -136,6 +134,8 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     private static StreamQuery Partitioned(
         StreamQuery query, StreamSpec spec, List<IStreamSink> sinks, IReadOnlyList<ColumnSchema> result, bool isSeeded)
     {
+        if (spec.Rules.Layout <= StateLayout.Release11 && !isSeeded)
+            return query;
         query = query.ForSinks([.. sinks.Where(sink => sink.TakesChanges).Select(sink =>
             sink.Key is { } key ? TotalsChanges.PositionsOf(key, result) : Enumerable.Range(0, result.Count))], isSeeded);
         // Repeated events are hashed by their bytes, which the rows of a handover cannot follow.

@@ -22,7 +22,7 @@ public sealed partial class StreamRuntime : IAsyncDisposable
     {
         (_catalog, _services, _generations, _logger) = (catalog, services, generations, services.Logger);
         Workers = new PartitionWorkers(catalog, services, ownership);
-        Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, TruncateAsync);
+        Scheduler = new PartitionScheduler(catalog, Workers, ownership, services, TruncateAsync, RepartitionAsync);
         Timer = new StreamTimer(Scheduler, services.Options, services.Time);
     }
 
@@ -148,12 +148,18 @@ public sealed partial class StreamRuntime : IAsyncDisposable
         await Parallel.ForEachAsync(Workers.All, options, async (worker, _) => await Workers.RemoveAsync(worker));
     }
 
-    private async Task TruncateAsync(ActiveStream stream, TableTruncatedException reached, CancellationToken cancellationToken)
+    private Task TruncateAsync(ActiveStream stream, TableTruncatedException reached, CancellationToken cancellationToken) =>
+        ReplaceGenerationAsync(stream, () => _generations.TruncateAsync(stream, reached, cancellationToken), cancellationToken);
+
+    private Task RepartitionAsync(ActiveStream stream, CancellationToken cancellationToken) =>
+        ReplaceGenerationAsync(stream, () => _generations.RepartitionAsync(stream, cancellationToken), cancellationToken);
+
+    private async Task ReplaceGenerationAsync(ActiveStream stream, Func<Task> begin, CancellationToken cancellationToken)
     {
         await using (await SuspendAsync(stream, cancellationToken))
         {
             if ((await _services.Definitions.FindAsync(stream.Name, cancellationToken))?.ETag == stream.ETag)
-                await _generations.TruncateAsync(stream, reached, cancellationToken);
+                await begin();
         }
         _catalog.Invalidate();
         Scheduler.AdoptSoon();

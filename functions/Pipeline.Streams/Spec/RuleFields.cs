@@ -2,7 +2,7 @@ using Pipeline.Sql;
 
 namespace Pipeline.Streams;
 
-/// <summary>The spec fields <c>primaryKey</c>, <c>emptyWindows</c> and <c>keepStaleRows</c>.</summary>
+/// <summary>The spec fields <c>primaryKey</c>, <c>emptyWindows</c>, <c>keepStaleRows</c> and <c>allowDataLoss</c>.</summary>
 internal sealed class RuleFields(SpecTable table, bool isJoined = false)
 {
     private readonly SpecField<IReadOnlyList<string>> _primaryKey = table.Texts(
@@ -14,6 +14,9 @@ internal sealed class RuleFields(SpecTable table, bool isJoined = false)
     private readonly SpecField<bool>? _keepStaleRows = isJoined ? null : table.Flag(
         "keepStaleRows", false, "Allows updates and rewinds that may leave rows of an earlier query in a sink with a key.");
 
+    private readonly SpecField<bool>? _allowDataLoss = isJoined ? null : table.Flag(
+        "allowDataLoss", false, "Allows updates and rewinds that compute the state again although the hub has deleted some of its events.");
+
     /// <summary>Reads the fields.</summary>
     public StreamRules Read(SpecReader reader, IReadOnlyList<string> columns)
     {
@@ -24,6 +27,7 @@ internal sealed class RuleFields(SpecTable table, bool isJoined = false)
         {
             PrimaryKey = key,
             EmptyWindows = _emptyWindows is not null && reader.Read(_emptyWindows),
+            AllowsDataLoss = _allowDataLoss is not null && reader.Read(_allowDataLoss),
             KeepsStaleRows = _keepStaleRows is not null && reader.Read(_keepStaleRows),
         };
     }

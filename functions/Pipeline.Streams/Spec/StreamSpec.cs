@@ -62,7 +62,7 @@ public sealed record StreamSpec(
             Hub = j.Events.Hub, Format = j.Events.Format, Columns = j.Events.Columns, EventTime = j.Events.EventTime, TimeExpression = j.Events.TimeExpression,
             Properties = j.Events.Properties, Pseudonyms = j.Events.Pseudonyms,
             PropertyTypes = j.Events.PropertyTypes, Registry = j.Events.Registry,
-            Rules = j.Events.Rules with { Ttl = Rules.Ttl, HasReleasedLayout = Rules.HasReleasedLayout },
+            Rules = j.Events.Rules with { Ttl = Rules.Ttl, Layout = Rules.Layout },
             PartitionKey = [], Joins = [], Deduplicate = null, Late = Late with { Dataset = null },
         }),
     ];

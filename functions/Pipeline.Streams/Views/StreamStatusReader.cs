@@ -23,6 +23,8 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         var samples = stored.Where(one => one.Value.KeySample is not null).Select(one => (one.Key.Partition, one.Value.KeySample!));
         if (KeySample.Compare([.. samples], now) is { } split)
             alarms.Add(split);
+        if ((await catalog.StreamsAsync(ct)).FirstOrDefault(one => one.Name == stream.Name) is { } active && DefectOf(active) is { } defect)
+            alarms.Add(new StreamAlarm(StreamAlarm.OutdatedPlan, defect, stream.UpdatedAt));
         if (catalog.FaultOf(stream.Name) is { } fault)
             alarms.Add(new StreamAlarm(StreamAlarm.CannotRun, fault, now));
 
@@ -58,6 +60,17 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         var range = await log.RangeAsync(hub, HubPartition.Of(number).Partition, CancellationToken.None);
         var next = last >= 0 ? last + 1 : await ReplayStart.FirstAsync(stream.From, hub, number, range, log, CancellationToken.None);
         return Math.Max(0, range.Last + 1 - Math.Max(next, range.First));
+    }
+
+    private static string? DefectOf(ActiveStream stream)
+    {
+        if (stream.SplitsSinkKeys)
+        {
+            return "Version 1.1 partitioned this stream so that a sink with a key can lose rows. "
+                + (stream.Compiled.GathersEvents ? "Rewind it to 'earliest'." : "It is repartitioned as soon as it runs.");
+        }
+
+        return null;
     }
 
     // Messages of the shuffle are no events, but what is late or dropped there was one.

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Pipeline.Streams;
 using Pipeline.Tests.Storage;
 using Pipeline.Tests.Streams.Runtime;
@@ -83,6 +84,16 @@ internal sealed class TableBed(int partitions = 1) : IAsyncDisposable
     {
         await Host.DisposeAsync();
         _host = null;
+    }
+
+    /// <summary>Makes a stream without a state one that an earlier version has begun.</summary>
+    public async Task SetLayoutAsync(int layout)
+    {
+        await RestartAsync();
+        var file = Path.Combine(Bed.Folder, "streams", "s", "stream.json");
+        var definition = JsonNode.Parse(await File.ReadAllTextAsync(file))!;
+        definition["layout"] = layout;
+        await File.WriteAllTextAsync(file, definition.ToJsonString());
     }
 
     public async Task<IReadOnlyList<string>> FlushAsync()

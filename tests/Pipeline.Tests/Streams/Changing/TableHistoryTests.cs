@@ -174,6 +174,46 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
         Assert.Equal(expected.Split(' '), await _table.FlushAsync());
     }
 
+    [Fact]
+    public async Task Truncate_OfAJoinedTable_ReachesTheSinkWithoutFurtherEvents()
+    {
+        await _table.PutAsync($$"""
+            {{WithKey}}, "watermark": { "idle": "1h" }, "join": { "shops": { "hub": "events", {{WithKey}} } }
+            """, "select o.id, s.qty from trades o left join shops s using (shop)", Copy);
+        Insert(1, 5);
+        _table.Bed.Hubs.Append("events", 0, """{"op":"c","after":{"id":1,"shop":"a","qty":9}}""");
+        Assert.Equal(["1 9"], await CopyAsync());
+
+        _table.Bed.Hubs.Append("events", 0, """{"op":"t"}""");
+        await _table.Host.Runtime.ProcessAsync("events", 0, _table.Bed.Hubs.Log("events", 0), default);
+        await _table.Bed.GiveTotalsAsync(_table.Host, new int[1]);
+        await _table.Bed.GiveTotalsAsync(_table.Host, new int[1]);
+
+        Assert.Equal(["1"], await DatasetFetcher.ReadAsync(_table.Bed.Store, "copy", "concat_ws(' ', id, qty)"));
+    }
+
+    [Fact]
+    public async Task Stream_ThatSplitsTheKeysOfItsSink_IsRepartitionedWithItsState()
+    {
+        await using var table = new TableBed(partitions: 3);
+        await table.PutAsync(TableBed.Debezium, "select id, qty from events", Copy);
+        await table.SetLayoutAsync(0);
+        var random = new Random(1);
+        for (var round = 0; round < 3; round++)
+        {
+            for (var i = 0; i < 40; i++) table.Change(random, isDebezium: true);
+            await table.FlushAsync();
+            if (round != 1) continue;
+            Assert.Equal(StreamAlarm.OutdatedPlan, Assert.Single((await table.Host.StateAsync("s")).Alarms).Kind);
+            table.Bed.Hubs.RemoveFirst("trades", 0, table.Bed.Hubs.Log("trades", 0).Count);
+            await table.Host.TickAsync();
+        }
+
+        var rows = await DatasetFetcher.ReadAsync(table.Bed.Store, "copy", "json_array(id, qty)::varchar");
+        Assert.Equal(table.Batch("select id, qty from events"), rows.Order(StringComparer.Ordinal));
+        Assert.Empty((await table.Host.StateAsync("s")).Alarms);
+    }
+
     private void Insert(int id, int qty) => _table.Send($$$"""{"op":"c","after":{"id":{{{id}}},"shop":"a","qty":{{{qty}}}}}""");
 
     private async Task<IEnumerable<string>> CopyAsync()
