@@ -42,8 +42,7 @@ internal sealed class ChildProcess : IDisposable
             foreach (var pipe in _pipes)
                 pipe?.DisposeLocalCopyOfClientHandle();
         }
-        _exit = Task.Factory.StartNew(Reap, CancellationToken.None,
-            TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously, TaskScheduler.Default);
+        _exit = new(Reap, TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     /// <summary>Its id, which is also that of its session and process group.</summary>
@@ -51,9 +50,9 @@ internal sealed class ChildProcess : IDisposable
 
     public Stream StandardInput => PipeOf(0);
 
-    public Stream StandardOutput => PipeOf(1);
+    public Stream StandardOutput => OutputOf(1);
 
-    public Stream StandardError => PipeOf(2);
+    public Stream StandardError => OutputOf(2);
 
     public bool HasExited => _exit.IsCompleted;
 
@@ -66,6 +65,18 @@ internal sealed class ChildProcess : IDisposable
     private (int Code, ResourceUsage Usage) Outcome =>
         HasExited ? _exit.GetAwaiter().GetResult() : throw new InvalidOperationException("The process has not exited.");
 
+    /// <summary>
+    /// Starts to wait for the exit, at first on this thread. For a short program, a thread of its own and the switches between threads
+    /// would cost more than the program does.
+    /// </summary>
+    public void Watch(int inlineMilliseconds)
+    {
+        if (Posix.ExitsWithin(Id, inlineMilliseconds))
+            _exit.RunSynchronously(TaskScheduler.Default);
+        else
+            _exit.Start(TaskScheduler.Default);
+    }
+
     public Task WaitForExitAsync() => _exit;
 
     public void Dispose()
@@ -73,6 +84,9 @@ internal sealed class ChildProcess : IDisposable
         foreach (var pipe in _pipes)
             pipe?.Dispose();
     }
+
+    // The first read of a pipe is costly, as .NET wraps it in a socket.
+    private Stream OutputOf(int descriptor) => Posix.IsDrained(PipeOf(descriptor).SafePipeHandle) ? Stream.Null : PipeOf(descriptor);
 
     private AnonymousPipeServerStream PipeOf(int descriptor) =>
         _pipes[descriptor] ?? throw new InvalidOperationException("The stream is not a pipe.");

@@ -5,7 +5,7 @@ namespace Pipeline.Commands;
 /// </summary>
 internal static class MemorySampler
 {
-    private const int FirstPauseMilliseconds = 20;
+    private const int FirstPauseMilliseconds = 10;
     private const int MaxPauseMilliseconds = 1_000;
 
     /// <returns>Bytes, when the process has exited; null if that was before the first sample.</returns>
@@ -13,7 +13,7 @@ internal static class MemorySampler
     {
         var exit = process.WaitForExitAsync();
         var peak = 0L;
-        for (var pause = FirstPauseMilliseconds; ; pause = Math.Min(pause * 3 / 2, MaxPauseMilliseconds))
+        for (var pause = FirstPauseMilliseconds; !exit.IsCompleted; pause = Math.Min(pause * 3 / 2, MaxPauseMilliseconds))
         {
             if (await Task.WhenAny(exit, Task.Delay(pause)) == exit)
                 break;

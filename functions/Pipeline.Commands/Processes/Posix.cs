@@ -12,6 +12,9 @@ internal static partial class Posix
     private const int SigTerm = 15;
     private const int Interrupted = 4;
     private const int CloseOnExec = 0x80000;
+    private const int PidfdOpen = 434;
+    private const short Readable = 0x01;
+    private const short HungUp = 0x10;
 
     /// <summary>Kills a process, and the process group that it leads.</summary>
     public static void Kill(int process)
@@ -44,6 +47,19 @@ internal static partial class Posix
         long? peak = GetUsage(0, own) == 0 && usage[4] > 1.1 * own[4] ? 1_024L * usage[4] : null;
         return (signal == 0 ? (status >> 8) & 0xff : 128 + signal, new ResourceUsage(seconds, peak));
     }
+
+    /// <summary>Blocks for a while, and says whether a child has exited. Always false before Linux 5.3.</summary>
+    public static bool ExitsWithin(int process, int milliseconds)
+    {
+        var descriptor = SystemCall(PidfdOpen, process, 0);
+        if (descriptor < 0)
+            return false;
+        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
+        return (Poll(handle, milliseconds) & Readable) != 0;
+    }
+
+    /// <summary>Whether a pipe is empty, and all its writers have closed it.</summary>
+    public static bool IsDrained(SafeHandle pipe) => Poll(pipe, 0) == HungUp;
 
     /// <summary>A path with all links resolved; null if it does not exist.</summary>
     public static string? RealPath(string path) => RealPath(path, 0);
@@ -80,4 +96,21 @@ internal static partial class Posix
     [LibraryImport("libc", EntryPoint = "kill")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int Signal(int process, int signal);
+
+    [LibraryImport("libc", EntryPoint = "syscall")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial nint SystemCall(nint number, nint first, nint second);
+
+    [LibraryImport("libc", EntryPoint = "poll")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Poll(ref PollRequest request, nuint count, int milliseconds);
+
+    private static int Poll(SafeHandle handle, int milliseconds)
+    {
+        var request = new PollRequest((int)handle.DangerousGetHandle(), Readable, 0);
+        return Poll(ref request, 1, milliseconds) > 0 ? request.Occurred : 0;
+    }
+
+    [StructLayout(LayoutKind.Sequential)]
+    private record struct PollRequest(int Descriptor, short Wanted, short Occurred);
 }

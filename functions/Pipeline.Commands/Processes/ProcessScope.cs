@@ -15,6 +15,7 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
     public const string Variable = "PIPELINE_TASK_TAG";
 
     private const int MaxSweeps = 10;
+    private const int InlineWaitMilliseconds = 10;
 
     // It waits for the end of its input, which comes when this process ends, even by SIGKILL.
     private const string WatchdogScript = """
@@ -90,12 +91,13 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
         foreach (var (name, value) in Defaults.Concat(variables).Append(new(Variable, _tag)))
             environment[name] = value;
         _hasStarted = true;
+        ChildProcess process;
         s_starting.EnterReadLock();
         try
         {
             EnsureWatchdog();
             Stdio[] streams = [input ?? Stdio.Null, output ?? Stdio.Pipe, error ?? Stdio.Pipe];
-            return new ChildProcess(arguments, folder, Format(environment), streams, ReportsThroughShell);
+            process = new ChildProcess(arguments, folder, Format(environment), streams, ReportsThroughShell);
         }
         catch (Win32Exception e)
         {
@@ -105,6 +107,8 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
         {
             s_starting.ExitReadLock();
         }
+        process.Watch(InlineWaitMilliseconds);
+        return process;
     }
 
     /// <summary>Waits until a process has exited, and measures what it uses.</summary>
@@ -175,6 +179,7 @@ internal sealed class ProcessScope(IReadOnlyDictionary<string, string> variables
             s_watchdog?.Dispose();
             s_watchdog = new ChildProcess([Posix.Shell, "-c", WatchdogScript, "pipeline-watchdog", $"{Variable}={s_host}"], "/",
                 Format(MinimalEnvironment()), [Stdio.Pipe, Stdio.Null, Stdio.Null], reportsThroughShell: false);
+            s_watchdog.Watch(inlineMilliseconds: 0);
         }
     }
 
