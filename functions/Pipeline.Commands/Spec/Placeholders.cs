@@ -4,7 +4,7 @@ namespace Pipeline.Commands;
 
 /// <summary>
 /// Replaces <c>{name}</c> in arguments and paths. Braces around anything else stay, as in an awk program, and so does a shell's
-/// <c>${name}</c>. <c>{{name}}</c> gives a literal <c>{name}</c>.
+/// <c>${name}</c>.
 /// </summary>
 internal static partial class Placeholders
 {
@@ -35,12 +35,8 @@ internal static partial class Placeholders
     };
 
     /// <summary>Replaces them in one pass, so that a value is never read as a placeholder.</summary>
-    public static string Fill(string text, Func<string, string?> valueOf) => Placeholder().Replace(text, match =>
-    {
-        if (valueOf(match.Groups["name"].Value) is not { } value)
-            return match.Value;
-        return match.Value[1] == '{' ? match.Value[1..^1] : value;
-    });
+    public static string Fill(string text, Func<string, string?> valueOf) =>
+        Placeholder().Replace(text, match => valueOf(match.Groups["name"].Value) ?? match.Value);
 
     // A name without the text that its pattern has before the first wildcard and after the last.
     private static string MatchOf(string name, string pattern) =>
@@ -49,7 +45,7 @@ internal static partial class Placeholders
             ? name[start.Length..^end.Length]
             : name;
 
-    [GeneratedRegex(@"\{\{(?<name>[\w.]+)\}\}|(?<!\$)\{(?<name>[\w.]+)\}")]
+    [GeneratedRegex(@"(?<!\$)\{(?<name>[\w.]+)\}")]
     private static partial Regex Placeholder();
 
     [GeneratedRegex(@"^\w+\z")]

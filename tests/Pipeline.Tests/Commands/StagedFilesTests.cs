@@ -83,7 +83,7 @@ public sealed partial class StagedFilesTests : IClassFixture<CommandApp>, IDispo
             "--artifact", "out/{file.match}/both",
             "--", "sh", "-c", "name=both; (cat reads/*; printf {{name}}) > out/{file.match}/${name}");
 
-        Assert.Equal(("a_R1 a_R2 {name}", "b_R1 b_R2 {name}"), (_bed.Read("out/a/both"), _bed.Read("out/b/both")));
+        Assert.Equal(("a_R1 a_R2 {a_R1.fq.gz}", "b_R1 b_R2 {b_R1.fq.gz}"), (_bed.Read("out/a/both"), _bed.Read("out/b/both")));
     }
 
     [SkippableFact]
