@@ -37,10 +37,13 @@ public static class BatchOrchestrator
             throw progress.Fail(refused);
 
         progress.Planned(shape);
-        var stages = new StageGraphOrchestrator(context, new JobRun(job.Id, run), shape, progress);
+        var slots = new JobSlots(context, job.Share, job.FirstWindow);
+        var stages = new StageGraphOrchestrator(context, new JobRun(job.Id, run), shape, progress, slots);
         try
         {
             await EndAsync(stages.RunAsync());
+            // It runs beside the final task, and is awaited below.
+            _ = slots.ReleaseAsync();
             var final = await RunFinalAsync(context, new JobRun(job.Id, run), "final", progress);
             // Only in the histories of released versions, whose plans lack this stage.
             if (final.Rewrites > 0)
@@ -59,6 +62,10 @@ public static class BatchOrchestrator
             await RemoveRemainsAsync(context, new JobRun(job.Id, run));
             throw;
         }
+        finally
+        {
+            await slots.ReleaseAsync();
+        }
 
         async Task EndAsync(Task running)
         {
@@ -72,8 +79,13 @@ public static class BatchOrchestrator
 
     /// <summary>Looks after a run of tasks for <see cref="RunAsync"/>, and returns their sum.</summary>
     [Function(ChunkName)]
-    public static Task<TaskReport> RunChunkAsync([OrchestrationTrigger] TaskOrchestrationContext context, BatchChunk chunk) =>
-        RunTasksAsync(context, chunk, [], start => start());
+    public static async Task<TaskReport> RunChunkAsync([OrchestrationTrigger] TaskOrchestrationContext context, BatchChunk chunk)
+    {
+        var slots = new JobSlots(context, chunk.Share, chunk.FirstWindow);
+        var sum = await RunTasksAsync(context, chunk, slots, [], start => start());
+        await slots.ReleaseAsync();
+        return sum;
+    }
 
     private static async Task<BatchOutcome> RunFinalAsync(TaskOrchestrationContext context, JobRun run, string name, BatchProgress progress)
     {
@@ -105,13 +117,17 @@ public static class BatchOrchestrator
 
     /// <summary>Runs tasks, each once <paramref name="schedule"/> starts it, and returns their sum.</summary>
     internal static async Task<TaskReport> RunTasksAsync(
-        TaskOrchestrationContext context, BatchChunk tasks, List<Task> overtaken, Func<Func<Task<TaskReport>>, Task<TaskReport>> schedule)
+        TaskOrchestrationContext context, BatchChunk tasks, JobSlots slots, List<Task> overtaken,
+        Func<Func<Task<TaskReport>>, Task<TaskReport>> schedule)
     {
         using var stragglers = new PeerProgress(context, tasks.Count, overtaken);
         return await FanOutAsync(tasks.Count, tasks.Parallel, i =>
         {
             var task = tasks.First with { Index = tasks.First.Index + i };
-            return schedule(() => tasks.Races ? stragglers.RunAsync(() => RunTaskAsync(context, task)) : RunTaskAsync(context, task));
+            return schedule(() => slots.RunAsync(
+                Math.Min(tasks.Count, tasks.Parallel),
+                () => tasks.Races ? stragglers.RunAsync(() => RunTaskAsync(context, task)) : RunTaskAsync(context, task),
+                report => report.Milliseconds));
         });
     }
 

@@ -6,7 +6,8 @@ namespace Pipeline.Batch;
 /// <summary>
 /// Runs the stages of a job in its orchestration, each as soon as those that it reads have ended. All share the job's task slots.
 /// </summary>
-internal sealed class StageGraphOrchestrator(TaskOrchestrationContext context, JobRun run, BatchShape shape, BatchProgress progress)
+internal sealed class StageGraphOrchestrator(
+    TaskOrchestrationContext context, JobRun run, BatchShape shape, BatchProgress progress, JobSlots shared)
 {
     private readonly Queue<(int Slots, TaskCompletionSource Granted)> _waiting = [];
     private int _free = shape.ParallelTasks;
@@ -70,7 +71,9 @@ internal sealed class StageGraphOrchestrator(TaskOrchestrationContext context, J
     {
         const int Width = BatchOrchestrator.MaxFanOut;
         var (first, tasks, parallel, _) = all;
-        if (tasks <= Width) return BatchOrchestrator.RunTasksAsync(context, all, Overtaken, start => InSlotsAsync(1, start, done));
+        if (tasks <= Width) return BatchOrchestrator.RunTasksAsync(context, all, shared, Overtaken, start => InSlotsAsync(1, start, done));
+        // Each chunk makes its own claim.
+        _ = shared.ReleaseAsync();
         var atOnce = (parallel + Width - 1) / Width;
         return BatchOrchestrator.FanOutAsync((tasks + Width - 1) / Width, atOnce, i =>
         {
@@ -79,6 +82,8 @@ internal sealed class StageGraphOrchestrator(TaskOrchestrationContext context, J
                 First = first with { Index = i * Width },
                 Count = Math.Min(Width, tasks - (i * Width)),
                 Parallel = Math.Max(1, parallel / atOnce),
+                Share = shared.Share,
+                FirstWindow = i < atOnce ? shared.FirstWindow / atOnce : 0,
             };
             var options = new SubOrchestrationOptions(
                 instanceId: OrchestrationId.Of(context.InstanceId, $"{first.Run}-{first.Stage}-{first.Level}-{i}"));

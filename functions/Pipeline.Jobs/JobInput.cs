@@ -21,4 +21,13 @@ public sealed record JobInput(string Id, string Name, DateTimeOffset? SubmittedA
     /// <summary>The spec's priority; null for the default.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Priority { get; init; }
+
+    /// <summary>
+    /// How many tasks it may queue before it knows its share of the slots. With 0 it claims none: in a single process, whose task hub
+    /// shares them, and before version 1.3.
+    /// </summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int FirstWindow { get; init; }
+
+    internal JobShare? Share => JobSlots.ShareOf(FirstWindow > 0, Id, Owner, Priority);
 }

@@ -76,6 +76,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             RunSeed = Topology.IsSingleProcess ? null : Guid.NewGuid().ToString("n"),
             Owner = Owner.OfCaller(),
             Priority = spec.Priority,
+            FirstWindow = (Queue as SlotLedger)?.FirstWindow ?? 0,
         };
         await client.ScheduleNewOrchestrationInstanceAsync(
             _kinds[spec.Kind].Orchestrator, input, new StartOrchestrationOptions(id), cancellationToken);
@@ -430,9 +431,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         {
             Owner = input?.Owner?.Name,
         };
-        return status == JobStatus.Running && state?.LiveRun is { } run
-            ? await LiveProgress.ApplyAsync(store, job, run, cancellationToken)
-            : Queue?.Explain(job) ?? job;
+        if (status == JobStatus.Running && state?.LiveRun is { } run)
+            job = await LiveProgress.ApplyAsync(store, job, run, cancellationToken);
+        return Queue is null ? job : await Queue.ExplainAsync(job, cancellationToken);
     }
 
     private static JobStatus Status(OrchestrationRuntimeStatus status) => status switch

@@ -18,13 +18,15 @@ public static class JobServices
             Topology = provider.GetService<Topology>() ?? Topology.Distributed,
             Expander = provider.GetService<ISpecExpander>(),
             Observer = provider.GetService<IJobObserver>(),
-            Queue = provider.GetService<ITaskQueue>(),
+            Queue = provider.GetRequiredService<SlotLedger>() is { IsInUse: true } ledger ? ledger : provider.GetService<ITaskQueue>(),
             Owners = new Owners(provider.GetService<UserStore>()),
         })
         .AddSingleton<JobSpecs>()
         .AddSingleton<ISpecKinds, JobSpecKinds>()
         .AddSingleton<JobPlans>()
         .AddSingleton<TaskPlacement>()
+        .AddSingleton<SlotLedger>()
+        .AddSingleton<IJobRemains>(provider => provider.GetRequiredService<SlotLedger>())
         .AddSingleton<JobReceipts>()
         .AddSingleton<IDataUses, JobUses>()
         .AddSingleton<IDataUses, ScheduleUses>()

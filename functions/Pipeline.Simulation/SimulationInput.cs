@@ -20,4 +20,10 @@ public sealed record SimulationInput(string Id, string Name, SimulationState? St
     /// <summary>The spec's priority; null for the default.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Priority { get; init; }
+
+    /// <inheritdoc cref="Jobs.JobInput.FirstWindow"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int FirstWindow { get; init; }
+
+    internal JobShare? Share => Jobs.JobSlots.ShareOf(FirstWindow > 0, Id, Owner, Priority);
 }

@@ -32,6 +32,8 @@ public static class SimulationOrchestrator
     public static async Task<JobOutput?> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, SimulationInput job)
     {
         var progress = new SimulationProgress(context);
+        var slots = new JobSlots(context, job.Share, isContinued: job.State is not null);
+        var continues = false;
         try
         {
             var state = job.State ?? await PrepareAsync(context, job, progress);
@@ -39,6 +41,7 @@ public static class SimulationOrchestrator
             for (var legs = 0; legs < LegsPerHistory && !state.Done; legs++)
             {
                 progress.Show(state);
+                await slots.ReserveAsync(state.Shape.Hosts, Math.Min(state.Shape.CheckpointSeconds, MaxDistributedSeconds));
                 var (next, publish) = Advance(job, state, await ComputeAsync(context, job, state), progress);
                 if (state.Shape.IsDistributed && !next.Done)
                     (next, publish) = (next with { Unpublished = publish }, null);
@@ -54,12 +57,19 @@ public static class SimulationOrchestrator
             if (state.Done)
                 return last!.Output! with { Statistics = SimulationProgress.Statistics(state) };
             context.ContinueAsNew(job with { State = state });
+            continues = true;
             return null;
         }
         catch (TaskFailedException e)
         {
             throw progress.Fail(JobOrchestration.ErrorOf(e, e.TaskName,
                 $"Failed after five attempts. Submit a job with \"from\": \"{job.Id}\" to resume from the last checkpoint."));
+        }
+        finally
+        {
+            // The next history takes the claim over, so that no program gets the slots in between.
+            if (!continues)
+                await slots.ReleaseAsync();
         }
     }
 

@@ -23,10 +23,12 @@ public static class TrainingOrchestrator
     public static async Task<JobOutput?> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, TrainingInput input)
     {
         var progress = new TrainingProgress(context);
+        var slots = new JobSlots(context, input.Share, input.FirstWindow, isContinued: input.At is not null);
+        var continues = false;
         var doing = "plan";
         try
         {
-            var (at, search) = input.At is { } reached ? (reached, input.Search) : await StartAsync(context, input, progress);
+            var (at, search) = input.At is { } reached ? (reached, input.Search) : await StartAsync(context, input, slots, progress);
             var asked = context.WaitForExternalEvent<int>(WorkersEvent);
             for (var tasks = 0; !(search?.IsOver ?? IsOver(at));)
             {
@@ -39,6 +41,7 @@ public static class TrainingOrchestrator
                 if (tasks >= TasksPerGeneration)
                 {
                     context.ContinueAsNew(input with { At = at, Search = search }, preserveUnprocessedEvents: true);
+                    continues = true;
                     return null;
                 }
                 progress.Training(at, search);
@@ -47,7 +50,7 @@ public static class TrainingOrchestrator
                 tasks += at.Workers + 1;
                 try
                 {
-                    at = await RunRoundAsync(context, at, progress);
+                    at = await RunRoundAsync(context, at, slots, progress);
                     if (at.Round % at.Shape.RoundsPerEpoch != 0)
                         continue;
                     doing = $"epoch {at.Round / at.Shape.RoundsPerEpoch}";
@@ -77,11 +80,18 @@ public static class TrainingOrchestrator
         {
             throw progress.Fail(JobOrchestration.ErrorOf(e, doing));
         }
+        finally
+        {
+            // The next history takes the claim over, so that no program gets the slots in between.
+            if (!continues)
+                await slots.ReleaseAsync();
+        }
     }
 
     private static bool IsOver(TrainingCursor at) => at.Round >= at.Shape.Rounds || at.Last is { Stop: true };
 
-    private static async Task<(TrainingCursor At, TrainingSearch? Search)> StartAsync(TaskOrchestrationContext context, TrainingInput input, TrainingProgress progress)
+    private static async Task<(TrainingCursor At, TrainingSearch? Search)> StartAsync(
+        TaskOrchestrationContext context, TrainingInput input, JobSlots slots, TrainingProgress progress)
     {
         var first = context.StartRun(input.Id, input.RunSeed, input.SubmittedAt);
         var run = new JobRun(input.Id, first.Run);
@@ -91,7 +101,8 @@ public static class TrainingOrchestrator
         progress.Preparing(shape);
         var prepared = await FanOut.RunAsync(
             shape.PrepareTasks, Parallel, new RoundReport(),
-            i => context.CallActivityAsync<RoundReport>(nameof(TrainingActivities.PrepareSamples), new PrepareRef(run.JobId, run.Run, i), JobOrchestration.Retries),
+            i => slots.RunAsync(Math.Min(shape.PrepareTasks, Parallel), () => context.CallActivityAsync<RoundReport>(
+                nameof(TrainingActivities.PrepareSamples), new PrepareRef(run.JobId, run.Run, i), JobOrchestration.Retries)),
             (sum, report) => sum.Add(report), sum => sum.Error is not null, progress.Prepared);
         Check(prepared, r => r.Error, progress);
         if (shape.Trials == 0)
@@ -111,11 +122,16 @@ public static class TrainingOrchestrator
         }
     }
 
-    private static async Task<TrainingCursor> RunRoundAsync(TaskOrchestrationContext context, TrainingCursor at, TrainingProgress progress)
+    private static async Task<TrainingCursor> RunRoundAsync(
+        TaskOrchestrationContext context, TrainingCursor at, JobSlots slots, TrainingProgress progress)
     {
+        if (at.Shape.IsDistributed)
+            await slots.ReserveAsync(at.Workers, PeerPolling.TaskDuration.TotalSeconds);
         var (strategy, started, rounds) = (at.Shape.Strategy, context.CurrentUtcDateTime, at.Leg());
         var participants = at.Participants();
-        var tasks = participants.Select(w => context.CallActivityAsync<RoundReport>(nameof(TrainingActivities.TrainRound), at.Task(w) with { Rounds = rounds }, JobOrchestration.Retries)).ToList();
+        var tasks = participants.Select(worker => at.Shape.IsDistributed
+            ? TrainAsync(worker)
+            : slots.RunAsync(participants.Count, () => TrainAsync(worker), report => report.Milliseconds())).ToList();
         if (strategy.DeadlineSeconds > 0)
             await WaitAsync(context, tasks, TimeSpan.FromSeconds(strategy.DeadlineSeconds));
         else
@@ -161,6 +177,9 @@ public static class TrainingOrchestrator
                     rounds, reports.Exists(r => r.TimedOut), reports.Min(r => r.Milliseconds()) / 1000, at.Round + reached)
                 : at.Pace.After(rounds, reached, seconds, overhead, at.Round + reached),
         };
+
+        Task<RoundReport> TrainAsync(int worker) => context.CallActivityAsync<RoundReport>(
+            nameof(TrainingActivities.TrainRound), at.Task(worker) with { Rounds = rounds }, JobOrchestration.Retries);
     }
 
     // After the deadline the round goes on with those that are done, but never with none.

@@ -1,7 +1,4 @@
-using System.Globalization;
-using Microsoft.Extensions.Configuration;
 using Pipeline.Jobs;
-using Pipeline.Storage;
 
 namespace Pipeline.Commands;
 
@@ -9,13 +6,8 @@ namespace Pipeline.Commands;
 /// Decides on several instances whether an activity may start its program, as their task hub is first in, first out. One that may not
 /// returns at once, and its orchestration asks again after a timer. A single process's task hub has decided already.
 /// </summary>
-internal sealed class ProgramAdmission(
-    IObjectStore store, TaskPlacement placement, Topology topology, IConfiguration configuration, TimeProvider time,
-    InstanceCapacity? member = null)
+internal sealed class ProgramAdmission(SlotLedger ledger, Topology topology, TimeProvider time, InstanceCapacity? member = null)
 {
-    /// <summary>The setting with the slots of an app that has scaled out fully.</summary>
-    public const string Setting = "PipelineMaxSlots";
-
     private readonly InstanceCapacity _instance = member ?? new InstanceCapacity(Resources.OfMachine);
 
     /// <param name="request">Null for a job of an earlier version, whose orchestration cannot wait.</param>
@@ -29,26 +21,26 @@ internal sealed class ProgramAdmission(
     {
         if (request is null || topology.IsSingleProcess)
             return await run();
-        if (await ReadQuotaAsync(ct) is not { } quota)
+        if (await ReadPoolAsync(ct) is not { } pool)
             return await RunHereAsync(request, isFirst: true, run, refusal => Task.FromResult(refused(refusal)));
 
-        var claim = SlotClaim.For(request, task, time.GetUtcNow().UtcDateTime);
+        var claim = request.ToClaim(task, time.GetUtcNow().UtcDateTime);
         var others = await ReadOthersAsync(claim, ct);
-        if (!isPlaced && quota.Judge(claim, others) is { } early)
-            return await RefuseAsync(early);
+        if (!isPlaced && new SlotUsage(pool, others).JudgeProgram(claim) is { } early)
+            return await RefuseAsync(new SlotRefusal(early));
         try
         {
             // Of two that claim the last slot at once, at least one sees the other now.
-            await WriteAsync(claim, ct);
+            await ledger.WriteAsync(claim, ct);
             others = await ReadOthersAsync(claim, ct);
-            if (!isPlaced && quota.Judge(claim, others) is { } late)
-                return await RefuseAsync(late);
+            if (!isPlaced && new SlotUsage(pool, others).JudgeProgram(claim) is { } late)
+                return await RefuseAsync(new SlotRefusal(late));
             var isFirst = isPlaced || !others.Exists(other => other.Share.Job == claim.Share.Job && !other.IsWaiting);
             return await RunHereAsync(request, isFirst, () => HoldAsync(claim, others, run), RefuseAsync);
         }
         finally
         {
-            await DeleteAsync(claim.Path);
+            await DeleteAsync([claim]);
         }
 
         async Task<T> RefuseAsync(SlotRefusal refusal)
@@ -61,19 +53,18 @@ internal sealed class ProgramAdmission(
     /// <summary>Records that a job waits, so that jobs with a larger share leave it their next slots.</summary>
     public async Task WaitAsync(SlotRequest request, CancellationToken ct)
     {
-        var claim = SlotClaim.For(request, SlotClaim.Waiting, time.GetUtcNow().UtcDateTime);
+        var claim = request.ToClaim(SlotClaim.Waiting, time.GetUtcNow().UtcDateTime);
         await WaitAsync(claim, await ReadOthersAsync(claim, ct), ct);
     }
 
     private async Task WaitAsync(SlotClaim claim, List<SlotClaim> others, CancellationToken ct)
     {
-        await WriteAsync(claim, ct);
+        await ledger.WriteAsync(claim, ct);
         await EndEarlierWaitsAsync(claim, others);
     }
 
-    private Task EndEarlierWaitsAsync(SlotClaim claim, List<SlotClaim> others) => Task.WhenAll(
-        others.Where(other => other.IsWaiting && other.Share.Job == claim.Share.Job && other != claim)
-            .Select(old => DeleteAsync(old.Path)));
+    private Task EndEarlierWaitsAsync(SlotClaim claim, List<SlotClaim> others) => DeleteAsync(
+        others.Where(other => other.IsWaiting && other.Share.Job == claim.Share.Job && other != claim));
 
     private async Task<T> RunHereAsync<T>(SlotRequest request, bool isFirst, Func<Task<T>> run, Func<SlotRefusal, Task<T>> refuse)
     {
@@ -96,37 +87,31 @@ internal sealed class ProgramAdmission(
         using var timer = new PeriodicTimer(SlotClaim.RenewInterval, time);
         var running = run();
         while (await Task.WhenAny(running, timer.WaitForNextTickAsync().AsTask()) != running)
-            await BestEffortAsync(WriteAsync(claim, CancellationToken.None));
+            await BestEffortAsync(ledger.WriteAsync(claim, CancellationToken.None));
         return await running;
     }
 
-    private async Task<ProgramQuota?> ReadQuotaAsync(CancellationToken ct)
+    private async Task<SlotPool?> ReadPoolAsync(CancellationToken ct)
     {
-        if (configuration[Setting] is not { Length: > 0 } text)
-            return await placement.FindMembersAsync([], ct) is { } members ? ProgramQuota.For(members) : null;
-        return int.TryParse(text, CultureInfo.InvariantCulture, out var slots) && slots > 0
-            ? ProgramQuota.Within(slots)
-            : throw new CommandException($"The setting {Setting} is '{text}'; it must be a positive integer.");
+        try
+        {
+            return await ledger.ReadPoolAsync(ct);
+        }
+        catch (FormatException e)
+        {
+            throw new CommandException(e.Message);
+        }
     }
 
     // The claim of an earlier delivery of the same task is left by an instance that has died.
     private async Task<List<SlotClaim>> ReadOthersAsync(SlotClaim own, CancellationToken ct)
     {
-        var others = new List<SlotClaim>();
-        await foreach (var blob in store.ListAsync(JobFiles.Container, SlotClaim.Prefix, ct).Where(blob => blob.Path != own.Path))
-        {
-            if (SlotClaim.Read(blob, time.GetUtcNow()) is { } claim && (claim.Share.Job != own.Share.Job || claim.Task != own.Task))
-                others.Add(claim);
-            else
-                await DeleteAsync(blob.Path);
-        }
-        return others;
+        var isOwn = (await ledger.ReadAsync(ct)).ToLookup(claim => claim.Share.Job == own.Share.Job && claim.Task == own.Task);
+        await DeleteAsync(isOwn[true].Where(claim => claim != own));
+        return [.. isOwn[false]];
     }
 
-    private Task<ObjectInfo> WriteAsync(SlotClaim claim, CancellationToken ct) =>
-        store.WriteAsync(JobFiles.Container, claim.Path, new MemoryStream(), WriteCondition.None, ct);
-
-    private Task DeleteAsync(string path) => BestEffortAsync(store.DeleteAsync(JobFiles.Container, path, CancellationToken.None));
+    private Task DeleteAsync(IEnumerable<SlotClaim> claims) => BestEffortAsync(ledger.DeleteAsync(claims));
 
     // A claim that stays expires, and one that is missing is renewed. Neither is worth a program's work.
     private static async Task BestEffortAsync(Task change) => await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -1,3 +1,5 @@
+using Pipeline.Jobs;
+
 namespace Pipeline.Commands;
 
 /// <summary>What an activity asks for before it starts a program.</summary>
@@ -7,8 +9,11 @@ namespace Pipeline.Commands;
 /// <param name="Since">Since when its job has been refused; null if it was not.</param>
 internal sealed record SlotRequest(JobShare Share, Resources Needs, IReadOnlyList<string> Labels, DateTime? Since = null)
 {
-    /// <summary>When to ask again. The pause grows with the wait, so that a day of it leaves a short history.</summary>
-    public static TimeSpan PauseAfter(TimeSpan waited) => TimeSpan.FromSeconds(Math.Clamp(waited.TotalSeconds / 10, 1, 120));
+    public SlotClaim ToClaim(string task, DateTime now) => SlotClaim.Create(Share, task, TaskClass.Program, 1, Since ?? now) with
+    {
+        Labels = Fingerprint.Of(Labels.Select(label => label.ToUpperInvariant()).Order(StringComparer.Ordinal)),
+        Reserves = Needs != default,
+    };
 }
 
 /// <summary>Why an activity has not started its program.</summary>

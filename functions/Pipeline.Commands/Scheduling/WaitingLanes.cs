@@ -1,4 +1,5 @@
 using Microsoft.DurableTask;
+using Pipeline.Jobs;
 
 namespace Pipeline.Commands;
 
@@ -57,7 +58,7 @@ internal sealed class WaitingLanes(TaskOrchestrationContext context)
         {
             while (_lanes.Count > 0)
             {
-                await context.CreateTimer(SlotRequest.PauseAfter((context.CurrentUtcDateTime - Since) ?? TimeSpan.Zero), timer.Token);
+                await context.CreateTimer(SlotClaim.PauseAfter((context.CurrentUtcDateTime - Since) ?? TimeSpan.Zero), timer.Token);
                 if (_batch > 1)
                     NoteServed();
                 var released = Math.Min(_batch, _lanes.Count);

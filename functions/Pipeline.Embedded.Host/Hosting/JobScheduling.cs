@@ -23,7 +23,9 @@ internal sealed class JobScheduling(Func<TaskHub?> hub) : ITaskClassifier, ITask
         _ => (TaskClass.Short, default),
     };
 
-    public JobView Explain(JobView job) => job.Status == JobStatus.Running && hub()?.WaitOf(job.Id) is { } wait
+    public Task<JobView> ExplainAsync(JobView job, CancellationToken ct) => Task.FromResult(Explain(job));
+
+    private JobView Explain(JobView job) => job.Status == JobStatus.Running && hub()?.WaitOf(job.Id) is { } wait
         ? job with { Progress = (job.Progress ?? new JobProgress("plan")) with { Note = wait } }
         : job;
 

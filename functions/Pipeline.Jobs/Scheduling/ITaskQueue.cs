@@ -1,8 +1,8 @@
 namespace Pipeline.Jobs;
 
-/// <summary>The queue of a task hub in this process. Only the local host registers it.</summary>
+/// <summary>Knows which tasks wait: the task hub of a single process, or the <see cref="SlotLedger"/> of several instances.</summary>
 internal interface ITaskQueue
 {
-    /// <summary>Returns a job with a note on what it waits for, if its tasks wait and none runs.</summary>
-    JobView Explain(JobView job);
+    /// <summary>Returns a job with a note on what it waits for.</summary>
+    Task<JobView> ExplainAsync(JobView job, CancellationToken ct);
 }

@@ -148,6 +148,7 @@ public sealed class WorkflowOrchestrator
                 RunSeed = _job.RunSeed,
                 Owner = _job.Owner,
                 Priority = admitted.Priority ?? _job.Priority,
+                FirstWindow = _job.FirstWindow,
             };
             var output = await _context.CallSubOrchestratorAsync<JobOutput>(
                 admitted.Orchestrator, input, new SubOrchestrationOptions(instanceId: id));

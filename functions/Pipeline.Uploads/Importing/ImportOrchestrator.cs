@@ -30,7 +30,12 @@ public static class ImportOrchestrator
         progress = new JobProgress("read", 1, 2, 0, shape.Parts.Sum());
         var parts = shape.Parts.SelectMany((count, file) => Enumerable.Range(0, count).Select(part => new ImportPart(job.Id, run, file, part))).ToList();
         var reports = new ImportReport[parts.Count];
-        var error = await FanOut.RunAsync<JobError?>(parts.Count, ParallelParts, null, async i => (reports[i] = await ReadAsync(parts[i])).Error, (a, b) => a ?? b, e => e is not null, _ => { });
+        var slots = new JobSlots(context, job.Share, job.FirstWindow);
+        var width = Math.Min(parts.Count, ParallelParts);
+        var error = await FanOut.RunAsync<JobError?>(
+            parts.Count, ParallelParts, null, async i => (reports[i] = await slots.RunAsync(width, () => ReadAsync(parts[i]))).Error,
+            (a, b) => a ?? b, e => e is not null, _ => { });
+        await slots.ReleaseAsync();
         if (error is not null) throw context.Fail(progress, error);
 
         var whole = shape.Parts.Index().Where(f => f.Item > 1 && !FitTogether([.. reports.Where((_, i) => parts[i].File == f.Index)])).Select(f => f.Index).ToList();

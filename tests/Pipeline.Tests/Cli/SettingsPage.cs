@@ -68,7 +68,7 @@ internal static class SettingsPage
             Time(HistoryPurge.DefaultRetention)),
         ("`PipelineResultRetention`", "the same for its spec, log, result and working files", "unlimited"),
         ("`PipelineStuckAfter`", "time without progress after which an orchestration counts as stuck", Time(JobWatch.UsualStuckAfter)),
-        ("`PipelineMaxSlots`", "the slots of an app that has scaled out fully, of which [programs](scheduling.md#on-azure) leave a quarter",
+        ("`PipelineMaxSlots`", "the slots of an app that has scaled out fully, which its [jobs share](scheduling.md#on-azure)",
             "set by the templates"),
         ("`PipelineSpillLimit`", "max data that a task may spill. The templates set it, as Azure does not expose the disk quota",
             "90% of the free space"),

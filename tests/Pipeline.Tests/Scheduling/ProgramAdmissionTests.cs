@@ -71,8 +71,8 @@ public sealed class ProgramAdmissionTests : IAsyncLifetime, IDisposable
     // What the task waits for; null if it runs now.
     private async Task<string?> AskAsync(string user, int cpus = 0, InstanceCapacity? instance = null)
     {
-        var settings = new ConfigurationBuilder().AddInMemoryCollection([new(ProgramAdmission.Setting, "8")]).Build();
-        var admission = new ProgramAdmission(Store, new TaskPlacement(), Topology.Distributed, settings, _time, instance);
+        var settings = new ConfigurationBuilder().AddInMemoryCollection([new(SlotLedger.Setting, "8")]).Build();
+        var admission = new ProgramAdmission(new SlotLedger(Store, _time, settings), Topology.Distributed, _time, instance);
         var request = new SlotRequest(new JobShare($"job-{user}", $"user:{user}.x/y", -5), new Resources(cpus, 0), []);
         var started = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         var end = new TaskCompletionSource<string?>();
