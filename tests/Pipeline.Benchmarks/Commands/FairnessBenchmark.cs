@@ -9,7 +9,8 @@ namespace Pipeline.Benchmarks.Commands;
 /// <summary>A small SQL job from submission to rows, on an idle app and on one whose slots three large jobs compete for.</summary>
 internal sealed class FairnessBenchmark : IBenchmark
 {
-    private const int RowsPerTask = 200;
+    private const int RowsPerTask = 2_048;
+    private const int TasksPerFile = 100;
     private const string Small = """{ "kind": "batch", "name": "small", "query": "select sum(i)::bigint from range(1000) r(i)" }""";
 
     private const string Training = """
@@ -25,7 +26,7 @@ internal sealed class FairnessBenchmark : IBenchmark
 
     private const string Batch = """
         { "kind": "batch", "name": "wide", "tables": { "t": "numbers" }, "options": { "taskSize": "1KB" },
-          "query": "select max(md5(repeat(h::varchar, 5000))) from t" }
+          "query": "select max(md5(repeat(h::varchar, 500))) from t" }
         """;
 
     public string Name => "fairness";
@@ -79,10 +80,11 @@ internal sealed class FairnessBenchmark : IBenchmark
         await using var duckDb = new DuckDBConnection("DataSource=:memory:");
         await duckDb.OpenAsync(ct);
         await using var copy = duckDb.CreateCommand();
-        copy.CommandText = $"copy (select hash(i) as h from range({RowsPerTask}) r(i)) to '{folder.Path}/0.parquet'";
+        copy.CommandText = $"copy (select hash(i) as h from range({TasksPerFile * RowsPerTask}) r(i)) "
+            + $"to '{folder.Path}/0.parquet' (row_group_size {RowsPerTask})";
         await copy.ExecuteNonQueryAsync(ct);
-        for (var task = 1; task < tasks; task++)
-            File.Copy($"{folder.Path}/0.parquet", $"{folder.Path}/{task}.parquet");
+        for (var file = 1; file < tasks / TasksPerFile; file++)
+            File.Copy($"{folder.Path}/0.parquet", $"{folder.Path}/{file}.parquet");
         await app.UploadAsync("numbers", folder.Path, ct);
         await app.UploadAsync("digits", SamplesFolder.Find("data", "digits"), ct);
     }
