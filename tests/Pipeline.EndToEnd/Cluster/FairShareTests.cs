@@ -14,24 +14,31 @@ public sealed class FairShareTests(FairShareTests.Fixture fixture, ITestOutputHe
     private static CancellationToken None => CancellationToken.None;
 
     [SkippableFact]
-    public async Task BatchJob_WithAHigherPriority_OvertakesAnEarlierOne()
+    public async Task BatchJob_WithAHigherPriority_GetsMoreSlotsThanAnEarlierOne()
     {
         var http = await fixture.GetAsync();
         using var data = new TestData();
-        await http.UploadAsync("numbers", "part.parquet", data.Parquet("select hash(range) as h from range(260 * 2048)", 2048), None);
-        (await http.PostAsync(BatchClient.Address("api/datasets/numbers/complete"), null)).EnsureSuccessStatusCode();
-
-        await SubmitAsync("low", priority: -50, repeats: 100);
-        await Poll.UntilAsync(fixture.ClaimsAsync, claims => claims.Count > 0);
-        await SubmitAsync("high", priority: 50, repeats: 100);
-
-        await NoteAsync(http, "low", "tasks wait for other jobs; its share is 1 of 2 slots");
-        await Poll.ValueAsync(() => Started("high") - Started("low"), lead => lead > 20);
-        output.WriteLine($"{Started("high")} tasks of the later job have started, and {Started("low")} of the earlier.");
-        await CancelAsync(http, "low");
-        await CancelAsync(http, "high");
+        var part = data.Parquet("select hash(range) as h from range(260 * 2048)", 2048);
+        await http.UploadAsync("numbers", "0.parquet", part, None);
         await SubmitAsync("alone", priority: -50, repeats: 1);
         Assert.Equal([$"{260 * 2048}"], await http.RowsAsync("alone", None));
+        Assert.Empty(await fixture.ClaimsAsync());
+        // However far the earlier job gets alone, it must have tasks left.
+        for (var file = 1; file < 6; file++)
+            await http.UploadAsync("numbers", $"{file}.parquet", part, None);
+
+        await SubmitAsync("low", priority: -50, repeats: 50);
+        await Poll.UntilAsync(fixture.ClaimsAsync, claims => claims.Count > 0);
+        await SubmitAsync("high", priority: 50, repeats: 50);
+        await NoteAsync(http, "low", "tasks wait for other jobs; its share is 1 of 2 slots");
+        var high = await Poll.ValueAsync(() => Started("high"), tasks => tasks > 60);
+        var low = Started("low");
+        await Poll.ValueAsync(() => Started("high"), tasks => tasks >= high + 100);
+
+        output.WriteLine($"After {high} and {low} tasks, the jobs got {Started("high") - high} and {Started("low") - low}.");
+        Assert.InRange(Started("low") - low, 1, 65);
+        await CancelAsync(http, "low");
+        await CancelAsync(http, "high");
         await Poll.UntilAsync(fixture.ClaimsAsync, claims => claims.Count == 0);
 
         int Started(string id) => fixture.Lines($"Activity 'RunStageTask' of '{id}");
