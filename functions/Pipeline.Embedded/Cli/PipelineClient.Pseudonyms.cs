@@ -29,6 +29,19 @@ internal sealed partial class PipelineClient
         }
     }
 
+    /// <summary>Remaps the pseudonyms that a table has copied.</summary>
+    public async Task RemapPseudonymsAsync(string dataset, CancellationToken cancellationToken)
+    {
+        var path = $"{DatasetPath(dataset)}/pseudonyms/remap";
+        PseudonymsView view;
+        do view = await SendAsync(HttpMethod.Post, path, null, CliJson.Default.PseudonymsView, cancellationToken);
+        while (view.Remaining > 0);
+    }
+
+    /// <summary>The current key, and the tables that have pseudonyms of earlier ones.</summary>
+    public Task<PseudonymGeneration> GetPseudonymKeyAsync(CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Get, "api/pseudonyms", null, CliJson.Default.PseudonymGeneration, cancellationToken);
+
     /// <summary>The pseudonym of a value.</summary>
     public Task<PseudonymView> FindPseudonymAsync(string value, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Post, "api/pseudonyms", ValueBody(value), CliJson.Default.PseudonymView, cancellationToken);
@@ -40,7 +53,7 @@ internal sealed partial class PipelineClient
     /// <summary>Replaces the key of all pseudonyms.</summary>
     public async Task<PseudonymGeneration> RotatePseudonymsAsync(CancellationToken cancellationToken)
     {
-        var last = await SendAsync(HttpMethod.Get, "api/pseudonyms", null, CliJson.Default.PseudonymGeneration, cancellationToken);
+        var last = await GetPseudonymKeyAsync(cancellationToken);
         var next = JsonSerializer.SerializeToUtf8Bytes(new PseudonymGeneration(last.Generation + 1), CliJson.Default.PseudonymGeneration);
         return await SendAsync(HttpMethod.Post, "api/pseudonyms/rotate", Json(next), CliJson.Default.PseudonymGeneration, cancellationToken);
     }

@@ -38,7 +38,7 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
     /// <summary>For a stored model or stream, the user who created it; null if that is unknown.</summary>
     internal string? Owner { get; init; }
 
-    /// <summary>What only earlier specs of a stream used. Its state and alerts may still have rows of that.</summary>
+    /// <summary>What it used earlier. A stream's state and alerts, or a spec's literals, may still have values of that.</summary>
     internal IReadOnlyList<string> FormerSubjects { get; init; } = [];
 
     /// <summary>All that it reads and writes.</summary>

@@ -68,7 +68,8 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     {
         var known = (await FooterReader.ReadAsync(file, name, ct)).Columns;
         foreach (var column in columns) Check(column, name, known);
-        return await RewriteAsync(file, known, columns, folder, ct);
+        var ring = await keys.GetAsync(ct);
+        return await RewriteAsync(file, known, columns, ring, text => ring.Of(PseudonymText.OfText(text)), folder, ct);
     }
 
     /// <summary>Replaces the values of a file in the store that nobody reads yet. Those that are pseudonyms stay.</summary>
@@ -80,10 +81,7 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     internal async Task<ObjectInfo> ReplaceAsync(ObjectInfo file, string target, IReadOnlyList<string> columns, bool isStrict, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
-        var local = folder.File("original.parquet");
-        await using (var content = await store.OpenReadAsync(file.Container, file.Path, ct))
-        await using (var copy = File.Create(local))
-            await content.CopyToAsync(copy, ct);
+        var local = await DownloadAsync(store, file.Container, file.Path, folder, ct);
         var known = (await FooterReader.ReadAsync(local, file.Path, ct)).Columns;
         var there = isStrict ? columns : [.. columns.Where(c => known.Any(k => Same(k.Name, c)))];
         await using var replaced = File.OpenRead(await ReplaceAsync(local, file.Path, there, folder, ct));
@@ -138,12 +136,26 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
             throw new SchemaMismatchException($"Column '{found.Name}' of '{name}' is {found.Type}. Only strings, numbers, dates, times, booleans and UUIDs can be pseudonymised: split it into separate columns.");
     }
 
-    private async Task<string> RewriteAsync(string file, IReadOnlyList<DatasetColumn> known, IReadOnlyList<string> columns, TaskFolder folder, CancellationToken ct)
+    /// <summary>Copies a stored file into a folder.</summary>
+    internal static async Task<string> DownloadAsync(
+        IObjectStore store, string container, string path, TaskFolder folder, CancellationToken ct)
     {
-        var (ring, target) = (await keys.GetAsync(ct), folder.File("pseudonyms.parquet"));
+        var local = folder.File("original.parquet");
+        await using var content = await store.OpenReadAsync(container, path, ct);
+        await using var copy = File.Create(local);
+        await content.CopyToAsync(copy, ct);
+        return local;
+    }
+
+    /// <summary>Writes a local file again, with pseudonyms in some columns. Strings are replaced by <paramref name="ofString"/>.</summary>
+    internal static async Task<string> RewriteAsync(
+        string file, IReadOnlyList<DatasetColumn> known, IReadOnlyList<string> columns, PseudonymRing ring, Func<string, string> ofString,
+        TaskFolder folder, CancellationToken ct)
+    {
+        var target = folder.File("pseudonyms.parquet");
         var schema = known.ToTable(Table, []);
         using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
-        session.AddFunction("pseudonym_of_text", text => ring.Of(PseudonymText.OfText(text)));
+        session.AddFunction("pseudonym_of_text", ofString);
         session.AddFunction("pseudonym_of_time", text => ring.Of(PseudonymText.OfTime(text)));
         session.AddFunction("pseudonym_of_number", text => ring.Of(PseudonymText.OfNumber(text)));
         session.AddTable(schema, [new ParquetFile(file)]);

@@ -1,5 +1,3 @@
-using Pipeline.Sql;
-
 namespace Pipeline.Storage;
 
 /// <summary>Pseudonymises the rows that a dataset has already. One commit puts the new files in the place of the old ones, which go at once with all earlier versions.</summary>
@@ -88,33 +86,8 @@ public sealed class PseudonymRewriter(
         return 0;
     }
 
-    /// <summary>The columns, by table, whose statistics show pseudonyms of an earlier generation that no rotation remaps.</summary>
-    internal async Task<Dictionary<string, IReadOnlyList<string>>> FindOutdatedCopiesAsync(int generation, CancellationToken ct)
-    {
-        var copies = new Dictionary<string, IReadOnlyList<string>>();
-        foreach (var (name, table, _) in await new Relations(store, listing.Log).ListAsync("", ct))
-        {
-            if (table is null || SchemaNames.IsTemporary(name)) continue;
-            var strings = table.Columns.Where(c => c.SqlType == "VARCHAR").Select(c => new ColumnSchema(c.Name, c.SqlType)).ToList();
-            var outdated = table.Files.Values.SelectMany(file => OutdatedColumns(file, strings, generation)).Distinct().ToList();
-            if (outdated.Count == 0) continue;
-            var remapped = (await pseudonyms.FindAsync(name, ct)).Columns;
-            if (outdated.Except(remapped, StringComparer.OrdinalIgnoreCase).ToList() is { Count: > 0 } columns) copies[name] = columns;
-        }
-
-        return copies;
-    }
-
-    private static IEnumerable<string> OutdatedColumns(DeltaAdd file, List<ColumnSchema> strings, int generation)
-    {
-        var statistics = DeltaStatistics.Read(file.Stats, strings);
-        foreach (var name in strings.Select(column => column.Name))
-        {
-            var own = statistics?.Columns.GetValueOrDefault(name);
-            string?[] bounds = [own?.Min, own?.Max, file.PartitionValues.GetValueOrDefault(name)];
-            if (bounds.Any(bound => PseudonymText.IsOutdatedBound(bound, generation))) yield return name;
-        }
-    }
+    /// <summary>Remaps the tables that have copied pseudonyms.</summary>
+    internal PseudonymCopies Copies => new(store, keys, tables, listing, footers, time);
 
     private async Task<DeltaSnapshot?> FindTableAsync(string dataset, CancellationToken ct) => await tables.FindAsync(dataset, ct) is { Files.Count: > 0 } table ? table : null;
 

@@ -51,6 +51,20 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
         return Responses.Ok(new PseudonymsView((await pseudonyms.FindAsync(name, cancellationToken)).Columns, remaining));
     }
 
+    /// <summary>Remaps a table that has copied pseudonyms to the current key. If <c>remaining</c> is not 0, repeat the request.</summary>
+    [Function("RemapPseudonyms")]
+    [RequiresRole(Role.Operator)]
+    [Answers(200, typeof(PseudonymsView))]
+    [MayFail(ProblemTypes.InvalidRequest, ProblemTypes.StorageFull, ProblemTypes.Policy)]
+    public async Task<IActionResult> RemapAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "post", Route = "api/datasets/{name}/pseudonyms/remap")] HttpRequest request,
+        string name,
+        CancellationToken cancellationToken)
+    {
+        var columns = (await pseudonyms.FindAsync(name, cancellationToken)).Columns;
+        return Responses.Ok(new PseudonymsView(columns, await rewriter.Copies.RemapAsync(name, s_most, cancellationToken)));
+    }
+
     /// <summary>Looks up a value's pseudonym: <c>{"value": "anna@example.org"}</c>. The audit log records the caller but not the value.</summary>
     [Function("FindPseudonym")]
     [RequiresRole(Role.Operator)]
@@ -119,7 +133,7 @@ public sealed class PseudonymFunctions(DatasetPseudonyms pseudonyms, PseudonymRe
     private async Task<PseudonymGeneration> DescribeAsync(int generation, CancellationToken cancellationToken) =>
         new(generation, await pseudonyms.ListAsync(cancellationToken))
         {
-            OutdatedCopies = await rewriter.FindOutdatedCopiesAsync(generation, cancellationToken),
+            OutdatedCopies = await rewriter.Copies.FindOutdatedAsync(generation, cancellationToken),
         };
 
     private static async Task<string> ReadValueAsync(HttpRequest request, CancellationToken cancellationToken) =>

@@ -33,29 +33,33 @@ public sealed class ProtectedOutputTests : GovernedApp
     }
 
     [Fact]
-    public async Task Rotation_WithCopies_NamesThemAndErasureStillFindsThem()
+    public async Task Rotation_WithCopies_RemapsOrNamesThemAndErasureStillFindsThem()
     {
         await UploadPeopleAsync("safe", "--pseudonyms", "email");
-        await SqlAsync("create table copied as from safe", "create materialized view stored as select email as who from safe");
+        await SqlAsync(
+            "create table copied as from safe", "insert into copied (id, email) values (3, 'n/a')",
+            "create materialized view stored as select id, email, email as who from safe");
 
         var notes = (await App.TryAsync("pseudonym", "rotate")).Error;
 
-        Assert.Contains("copied keeps old pseudonyms in email", notes, StringComparison.Ordinal);
-        Assert.Contains("stored keeps old pseudonyms in who", notes, StringComparison.Ordinal);
+        Assert.Equal("2", await App.QueryAsync("select count(*) from safe join copied using (email)"));
+        Assert.Equal("n/a", await App.QueryAsync("select email from copied where id = 3"));
+        Assert.DoesNotContain("copied keeps", notes, StringComparison.Ordinal);
+        Assert.Contains("is a materialized view. Refresh it.", notes, StringComparison.Ordinal);
+        Assert.Contains("stored keeps old pseudonyms in email, who", notes, StringComparison.Ordinal);
         Assert.DoesNotContain("safe keeps", notes, StringComparison.Ordinal);
-        const string Join = "select count(*) as n from safe join copied using (email)";
-        const string Warning = "copied.email has pseudonyms of an earlier key";
+        const string Join = "select count(*) as n from safe join stored on who = safe.email";
+        const string Warning = "stored.who has pseudonyms of an earlier key";
         Assert.Contains(Warning, (await App.TryAsync("query", Join)).Error, StringComparison.Ordinal);
         Assert.Contains(Warning, (await App.TryAsync("run", Spec("joined", Join))).Error, StringComparison.Ordinal);
-        var byId = await App.TryAsync("query", "select safe.name from safe join copied using (id)");
+        var byId = await App.TryAsync("query", "select safe.name from safe join stored using (id)");
         Assert.DoesNotContain(Warning, byId.Error, StringComparison.Ordinal);
         await ForgetAsync();
-        Assert.Equal("1", await App.QueryAsync("select id from copied"));
+        Assert.Equal("1", await App.QueryAsync("select id from stored union select id from copied where id < 3"));
 
         // The advice works.
-        await App.RunAsync("datasets", "pseudonyms", "copied", "email");
         await SqlAsync("refresh materialized view stored");
-        Assert.Equal("1", await App.QueryAsync("select count(*) from safe join copied using (email) join stored on who = email"));
+        Assert.Equal("1", await App.QueryAsync("select count(*) from safe join copied using (email) join stored on who = safe.email"));
         Assert.Contains("\"outdatedCopies\":{}", await Http.GetStringAsync("pseudonyms"), StringComparison.Ordinal);
     }
 

@@ -73,11 +73,25 @@ internal sealed class PseudonymRotateCommand : Verb
             context.Note($"Dataset {Shown.Text(dataset)} was remapped.");
         }
 
-        var copies = rotated.OutdatedCopies?.ToList() ?? [];
+        var obstacles = new Dictionary<string, string>();
+        foreach (var dataset in rotated.OutdatedCopies?.Keys ?? [])
+        {
+            try
+            {
+                await app.Client.RemapPseudonymsAsync(dataset, context.Interrupted);
+                context.Note($"The pseudonyms that dataset {Shown.Text(dataset)} had copied were remapped.");
+            }
+            catch (CliException e)
+            {
+                obstacles[dataset] = e.Message;
+            }
+        }
+
+        var copies = (await app.Client.GetPseudonymKeyAsync(context.Interrupted)).OutdatedCopies?.ToList() ?? [];
         foreach (var (dataset, columns) in copies)
         {
             context.Note($"Warning: dataset {Shown.Text(dataset)} keeps old pseudonyms in {Shown.Text(string.Join(", ", columns))}, "
-                + "which no longer join. Refresh or recompute it, or pseudonymise those columns with 'pipeline datasets pseudonyms'.");
+                + $"which no longer join. {Shown.Text(obstacles.GetValueOrDefault(dataset, "Recompute it."))}");
         }
 
         context.Note($"All {(copies.Count > 0 ? "other " : "")}pseudonyms now start with psn{Shown.Number(rotated.Generation)}-.");
