@@ -15,6 +15,9 @@ internal sealed partial class QueryBuffer(IObjectStore store, ILogger<QueryBuffe
     private readonly List<Task> _writes = [];
     private List<QueryRecord> _pending = [];
 
+    /// <summary>After this time, a record has been written, or its write has been cancelled.</summary>
+    public static TimeSpan MaxAge => (2 * Delay) + s_writeTimeout;
+
     public void Add(QueryRecord record)
     {
         lock (_gate)

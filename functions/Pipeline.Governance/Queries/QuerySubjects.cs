@@ -14,7 +14,7 @@ internal sealed class QuerySubjects(IObjectStore store, QueryBuffer buffer, Quer
     public async Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken)
     {
         // Other instances may still hold the queries that came just before the request.
-        if (topology is { IsSingleProcess: false }) await Task.Delay(2 * QueryBuffer.Delay, cancellationToken);
+        if (topology is { IsSingleProcess: false }) await Task.Delay(QueryBuffer.MaxAge, cancellationToken);
         await buffer.FlushAsync();
         return await QuerySegment.ListAsync(store, cancellationToken).Select(DayOf).Distinct().ToListAsync(cancellationToken);
     }
