@@ -19,7 +19,7 @@ public static class JobServices
             Expander = provider.GetService<ISpecExpander>(),
             Observer = provider.GetService<IJobObserver>(),
             Queue = provider.GetRequiredService<SlotLedger>() is { IsInUse: true } ledger ? ledger : provider.GetService<ITaskQueue>(),
-            Owners = new Owners(provider.GetService<UserStore>()),
+            Owners = new Owners(provider.GetService<UserStore>(), provider.GetService<AccessSettings>()),
         })
         .AddSingleton<JobSpecs>()
         .AddSingleton<ISpecKinds, JobSpecKinds>()

@@ -170,8 +170,11 @@ internal sealed class GrantedAccess(
     public override async Task<IReadOnlyList<GrantView>> ShowAsync(ShowGrants show, CancellationToken ct) =>
         await (await StatementsAsync(await grants.ReadAsync(ct), ct)).ShowAsync(show, ct);
 
-    private static string? DenialOfOthers(AccessCheck check, string what, string? owner) => !check.Rules.HasGrants || check.User.Is(owner)
-        ? null : $"Only {(owner is null ? "" : $"its owner {owner} or ")}an operator may change {what}.";
+    private static string? DenialOfOthers(AccessCheck check, string what, string? owner)
+    {
+        if (!check.Rules.HasGrants || check.User.Is(owner)) return null;
+        return owner is null ? $"Only an operator may change {what}." : $"Only its owner {owner} or an operator may change {what}.";
+    }
 
     private static void Enforce(string? denial)
     {

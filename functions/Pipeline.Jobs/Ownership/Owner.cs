@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Jobs;
 
 /// <summary>Who a job, a schedule or a subscription runs as. It is stored outside the spec, so that no spec can set it.</summary>
@@ -8,6 +10,10 @@ internal sealed record Owner(string Name, Role Role, DateTimeOffset? UserCreated
 {
     /// <summary>The <see cref="Caller.EntraGroups"/> at submission.</summary>
     public string? EntraGroups { get; init; }
+
+    /// <summary>Whether the settings had a key of this name at submission.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsNamedKey { get; init; }
 
     /// <summary>The current caller; null if there is none.</summary>
     public static Owner? OfCaller() =>

@@ -3,16 +3,19 @@ using Pipeline.Storage;
 namespace Pipeline.Jobs;
 
 /// <summary>
-/// Runs schedules and subscriptions as their owners. A user has their current role. Other keys and Entra accounts cannot be looked up, and
-/// keep the role that they had at submission.
+/// Runs schedules and subscriptions as their owners. A user or a named key has its current role. Other keys and Entra accounts cannot
+/// be looked up, and keep the role that they had at submission.
 /// </summary>
 /// <param name="users">The users; null in an app without any.</param>
-internal sealed class Owners(UserStore? users)
+/// <param name="settings">The keys of the settings; null for none.</param>
+internal sealed class Owners(UserStore? users, AccessSettings? settings = null)
 {
     /// <summary>The current caller as the owner of something that runs later; null if there is no caller.</summary>
     public async Task<Owner?> OfCallerAsync(CancellationToken ct)
     {
         var owner = Owner.OfCaller();
+        if (owner is not null && FindNamedKey(owner) is not null)
+            return owner with { IsNamedKey = true };
         if (owner is null || !IsUser(owner))
             return owner;
         return owner with { UserCreatedAt = (await FindUserAsync(owner, UserStore.KeptFor, ct))?.CreatedAt };
@@ -62,6 +65,8 @@ internal sealed class Owners(UserStore? users)
     // Null for a user who was removed.
     private async Task<Caller?> FindCallerAsync(Owner owner, CancellationToken ct)
     {
+        if (owner.IsNamedKey)
+            return FindNamedKey(owner);
         if (!IsUser(owner))
             return owner.ToCaller();
         // Nothing pauses because of the cache: another instance may just have added or promoted the user.
@@ -71,6 +76,15 @@ internal sealed class Owners(UserStore? users)
             await FindUserAsync(owner, maxAge, ct) is { } user && user.CreatedAt == owner.UserCreatedAt
                 ? new Caller(AccessSettings.RoleOf(user.Role)!.Value, owner.Name)
                 : null;
+    }
+
+    // Several keys may have one name. The owner gains nothing by that.
+    private Caller? FindNamedKey(Owner owner)
+    {
+        var roles = settings?.Keys.Where(key => $"key:{key.Name}" == owner.Name).Select(key => key.Role).ToList() ?? [];
+        if (roles.Count == 0)
+            return null;
+        return new Caller(roles.Contains(owner.Role) ? owner.Role : roles.Append(owner.Role).MinBy(AccessSettings.Rank), owner.Name);
     }
 
     private bool IsUser(Owner owner) => users is not null && owner.Name.StartsWith(UserStore.Prefix, StringComparison.Ordinal);

@@ -40,16 +40,22 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         var now = time.GetUtcNow();
         await EnsureOwnsAsync(name, cancellationToken);
         var owner = await jobs.Owners.OfCallerAsync(cancellationToken);
+        var subjects = await new SpecAccess(jobs).FindSubjectsAsync(json, cancellationToken);
         var isNew = false;
         var put = await store.ChangeAsync(name, old =>
         {
             isNew = old is null;
-            var made = new StoredSchedule(name, spec.Kind, schedule, spec.Document, ScheduleState.Active, now, now, now) { Owner = owner };
+            var made = new StoredSchedule(name, spec.Kind, schedule, spec.Document, ScheduleState.Active, now, now, now)
+            {
+                Owner = owner,
+                Subjects = subjects,
+            };
             if (old?.PauseReason is not null)
                 old = old with { Status = ScheduleState.Active, PauseReason = null, Through = now };
             return old is null ? made : old with
             {
                 Owner = owner,
+                Subjects = subjects,
                 Kind = made.Kind,
                 Schedule = schedule,
                 Spec = made.Spec,
@@ -69,7 +75,7 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
             try
             {
                 if (await store.FindAsync(name, cancellationToken) is var (schedule, _)
-                    && await new SpecAccess(jobs).IsVisibleAsync(Json(schedule), schedule.Owner?.Name, cancellationToken))
+                    && await new SpecAccess(jobs).IsVisibleAsync(StandingSpecOf(schedule), cancellationToken))
                     views.Add(await ViewAsync(client, schedule, cancellationToken));
             }
             catch (StorageException e) when (!e.MayHeal)
@@ -268,10 +274,12 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         };
     }
 
+    private static StandingSpec StandingSpecOf(StoredSchedule schedule) => new(Json(schedule), schedule.Owner?.Name, schedule.Subjects);
+
     private async Task<StoredSchedule> FindAsync(string name, CancellationToken cancellationToken)
     {
         var (schedule, _) = await store.FindAsync(name, cancellationToken) ?? throw Unknown(name);
-        await new SpecAccess(jobs).EnsureVisibleAsync($"schedule '{name}'", Json(schedule), schedule.Owner?.Name, cancellationToken);
+        await new SpecAccess(jobs).EnsureVisibleAsync($"schedule '{name}'", StandingSpecOf(schedule), cancellationToken);
         return schedule;
     }
 

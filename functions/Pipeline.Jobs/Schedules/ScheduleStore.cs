@@ -93,6 +93,9 @@ internal sealed record StoredSchedule(
     /// <summary>Who its jobs run as; null if it has no owner.</summary>
     public Owner? Owner { get; init; }
 
+    /// <summary>What its spec used when it was submitted; null if that is unknown.</summary>
+    public IReadOnlyList<string>? Subjects { get; init; }
+
     /// <summary>Why the app has paused it: its owner was removed or lost the role. Null otherwise.</summary>
     public string? PauseReason { get; init; }
 }

@@ -21,9 +21,8 @@ public sealed class SubscriptionFunctions(JobService jobs, IObjectStore store)
         var (all, views) = (await _subscriptions.ListAsync(cancellationToken), new List<SubscriptionView>());
         foreach (var subscription in all)
         {
-            var view = await _subscriptions.ViewAsync(subscription, all, cancellationToken);
-            if (await new SpecAccess(jobs).IsVisibleAsync(subscription.Json, view.Owner, cancellationToken))
-                views.Add(view);
+            if (await _subscriptions.IsVisibleAsync(subscription, cancellationToken))
+                views.Add(await _subscriptions.ViewAsync(subscription, all, cancellationToken));
         }
         return Responses.Ok(new SubscriptionList(views));
     }

@@ -13,10 +13,10 @@ internal sealed class SubscriptionOwners(Owners owners, IObjectStore store)
     private const string Extension = ".owner";
 
     /// <summary>Makes the current caller the owner of a spec that is about to be stored.</summary>
-    public async Task SetAsync(Subscription subscription, CancellationToken ct)
+    public async Task SetAsync(Subscription subscription, IReadOnlyList<string>? subjects, CancellationToken ct)
     {
         if (await owners.OfCallerAsync(ct) is { } owner)
-            await WriteAsync(subscription, new SubscriptionOwner(owner), WriteCondition.None, ct);
+            await WriteAsync(subscription, new SubscriptionOwner(owner, Subjects: subjects), WriteCondition.None, ct);
     }
 
     /// <summary>A subscription's owner, and whether it is paused now; null if it has no owner.</summary>
@@ -96,4 +96,5 @@ internal sealed class SubscriptionOwners(Owners owners, IObjectStore store)
 /// <summary>Who a subscription runs as.</summary>
 /// <param name="Owner">The owner.</param>
 /// <param name="PauseReason">Why it starts no jobs; null if it does.</param>
-internal sealed record SubscriptionOwner(Owner Owner, string? PauseReason = null);
+/// <param name="Subjects">What its spec used when it was submitted; null if that is unknown.</param>
+internal sealed record SubscriptionOwner(Owner Owner, string? PauseReason = null, IReadOnlyList<string>? Subjects = null);

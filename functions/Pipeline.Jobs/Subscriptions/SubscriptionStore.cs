@@ -73,7 +73,7 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
         var isNew = all.RemoveAll(other => other.Name == name) == 0;
         if (added.FaultAmong([added, .. all]) is { } loop)
             throw new SpecException([loop]);
-        await _owners.SetAsync(added, cancellationToken);
+        await _owners.SetAsync(added, await new SpecAccess(jobs).FindSubjectsAsync(json, cancellationToken), cancellationToken);
         await store.WriteAsync(JobFiles.Container, added.Path, new MemoryStream(json.ToArray()), WriteCondition.None, cancellationToken);
         return (await ViewAsync(added, [], cancellationToken), isNew);
     }
@@ -106,6 +106,13 @@ internal sealed class SubscriptionStore(JobService jobs, IObjectStore store)
             Owner = owner?.Owner.Name,
             PauseReason = owner?.PauseReason,
         };
+    }
+
+    /// <summary>Whether the caller may see a subscription.</summary>
+    public async Task<bool> IsVisibleAsync(Subscription one, CancellationToken ct)
+    {
+        var stored = await _owners.FindAsync(one, ct);
+        return await new SpecAccess(jobs).IsVisibleAsync(new StandingSpec(one.Json, stored?.Owner.Name, stored?.Subjects), ct);
     }
 
     private async Task EnsureOwnsAsync(Subscription one, CancellationToken ct) =>

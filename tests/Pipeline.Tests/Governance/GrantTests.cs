@@ -115,6 +115,22 @@ public sealed class GrantTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Fact]
+    public async Task StandingSpecs_WhoseViewIsReplacedByAnOpenOne_StayHidden()
+    {
+        const string Fields = """ "kind": "batch", "name": "quoting", "tables": { "staff": "staff" }, "query": "from staff, lens" """;
+        await SqlAsync("operator", "create table sealed (n int); grant select on sealed to reader; create view lens as from sealed");
+        await app.SendAsync("operator", "POST jobs", Created, $$"""{ {{Fields}}, "schedule": "0 0 1 1 *" }""");
+        await app.SendAsync("operator", "PUT subscriptions/quoting", Created, $"{{{Fields}}}");
+
+        await SqlAsync("operator", "create or replace view lens as select 1 as n");
+
+        await app.SendAsync("submitter", "GET schedules/quoting", Forbidden);
+        Assert.DoesNotContain("quoting", await app.SendAsync("submitter", "GET subscriptions", OK));
+        Assert.Contains("quoting", await app.SendAsync("reader", "GET subscriptions", OK));
+        await app.SendAsync("operator", "DELETE subscriptions/quoting", NoContent);
+    }
+
+    [Fact]
     public async Task Store_DeniesWhatNoAdmissionHasSeen_AndKnowsEntraGroups()
     {
         var group = $"{Guid.NewGuid()}";

@@ -86,6 +86,19 @@ public sealed class OwnerTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Fact]
+    public async Task Owner_ANamedKeyOfTheSettings_LosesItsRightsWithIt()
+    {
+        new Caller(Role.Submitter, "key:reports").Enter();
+        var owner = await With("reports", Role.Submitter).OfCallerAsync(default);
+
+        Assert.Null(await With("reports", Role.Submitter).FindPauseReasonAsync(owner, default));
+        Assert.Contains("lost the role", await With("reports", Role.Reader).FindPauseReasonAsync(owner, default), StringComparison.Ordinal);
+        Assert.Contains("was removed", await With("other", Role.Submitter).FindPauseReasonAsync(owner, default), StringComparison.Ordinal);
+
+        Owners With(string key, Role role) => new(null, app.Get<AccessSettings>() with { Keys = [([], role, key)] });
+    }
+
+    [Fact]
     public async Task Subscription_RunsAsItsOwner_UntilThatUserLosesTheRole()
     {
         const string Spec = """{ "kind": "batch", "name": "s", "tables": { "staff": "staff" }, "query": "from staff" }""";
