@@ -47,9 +47,13 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             spec = spec with { Query = "" };
         }
 
+        var lowering = new QueryLowering(datasets, publisher.Tables, queries, Pivots, jobId is not null)
+        {
+            Catalog = Catalog,
+            Streams = publisher.Streams,
+        };
         var lowered = spec.Query.Length == 0 ? new LoweredQuery(spec, open, null, e => e.Message)
-            : await new QueryLowering(datasets, publisher.Tables, queries, Pivots, jobId is not null) { Catalog = Catalog }
-                .LowerAsync(spec, open, faults, cancellationToken);
+            : await lowering.LowerAsync(spec, open, faults, cancellationToken);
         (spec, var tables) = (lowered.Spec, lowered.Tables);
         if (Slots is not null && spec.Options.TaskSize is null && Largest(spec, tables) is not null)
             lowered = lowered with { Spec = spec = spec with { Slots = await Slots.CountAsync(cancellationToken) } };

@@ -21,8 +21,11 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     /// <summary>Applies the change sets of MERGE, UPDATE and DELETE.</summary>
     internal ChangePublisher Changes => field ??= new ChangePublisher(store, datasets, tables, new JobPlans(store), Checks);
 
+    /// <summary>Runs the statements that define streams; null in an app without them.</summary>
+    internal Lazy<IStreamStatements>? Streams { get; set; }
+
     /// <summary>Runs the statements that need no query.</summary>
-    internal CatalogCommands Commands => field ??= new CatalogCommands(datasets, tables);
+    internal CatalogCommands Commands => field ??= new CatalogCommands(datasets, tables, Streams);
 
     /// <summary>Runs OPTIMIZE.</summary>
     internal TableOptimizer Optimizer => field ??= new TableOptimizer(

@@ -33,6 +33,7 @@ public static class BatchServices
         {
             var publisher = ActivatorUtilities.CreateInstance<BatchPublisher>(provider);
             publisher.CompactionOptions = provider.GetService<CompactionOptions>() ?? publisher.CompactionOptions;
+            publisher.Streams = provider.GetService<Lazy<IStreamStatements>>();
             return publisher;
         })
         .AddSingleton<OutputFiles>()

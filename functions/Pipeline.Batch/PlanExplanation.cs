@@ -8,6 +8,12 @@ internal static class PlanExplanation
 {
     public static JobPlan Of(JobSpec spec, BatchPlan plan)
     {
+        if (plan.Statement?.Streams is { Part: var part } streams)
+        {
+            var defines = $"Defines the {part.Definition.Stream!.Noun()} {part.Name}.";
+            return new JobPlan(spec.Kind, spec.Name, defines, [], [], [.. streams.Notes, .. streams.Notices]);
+        }
+
         var stages = Stages(plan);
         var tasks = stages.Sum(s => s.Tasks);
         var bytes = stages.Sum(s => s.Bytes);

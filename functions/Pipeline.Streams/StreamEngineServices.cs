@@ -55,6 +55,10 @@ internal static class StreamEngineServices
             .AddSingleton(provider => new StreamRuntime(
                 provider.GetRequiredService<StreamCatalog>(), provider.GetRequiredService<WorkerServices>(),
                 provider.GetRequiredService<IPartitionOwnership>(), provider.GetRequiredService<StreamGenerations>()))
+            .AddSingleton<PartStore>()
+            .AddSingleton<SourcePlanner>()
+            .AddSingleton<StreamStatements>()
+            .AddSingleton(provider => new Lazy<IStreamStatements>(provider.GetRequiredService<StreamStatements>))
             .AddSingleton<HubProbe>()
             .AddSingleton<StreamStatusReader>()
             .AddSingleton(provider => new StreamService(
@@ -68,7 +72,11 @@ internal static class StreamEngineServices
             .AddSingleton(provider => new LiveQueries(
                 provider.GetRequiredService<HubSlots>(), provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<IPartitionLog>(),
                 provider.GetRequiredService<PseudonymKeys>(), provider.GetRequiredService<TimeProvider>())
-            { Registries = provider.GetService<ISchemaRegistries>(), Local = provider.GetService<IHubNamespace>() })
+            {
+                Registries = provider.GetService<ISchemaRegistries>(),
+                Local = provider.GetService<IHubNamespace>(),
+                Parts = provider.GetRequiredService<PartStore>(),
+            })
             .AddSingleton(provider => new StreamWindows(
                 provider.GetRequiredService<DefinitionStore>(), provider.GetRequiredService<StreamCatalog>(), provider.GetRequiredService<StateStore>()));
     }

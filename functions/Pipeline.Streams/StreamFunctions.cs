@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Azure.Functions.Worker;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Pipeline.Streams;
 
@@ -29,6 +30,7 @@ public sealed class StreamFunctions
         string name,
         CancellationToken cancellationToken)
     {
+        await EnsureIsNotFromSqlAsync(request, name, cancellationToken);
         var isTrial = Responses.Number(request.Query, "dryRun", 0, 1) == 1;
         var (view, isNew) = await _streams.PutAsync(name, await Responses.ReadBodyAsync(request, SpecJson.MaxBytes, cancellationToken), isTrial, cancellationToken);
         _runtime.Scheduler.AdoptSoon();
@@ -59,8 +61,11 @@ public sealed class StreamFunctions
     public async Task<IActionResult> DeleteAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "api/streams/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) =>
-            await _streams.DeleteAsync(name, cancellationToken) ? new NoContentResult() : throw Unknown(name);
+        CancellationToken cancellationToken)
+    {
+        await EnsureIsNotFromSqlAsync(request, name, cancellationToken);
+        return await _streams.DeleteAsync(name, cancellationToken) ? new NoContentResult() : throw Unknown(name);
+    }
 
     /// <summary>Pauses a stream.</summary>
     [Function("PauseStream")]
@@ -154,6 +159,9 @@ public sealed class StreamFunctions
 
     private static async Task<IActionResult> ShowAsync<T>(string name, Func<Task<T?>> find) where T : class =>
         Responses.Ok(await find() ?? throw Unknown(name));
+
+    private static Task EnsureIsNotFromSqlAsync(HttpRequest request, string name, CancellationToken ct) =>
+        request.HttpContext.RequestServices?.GetService<StreamStatements>()?.EnsureIsNotFromSqlAsync(name, ct) ?? Task.CompletedTask;
 
     private static NotFoundException Unknown(string name) => new("stream", name, "/api/streams");
 

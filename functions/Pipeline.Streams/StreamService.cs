@@ -71,7 +71,7 @@ public sealed class StreamService
             var generation = await _definitions.LastGenerationAsync(name, cancellationToken) + 1;
             definition = new(name, generation, StreamStatus.Running, now, now, Start(compiled.Spec.From, now), false, 0, document)
             {
-                Owner = Caller.Current?.Name,
+                Owner = (await AccessContext.FindUserAsync(cancellationToken))?.Name,
             };
         }
         else
@@ -140,6 +140,10 @@ public sealed class StreamService
         var active = (await _catalog.StreamsAsync(cancellationToken)).FirstOrDefault(s => s.Name == name);
         return View(definition, active?.Compiled) with { Spec = definition.Spec };
     }
+
+    /// <summary>Whether a stream emits running totals, all of which an update emits again.</summary>
+    internal async Task<bool> EmitsTotalsAsync(string name, CancellationToken cancellationToken) =>
+        (await _catalog.StreamsAsync(cancellationToken)).Any(stream => stream.Name == name && stream.Query.IsTotal);
 
     /// <summary>What a stream reads and writes; null if it cannot run.</summary>
     internal async Task<Storage.DataUse?> FindUseAsync(string name, CancellationToken cancellationToken) =>

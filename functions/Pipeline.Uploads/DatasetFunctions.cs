@@ -68,6 +68,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
+        await remover.EnsureIsNoStreamAsync(name, cancellationToken);
         if (client is not null && OperationFunctions.Threshold(request, MaxInlineObjects) is { } threshold
             && await remover.HasMoreAsync(name, (int)threshold, cancellationToken))
             return await OperationFunctions.StartAsync(request, client, new DatasetOperation(name), cancellationToken);

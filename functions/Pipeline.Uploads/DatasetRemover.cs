@@ -9,8 +9,17 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
     /// <exception cref="NotFoundException">There is none.</exception>
     public async Task RemoveAsync(string dataset, CancellationToken cancellationToken)
     {
+        await EnsureIsNoStreamAsync(dataset, cancellationToken);
         if (!await tables.DeleteAsync(dataset, cancellationToken))
             throw new NotFoundException("dataset", dataset, "/api/datasets");
+    }
+
+    /// <summary>Checks that no stream would go on without its view, source or sink.</summary>
+    internal async Task EnsureIsNoStreamAsync(string dataset, CancellationToken cancellationToken)
+    {
+        ObjectName.CheckSegment(dataset);
+        if ((await new Relations(store, listing.Log).ReadAsync(dataset, cancellationToken))?.View?.Stream?.Noun() is { } noun)
+            throw new ConflictException($"'{dataset}' is part of a stream. Remove it with DROP {noun.ToUpperInvariant()}.");
     }
 
     /// <summary>Whether a dataset's folder has more objects than this.</summary>

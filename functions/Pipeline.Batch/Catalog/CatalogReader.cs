@@ -11,6 +11,7 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
     public const string View = "view";
     public const string MaterializedView = "materialized view";
 
+    private const string Sink = "sink";
     private const int ParallelReads = 8;
 
     // A view of information_schema is described without its rows, which describe that view.
@@ -45,7 +46,7 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
             .OrderBy(table => table.Name, StringComparer.Ordinal).ToArray();
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };
         await Parallel.ForAsync(0, tables.Length, options, async (i, token) => tables[i] = await DescribeAsync(tables[i], token));
-        return tables;
+        return [.. tables.Where(table => table.Kind != Sink)];
 
         static CatalogTable In(string? schema, CatalogTable table) =>
             schema is null ? table : table with { Schema = schema, Table = SchemaNames.WithoutPrefix(table.Name) };
@@ -65,9 +66,15 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
         }
         catch (DatasetNotFoundException e)
         {
+            if (e.View?.Stream is { } part) return part.Columns;
             return e.View is null ? null : await DescribeViewAsync(stored, ct);
         }
     }
+
+    /// <summary>Whether a name, in any case, is that of a source.</summary>
+    public async Task<bool> IsSourceAsync(string dataset, CancellationToken ct) =>
+        !ConnectedName.Is(dataset) && await datasets.Names.ResolveAsync(dataset, ct) is { } stored
+        && (await new Relations(datasets).ReadAsync(stored, ct))?.View?.Stream?.Kind == StreamPartKind.Source;
 
     private async Task<IReadOnlyList<ColumnSchema>> DescribeViewAsync(string name, CancellationToken ct)
     {
@@ -87,13 +94,17 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
             if (table.Kind == View && await ViewFiles.FindAsync(datasets.Store, table.Name, ct) is { } view)
             {
                 table = table with { Query = view.Query, Comment = view.Comment, Owner = await OwnerAsync(view.Creator?.Name) };
+                if (view.Stream is { Kind: StreamPartKind.Source } source)
+                    return With(table with { Query = StreamDefinitionWriter.Write(view) }, TableDefinition.Of(view, source.Columns));
+                if (view.Stream is not null) return table with { Kind = Sink };
                 return With(table, TableDefinition.Of(view, await DescribeViewAsync(table.Name, ct)));
             }
 
             if (await datasets.Log.FindAsync(table.Name, ct) is not { HasSchema: true } log)
                 return With(table, TableDefinition.Of((await datasets.FindAsync(table.Name, ct)).Table(table.Name).Columns));
             table = With(table, TableDefinition.Of(log)) with { Owner = await OwnerAsync(TableRules.CreatorOf(log)) };
-            return ViewState.Of(log) is { } state ? table with { Kind = MaterializedView, Query = state.Query } : table;
+            var query = ViewState.Of(log)?.Query ?? StreamingViews.Of(log)?.Query;
+            return query is null ? table : table with { Kind = MaterializedView, Query = query };
         }
         catch (Exception e) when (e is SpecException or SqlException or StorageException { IsUnavailable: false })
         {

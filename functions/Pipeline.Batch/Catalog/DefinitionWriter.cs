@@ -17,6 +17,8 @@ internal static class DefinitionWriter
         tokens.Accept("TABLE");
         var name = tokens.AtName ? tokens.Name("a table") : "";
         var table = query.Tables.FirstOrDefault(open => NameScope.Same(open.Schema.Name, name));
+        if (tokens.AtEnd && table?.View?.Stream is { } part)
+            return $"DESCRIBE {SqlText.EmptySelect(part.Columns)}";
         if (!tokens.AtEnd || table is not { IsPast: false, Dataset.Version: not null }) return null;
         if (await datasets.Log.FindAsync(table.Dataset.Name, ct) is not { } log) return null;
         var definition = TableDefinition.Of(log);
@@ -35,6 +37,8 @@ internal static class DefinitionWriter
         if (InformationSchema.Has(dataset.Name) || !ObjectName.IsSegment(dataset.Name) || ConnectedName.Is(table.Schema.Name))
             throw new StorageException($"No statement has created '{table.Schema.Name}'. DESCRIBE lists its columns.");
         var name = await NameAsync(dataset.Name, datasets, ct);
+        if (await StreamingViews.FindPartAsync(datasets, dataset.Name, ct) is { Stream: { } part } streamed)
+            return $"CREATE {part.Noun().ToUpperInvariant()} {name}{StreamDefinitionWriter.Write(streamed)};";
         if (table.View is { } view)
         {
             var commented = (view.ColumnComments?.Keys ?? []).Select(column => new ColumnSchema(column, ""));

@@ -13,6 +13,7 @@ namespace Pipeline.Batch;
 internal sealed partial class DialectTranslation(
     QueryInput input, NameResolver names, CatalogReader catalog, Func<string, Task<IReadOnlyList<ColumnSchema>>> describe) : ISqlCatalog
 {
+    private const string StreamDialect = "The query of a stream has DuckDB's dialect on every port: 5 / 2 is 2.5, for example.";
     private const string WarningPrefix = "PostgreSQL may answer otherwise";
 
     /// <summary>The statement to run, the types of its parameters, and as its notices all that the client is to be told.</summary>
@@ -22,6 +23,8 @@ internal sealed partial class DialectTranslation(
         if (input is { Dialect: QueryInput.DuckDb, ParameterTypes: null }) return new Translation(input.Sql, [], [], []);
         try
         {
+            if (input.Dialect == QueryInput.Postgres && await HasStreamQueryAsync(ct))
+                return new Translation(input.Sql, input.ParameterTypes ?? [], [], [StreamDialect]);
             return input.Dialect == QueryInput.Postgres ? await TranslateAsync(ct) : await InspectAsync(ct);
         }
         catch (SqlException e)
@@ -59,6 +62,15 @@ internal sealed partial class DialectTranslation(
         }
     }
 
+    private async Task<bool> HasStreamQueryAsync(CancellationToken ct)
+    {
+        if (!MayDefineStream().IsMatch(input.Sql) || !new SqlTokens(input.Sql).At("CREATE")) return false;
+        var references = StreamQueryText.References(input.Sql);
+        return references.Statement is ViewStatement or { Stream.Kind: StreamPartKind.QuerySink }
+            && await references.All.Skip(1).ToAsyncEnumerable().AnyAsync(
+                async (table, _) => await catalog.IsSourceAsync(await names.FindAsync(table.Name.Texts, input.Session, ct), ct), ct);
+    }
+
     private Task<Translation> TranslateAsync(CancellationToken ct) =>
         new PostgresTranslator(this, new TranslationOptions { TimeZone = input.TimeZone, ParameterTypes = input.ParameterTypes })
             .TranslateAsync(input.Sql, ct);
@@ -85,6 +97,9 @@ internal sealed partial class DialectTranslation(
     }
 
     private static string Warning(string difference) => $"{WarningPrefix}, as --sql-port has DuckDB's dialect. {difference}.";
+
+    [GeneratedRegex(@"\b(materialized|sink)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex MayDefineStream();
 
     [GeneratedRegex(@" \(line \d+, column \d+\)")]
     private static partial Regex Position();

@@ -16,6 +16,8 @@ internal static class SqlCommand
         ViewStatement { Action: ViewAction.Refresh or ViewAction.RefreshFull } => "REFRESH MATERIALIZED VIEW",
         ViewStatement { Action: ViewAction.Replace } => "CREATE OR REPLACE MATERIALIZED VIEW",
         ViewStatement => "CREATE MATERIALIZED VIEW",
+        CatalogStatement { Stream: { } part } catalog =>
+            Of(catalog.Action).Replace("VIEW", part.Noun().ToUpperInvariant(), StringComparison.Ordinal) + CascadeOf(catalog),
         CatalogStatement catalog => Of(catalog.Action) + CascadeOf(catalog),
         AccessStatement access => access.ToSql(),
         SchemaStatement schema => $"{schema.Operation} {schema.Schema}",

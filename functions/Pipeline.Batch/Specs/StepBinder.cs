@@ -15,7 +15,7 @@ internal sealed class StepBinder(DatasetCatalog datasets, QueryPlanner queries, 
         if (job.Kind != "batch") return null;
         var spec = job.Once(BatchSpec.Read);
         if (spec.Statement is ViewStatement { Query: null } or MergeStatement { EvolvesSchema: true }
-            or CatalogStatement { IsDefinition: false } or UntargetedStatement)
+            or CatalogStatement { IsDefinition: false } or UntargetedStatement or { Stream: not null })
             return null;
         try
         {

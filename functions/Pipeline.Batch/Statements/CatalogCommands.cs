@@ -21,7 +21,7 @@ internal sealed record CatalogCommand(CatalogStatement Statement, string? TableI
 }
 
 /// <summary>Checks and runs the statements that need no query. A command that runs twice has its effect once.</summary>
-internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter tables)
+internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter tables, Lazy<IStreamStatements>? streams = null)
 {
     private ColumnChanges Columns => new(datasets.Store, tables.Pseudonyms);
 
@@ -39,10 +39,11 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
         var (statement, name) = (command.Statement, command.Statement.Target);
         var view = await ViewFiles.FindAsync(datasets.Store, name, ct);
         var table = forJob ? await tables.FindAsync(name, ct) : await datasets.Log.FindAsync(name, ct);
-        var kind = ViewState.Of(table) is not null ? "materialized view"
-            : table is not null || await datasets.ExistsAsync(name, ct) ? "table" : view is not null ? "view" : null;
+        var part = (StreamingViews.Of(table) ?? view)?.Stream;
+        var kind = part?.Noun() ?? await KindOfAsync(name, table, view, ct);
         var expected = statement.Action switch
         {
+            _ when statement.Stream is { } named => named.Noun(),
             CatalogAction.DropView or CatalogAction.CreateView or CatalogAction.ReplaceView or CatalogAction.RenameView => "view",
             CatalogAction.DropMaterializedView or CatalogAction.RenameMaterializedView => "materialized view",
             CatalogAction.RenameTable or CatalogAction.Comment => kind,
@@ -57,7 +58,10 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
             };
         }
 
-        if (kind == "view") return await Views.PlanAsync(command, view!, ct);
+        if (part is not null && statement.Renames)
+            throw new StorageException($"'{name}' is part of a stream, and cannot be renamed. Drop it, and create it under the new name.");
+        if (part is not null && statement.Drops) await StreamLowering.EnsureOperatorAsync(ct);
+        if (kind is "view" or "source" or "sink") return await Views.PlanAsync(command, view!, ct);
         if (statement.IsDefinition) return command;
         if (kind is null && statement is { IsConditional: true, Column: null } or { IfTargetExists: true }) return null;
         if (kind is null) await datasets.FindAsync(name, ct); // Explains that there is none.
@@ -79,6 +83,8 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
     {
         var id = $"{run.JobId}~{run.Run}";
         var nothing = new StatementResult(0, 0, 0, null);
+        if (planned.Streams is { } defined) await streams!.Value.CreateAsync(defined.Part, ct);
+        await StopStreamsAsync(planned, ct);
         foreach (var dependent in planned.Cascaded ?? []) await dependent.DeleteAsync(tables, ct);
         if (planned.Access is { } access) await datasets.Access.RunAsync(access, id, ct);
         if (planned.Schema is { } schema) await new SchemaCommands(datasets, tables).RunAsync(schema, ct);
@@ -97,6 +103,31 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
             default:
                 return await CommitAsync(command, id, ct);
         }
+    }
+
+    // Null if nothing has the name.
+    private async Task<string?> KindOfAsync(string name, DeltaSnapshot? table, ViewDefinition? view, CancellationToken ct)
+    {
+        if (ViewState.Of(table) is not null) return "materialized view";
+        if (table is not null || await datasets.ExistsAsync(name, ct)) return "table";
+        return view is null ? null : "view";
+    }
+
+    // A stream would create its dropped table again.
+    private async Task StopStreamsAsync(PlannedStatement planned, CancellationToken ct)
+    {
+        if (streams is null) return;
+        List<DroppedRelation> dropped = [.. planned.Cascaded ?? [], .. planned.Schema?.Members ?? []];
+        if (planned.Command is { Statement.Drops: true } drop) dropped.Add(new DroppedRelation(drop.Statement.Target, drop.TableId));
+        var parts = new List<NamedStreamPart>();
+        foreach (var one in dropped)
+        {
+            if (await new Relations(datasets).ReadAsync(one.Name, ct) is { View.Stream: not null } found
+                && DroppedRelation.Of(found) == one)
+                parts.Add(new NamedStreamPart(one.Name, found.View));
+        }
+
+        if (parts.Count > 0) await streams.Value.BeforeDropAsync(parts, ct);
     }
 
     private async Task<StatementResult> CommitAsync(CatalogCommand command, string id, CancellationToken ct)

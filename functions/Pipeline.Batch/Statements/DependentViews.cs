@@ -32,11 +32,13 @@ internal static class DependentViews
         if (views.Count == 0) return planned;
         var names = Names(views);
         var subject = column is null ? $"'{statement.Target}'" : $"'{statement.Target}' and name its column '{column}'";
-        if (statement.Behavior == DropBehavior.Warn)
+        // A stream would go on, or stop with an alarm, where a view only fails when it is read.
+        if (statement.Behavior == DropBehavior.Warn && views.TrueForAll(view => view.View!.Stream is null))
             return planned with { Notices = [$"These views read {subject}, and fail while nothing has that name: {names}."] };
         if (statement.Behavior == DropBehavior.Cascade && column is null) return Cascade(planned, views);
-        var remedy = column is null ? "Drop them first, or write CASCADE to drop them too." : "Replace or drop them first.";
-        throw new StorageException($"Nothing was dropped, because these views read {subject}: {names}. {remedy}")
+        var undone = statement.NewName is null ? "dropped" : "renamed";
+        var remedy = statement.Drops ? "Drop them first, or write CASCADE to drop them too." : "Replace or drop them first.";
+        throw new StorageException($"Nothing was {undone}, because these views read {subject}: {names}. {remedy}")
         {
             Code = ErrorCodes.DependentObjects,
         };

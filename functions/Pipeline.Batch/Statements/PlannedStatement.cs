@@ -15,6 +15,9 @@ internal sealed record PlannedStatement(string Operation, string? Target = null,
     /// <summary>For a statement that needs no query, what is done.</summary>
     public CatalogCommand? Command { get; init; }
 
+    /// <summary>For a statement that defines a stream, what is done.</summary>
+    public PlannedStreams? Streams { get; init; }
+
     /// <summary>For a statement about grants, what is done.</summary>
     public AccessStatement? Access { get; init; }
 

@@ -17,12 +17,17 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
     /// <summary>Describes views.</summary>
     public Lazy<CatalogReader>? Catalog { get; init; }
 
+    /// <summary>Plans streams; null in an app without them.</summary>
+    public Lazy<IStreamStatements>? Streams { get; init; }
+
     /// <summary>Lowers the SQL of a spec whose tables are open.</summary>
     public async Task<LoweredQuery> LowerAsync(BatchSpec spec, IReadOnlyList<OpenTable> open, List<SpecFault> faults, CancellationToken ct)
     {
         var query = new LoweredQuery(spec, open, null, e => e.Message);
         try
         {
+            if (await new StreamLowering(datasets, Streams).TryPlanAsync(query, ct) is { } ofStream)
+                return query.WithoutWork() with { Statement = ofStream };
             if (spec.Statement is ViewStatement view)
             {
                 var refreshes = new RefreshPlanner(datasets, queries, select => ResolveAsync(select, ct));

@@ -18,6 +18,8 @@ internal static class PlainViews
         if (names.Any(name => ViewDefinition.IsSourceName(name) && Find(name) is null))
             throw new StorageException("A view of the query has been replaced since the job was submitted. Submit it again.");
         var used = query.Tables.Where(table => names.Contains(table.Schema.Name)).ToLookup(table => table.View is not null);
+        if (used[true].FirstOrDefault(table => table.View!.Stream is not null) is { } streamed)
+            throw StreamLowering.HasNoRows(streamed.Dataset.Name, streamed.View!.Stream!);
         var inlined = sql == query.Spec.Query ? query : query with { Spec = query.Spec with { Query = sql }, Explain = e => e.Reason };
         return (inlined with { Tables = [.. used[false]] }, [.. used[true]]);
 

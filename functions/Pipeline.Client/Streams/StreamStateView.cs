@@ -16,6 +16,9 @@ public sealed record StreamStateView(
     string Name, StreamStatus Status, int Generation, DateTimeOffset? Watermark, long? Lag, double EventsPerSecond, StreamCounters Counters,
     long Keys, long Bytes, IReadOnlyList<StreamAlarm> Alarms, IReadOnlyList<StreamPartitionView> Partitions)
 {
+    /// <summary>What may be a mistake in the spec, such as a column that no event has had; null for nothing.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
+
     /// <summary>The last alarm of each kind and partition that has ended.</summary>
     internal IReadOnlyList<EndedAlarm> EndedAlarms { get; init; } = [];
 }

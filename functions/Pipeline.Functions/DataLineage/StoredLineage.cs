@@ -33,7 +33,9 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
         await Parallel.ForEachAsync(all.Streams, options, async (stream, _) =>
         {
             var use = await streams.FindUseAsync(stream.Name, ct) ?? new DataUse("", [DataUse.Hub(stream.Hub)], []);
-            var node = await StreamAsync(stream, ct) with { Inputs = use.Inputs };
+            // The hubs of a stream that SQL has defined are the inputs of its sources.
+            var inputs = use.Inputs.Where(input => use.MainOutput is null || !DataUse.IsHub(input));
+            var node = await StreamAsync(stream, ct) with { Inputs = [.. inputs] };
             Add(node);
             lock (graph)
             {
@@ -80,6 +82,7 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
         {
             if (await datasets.Log.FindAsync(dataset.Name, ct) is not { } table) return node;
             node = node with { State = LineageState.Fresh, UpdatedAt = table.CommittedAt, JobId = WriterOf(table) };
+            if (StreamingViews.Of(table) is not null) return node with { Kind = "materialized view", JobId = null };
             if (ViewState.Of(table) is not { } view) return node;
             var direct = view.Sources.Where(source => !ViewDefinition.IsSourceName(source.Table));
             node = node with { Kind = "materialized view", Inputs = [.. direct.Select(s => DataUse.Dataset(s.Dataset)).Distinct()] };
@@ -113,9 +116,10 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
     private Task<LineageNode> ViewAsync(string name, CancellationToken ct)
     {
         var node = new LineageNode(DataUse.Dataset(name), "view", name) { State = LineageState.Fresh };
-        return OrFailedAsync(node, async () => node with
+        return OrFailedAsync(node, async () => await ViewFiles.FindAsync(datasets.Store, name, ct) is not { } view ? node : node with
         {
-            Inputs = [.. ((await ViewFiles.FindAsync(datasets.Store, name, ct))?.Tables.Values ?? []).Select(DataUse.Dataset).Distinct()],
+            Kind = view.Stream?.Noun() ?? node.Kind,
+            Inputs = [.. view.Tables.Values.Select(DataUse.Dataset).Union(view.Stream?.Hubs.Select(DataUse.Hub) ?? [])],
         });
     }
 

@@ -43,7 +43,7 @@ internal static class StatementKinds
     private static bool IsCreateAs(SqlTokenList sql) => new SqlTokens(sql.ToString()).FirstOf("AS") is not null;
 
     private static string? ObjectOf(SqlTokenList sql) => Enumerable.Range(1, HeadLength).Select(sql.Word)
-        .FirstOrDefault(word => word is "TABLE" or "VIEW" or "MATERIALIZED" or "SCHEMA" or "INDEX")
+        .FirstOrDefault(word => word is "TABLE" or "VIEW" or "MATERIALIZED" or "SCHEMA" or "INDEX" or "SOURCE" or "SINK")
         ?.Replace("MATERIALIZED", "MATERIALIZED VIEW", StringComparison.Ordinal);
 
     private static string? VerbOf(SqlTokenList sql) => sql.Word(0) switch

@@ -24,6 +24,9 @@ internal static class OutputPrefix
         {
             if (job.Statement is SchemaStatement schema && !SchemaNames.IsTemporary(schema.Schema) && !SchemaNames.IsPublic(schema.Schema))
                 job.Json["query"] = (schema with { Schema = prefix + schema.Schema }).ToSql();
+            if (job.Statement?.Stream?.Kind is StreamPartKind.ViewSink or StreamPartKind.QuerySink)
+                throw new SpecException(Pointer,
+                    $"What the sink '{job.Statement.Target}' writes gets no prefix. Run it without that step.");
             if (job.Statement is UntargetedStatement) continue;
             var renamed = job.Statement is CatalogStatement { Renames: true } rename ? rename.NewName : null;
             foreach (var table in new[] { job.Statement?.Target, renamed }.OfType<string>().Where(name => !SchemaNames.IsTemporary(name)))

@@ -10,6 +10,7 @@ internal sealed class AccessParser(SqlTokens tokens)
     [
         ("TABLE", SecurableType.Table), ("VIEW", SecurableType.Table), ("MATERIALIZED VIEW", SecurableType.Table),
         ("SCHEMA", SecurableType.Schema), ("MODEL", SecurableType.Model), ("CONNECTION", SecurableType.Connection),
+        ("SOURCE", SecurableType.Table), ("SINK", SecurableType.Table),
     ];
 
     /// <summary>The statement; null if another kind comes next.</summary>

@@ -104,6 +104,9 @@ internal sealed record ChangeQuery(string Sql, IReadOnlyList<string> Updated)
         NoticeStatement notice => notice.Query,
         SchemaStatement or AccessStatement => "SELECT 1",
         CreateStatement create => create.Query,
+        ViewStatement { Query.Text: var query } when StreamQueryText.HasFlinkSyntax(query) => StreamQueryText.Outline(query),
+        CatalogStatement { Stream: not null, Query: { } query } when StreamQueryText.HasFlinkSyntax(query) =>
+            StreamQueryText.Outline(query),
         ViewStatement view => view.Query?.ToString() ?? "SELECT 1",
         CatalogStatement catalog => catalog.Query ?? "SELECT 1",
         InsertStatement insert => $"{insert.With} SELECT * FROM ({insert.Query})",

@@ -16,6 +16,8 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         if (tokens.Accept("DROP TABLE")) return Drop(CatalogAction.DropTable);
         if (tokens.Accept("DROP VIEW")) return Drop(CatalogAction.DropView);
         if (tokens.Accept("DROP MATERIALIZED VIEW")) return Drop(CatalogAction.DropMaterializedView);
+        if (tokens.Accept("DROP SOURCE")) return Drop(CatalogAction.DropView) with { Stream = new StreamPart(StreamPartKind.Source) };
+        if (tokens.Accept("DROP SINK")) return Drop(CatalogAction.DropView) with { Stream = new StreamPart(StreamPartKind.ViewSink) };
         if (tokens.Accept("TRUNCATE TABLE") || tokens.Accept("TRUNCATE")) return Truncate();
         if (tokens.Accept("OPTIMIZE TABLE") || tokens.Accept("OPTIMIZE")) return Optimize();
         return CreateMaterializedView() ?? Create() ?? Schema() ?? CommentParser.Statement(tokens) ?? new IndexParser(tokens).Statement();
@@ -42,12 +44,19 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         var start = tokens.NextOffset;
         if (!tokens.Accept("CREATE")) return null;
         var orReplace = tokens.Accept("OR REPLACE");
+        if (CreateStreamPart(orReplace) is WriteStatement ofStream) return ofStream;
         var isTemporary = s_temporary.Any(tokens.Accept);
         // UNLOGGED only permits a database to lose the rows.
         if (tokens.Accept("TABLE") || tokens.Accept("UNLOGGED TABLE")) return CreateTable(orReplace) with { IsTemporary = isTemporary };
         if (tokens.Accept("VIEW")) return CreateView(orReplace) with { IsTemporary = isTemporary };
         tokens.MoveTo(start);
         return null;
+    }
+
+    private CatalogStatement? CreateStreamPart(bool orReplace)
+    {
+        if (tokens.Accept("SOURCE")) return new StreamParser(tokens).Source(Head(orReplace));
+        return tokens.Accept("SINK") ? new StreamParser(tokens).Sink(Head(orReplace)) : null;
     }
 
     private CreateStatement CreateTable(bool orReplace)
@@ -89,18 +98,20 @@ internal sealed class DefinitionParser(SqlTokens tokens)
     {
         var target = tokens.TableName(TableRole.Created);
         var partitionBy = PartitionBy();
+        var options = tokens.At("WITH (") ? new StreamPart(StreamPartKind.View, new WithOptions(tokens).Read()) : null;
         var query = Query();
         if (tokens.At("WITH NO DATA")) throw tokens.Unsupported("WITH NO DATA", "A materialized view always has its rows. Remove it.");
         tokens.Accept("WITH DATA");
-        return new ViewStatement(target, action, query, partitionBy);
+        return new ViewStatement(target, action, query, partitionBy) { Stream = options };
     }
 
-    private CatalogStatement CreateView(bool orReplace)
+    private CatalogStatement CreateView(bool orReplace) => Head(orReplace) with { Query = AsQuery(ColumnNames()) };
+
+    private CatalogStatement Head(bool orReplace)
     {
         var ifNotExists = IfNotExists(orReplace);
         return new CatalogStatement(tokens.TableName(TableRole.Created), orReplace ? CatalogAction.ReplaceView : CatalogAction.CreateView)
         {
-            Query = AsQuery(ColumnNames()),
             IsConditional = ifNotExists,
         };
     }

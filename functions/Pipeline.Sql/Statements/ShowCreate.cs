@@ -16,7 +16,7 @@ internal sealed record ShowCreate(string Table)
     public static ShowCreate? Parse(SqlTokens tokens)
     {
         if (!tokens.Accept("SHOW CREATE")) return null;
-        if (!tokens.Accept("VIEW") && !tokens.Accept("MATERIALIZED VIEW")) tokens.Expect("TABLE");
+        if (!Array.Exists(["VIEW", "MATERIALIZED VIEW", "SOURCE", "SINK"], tokens.Accept)) tokens.Expect("TABLE");
         var show = new ShowCreate(tokens.TableName());
         return tokens.AtEnd ? show : throw tokens.Unexpected("the end of the statement");
     }

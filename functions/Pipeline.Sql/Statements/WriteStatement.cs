@@ -10,6 +10,10 @@ internal abstract record WriteStatement(string Operation, string Target)
     /// <summary>The common table expressions before it, with their WITH; null for none.</summary>
     public SqlFragment? With { get; init; }
 
+    /// <summary>The source or sink that it creates or drops, or the options of a view over a source; null for other statements.</summary>
+    [JsonIgnore]
+    public StreamPart? Stream { get; init; }
+
     /// <summary>Whether it creates a table or a view that lasts only for its session.</summary>
     [JsonIgnore]
     public bool IsTemporary { get; init; }

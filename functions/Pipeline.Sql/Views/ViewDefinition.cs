@@ -13,6 +13,10 @@ internal sealed record ViewDefinition(string Query, IReadOnlyDictionary<string, 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Identity? Creator { get; init; }
 
+    /// <summary>What it is of a stream; null for a plain view. Such a definition is never inlined.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StreamPart? Stream { get; init; }
+
     /// <summary>Its comment; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Comment { get; init; }

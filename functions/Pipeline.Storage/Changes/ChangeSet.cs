@@ -11,12 +11,13 @@ internal sealed record ChangeSet(IReadOnlyList<ColumnSchema> Columns, IReadOnlyL
     /// <summary>The table as a statement's target.</summary>
     /// <exception cref="StorageException">Statements cannot write to it.</exception>
     public static StatementTarget TargetOf(
-        DatasetSnapshot dataset, DeltaSnapshot? table, IReadOnlyList<string> pseudonymised, WriteStatement statement)
+        DatasetSnapshot dataset, DeltaSnapshot? table, IReadOnlyList<string> pseudonymised, WriteStatement statement,
+        params IReadOnlyList<DeltaTransaction> writers)
     {
         var schema = dataset.Table(new TableVariant(statement.Target, Metadata: MetadataColumns.RowId).Name);
         var rewrites = statement is MergeStatement;
         if (table is not null)
-            TableRules.EnsureWritable(table, new TableChange(statement.Operation) { Columns = schema.Columns });
+            TableRules.EnsureWritable(table, new TableChange(statement.Operation) { Columns = schema.Columns, Transactions = writers });
         if (rewrites && table is not null && TableRules.IsEnabled(table, "delta.enableChangeDataFeed"))
         {
             throw new StorageException($"Cannot change rows of dataset '{dataset.Name}', because it has a change data feed. "

@@ -40,7 +40,8 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         DeltaSnapshot table, UpsertRows rows, string writer, DeltaTransaction transaction, CancellationToken ct)
     {
         var (id, isOurs) = (Guid.NewGuid().ToString("n")[..12], false);
-        var changes = await WriteAsync(table, rows, number => $"{writer}~{id}-{SqlText.Number(number)}{DatasetFolders.Extension}", ct);
+        var changes = await WriteAsync(
+            table, rows, transaction, number => $"{writer}~{id}-{SqlText.Number(number)}{DatasetFolders.Extension}", ct);
         await tables.CommitAsync(table.Dataset, latest =>
         {
             isOurs = latest?.Version == table.Version && latest.Metadata.Id == table.Metadata.Id;
@@ -56,10 +57,12 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         return isOurs;
     }
 
-    private async Task<FileChanges> WriteAsync(DeltaSnapshot table, UpsertRows rows, Func<int, string> nameOf, CancellationToken ct)
+    private async Task<FileChanges> WriteAsync(
+        DeltaSnapshot table, UpsertRows rows, DeltaTransaction transaction, Func<int, string> nameOf, CancellationToken ct)
     {
         var (dataset, statement) = (DatasetCatalog.SnapshotOf(table), Statement(rows));
-        var target = ChangeSet.TargetOf(dataset, table, (await tables.Pseudonyms.FindAsync(table.Dataset, ct)).Columns, statement);
+        var target =
+            ChangeSet.TargetOf(dataset, table, (await tables.Pseudonyms.FindAsync(table.Dataset, ct)).Columns, statement, transaction);
         await ColumnDefaults.ReadAsync(table.Columns, ct); // No planner checks this query.
         var query = ChangeQuery.Of(statement, target);
         using var folder = TaskFolder.Create();

@@ -73,6 +73,9 @@ internal sealed record TableChange(string Operation)
     /// <summary>For the refresh of a materialized view, its new state.</summary>
     public ViewState? View { get; init; }
 
+    /// <summary>For a statement that defines a materialized view over a source, the definition. It needs <see cref="Columns"/>.</summary>
+    public ViewDefinition? StreamingView { get; init; }
+
     /// <summary>What a job has computed the rows from; null for other writers.</summary>
     public IReadOnlyList<DataSource>? Sources { get; init; }
 

@@ -34,8 +34,14 @@ internal static class TableRules
     /// <exception cref="StorageException">The change is not allowed; the message names what stands in the way.</exception>
     public static void EnsureWritable(DeltaSnapshot table, TableChange change)
     {
-        if (table.Metadata.Configuration.ContainsKey(ViewState.Setting) && change is { View: null, AppliesPolicy: false }
-            && (change.Columns is not null || change.AddsRows || change.Operation == "RESTORE"))
+        var isWrite = !change.AppliesPolicy && (change.Columns is not null || change.AddsRows || change.Operation == "RESTORE");
+        if (isWrite && StreamingViews.Forbid(table, change))
+        {
+            throw new StorageException($"Dataset '{table.Dataset}' is a materialized view, which only its stream writes. "
+                + "Send events to its source instead, or write to another dataset.");
+        }
+
+        if (isWrite && table.Metadata.Configuration.ContainsKey(ViewState.Setting) && change.View is null)
         {
             throw new StorageException($"Dataset '{table.Dataset}' is a materialized view, which only a refresh writes. "
                 + "Change its sources instead, or write to another dataset.");
@@ -154,6 +160,7 @@ internal static class TableRules
         if (before is null) settings[OfPipeline] = "true";
         if (change.Creator is { } creator) settings[Creator] = creator;
         if ((before ?? change.RenamedFrom) is { } earlier) FormerColumns.Record(earlier, columns, settings);
+        if (change.StreamingView is { } streaming) settings[StreamingViews.Setting] = StreamingViews.ToJson(streaming);
         if (change.View is { } view) settings[ViewState.Setting] = view.ToJson();
         var partitions = change.PartitionBy ?? before?.Metadata.PartitionColumns ?? [];
         Clustering.Record(settings, change.ClusterBy, columns, partitions);

@@ -33,7 +33,10 @@ internal sealed class LineageRecorder(DatasetCatalog datasets)
         return after with { Sources = kept, IsIncomplete = after.IsIncomplete || kept.Count < after.Sources.Count };
     }
 
-    private static List<DataSource> SourcesOfStream(string dataset) =>
-        DataFlow.Current?.Use is { } use && use.OutputDatasets.Contains(dataset)
-            ? [.. use.Inputs.Where(input => !DataUse.IsHub(input)).Select(input => new DataSource(input))] : [];
+    private static List<DataSource> SourcesOfStream(string dataset)
+    {
+        if (DataFlow.Current?.Use is not { } use || !use.OutputDatasets.Contains(dataset)) return [];
+        var inputs = use.MainOutput is { } view && view != DataUse.Dataset(dataset) ? use.Inputs.Append(view) : use.Inputs;
+        return [.. inputs.Where(input => !DataUse.IsHub(input)).Select(input => new DataSource(input))];
+    }
 }

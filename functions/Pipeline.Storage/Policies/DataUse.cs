@@ -41,6 +41,9 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
     /// <summary>What it used earlier. A stream's state and alerts, or a spec's literals, may still have values of that.</summary>
     internal IReadOnlyList<string> FormerSubjects { get; init; } = [];
 
+    /// <summary>For a stream that SQL has defined, the view whose rows its other outputs get; otherwise null.</summary>
+    internal string? MainOutput { get; init; }
+
     /// <summary>All that it reads and writes.</summary>
     internal IEnumerable<string> Subjects => Inputs.Union(Outputs).Union(WrittenConnections);
 

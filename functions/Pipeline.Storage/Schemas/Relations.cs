@@ -58,14 +58,15 @@ internal sealed class Relations(IObjectStore store, DeltaLog log)
         return dependents;
     }
 
-    private async Task<Relation?> ReadAsync(string name, CancellationToken ct)
+    /// <summary>What a name is, as far as that can be read; null while it is being deleted.</summary>
+    public async Task<Relation?> ReadAsync(string name, CancellationToken ct)
     {
         try
         {
             if (await log.FindLastAsync(name, ct) is not { } table)
                 return new Relation(name, View: await ViewFiles.FindAsync(store, name, ct));
             if (table.IsDeleted) return null;
-            if (ViewState.Of(table) is not { } state) return new Relation(name, table);
+            if (ViewState.Of(table) is not { } state) return new Relation(name, table, StreamingViews.Of(table));
             // What it read through plain views is theirs, and may have changed since.
             var sources = state.Sources.Where(source => !ViewDefinition.IsSourceName(source.Table)).DistinctBy(source => source.Table);
             return new Relation(name, table, new ViewDefinition(state.Query, sources.ToDictionary(s => s.Table, s => s.Dataset)));

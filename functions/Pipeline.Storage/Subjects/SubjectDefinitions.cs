@@ -12,6 +12,7 @@ internal static class SubjectDefinitions
     {
         var definition = TableDefinition.Of(table);
         List<(string Part, string? Text)> parts = [("the query", ViewState.Of(table)?.Query), ("the comment", definition.Comment)];
+        parts.Add(("the query", StreamingViews.Of(table)?.Query));
         parts.AddRange(definition.Constraints.Checks.Select(check => ($"the constraint '{check.Name}'", (string?)check.ToSql())));
         foreach (var column in definition.Columns)
         {
@@ -27,6 +28,7 @@ internal static class SubjectDefinitions
     public static IEnumerable<SubjectRest> Of(string name, ViewDefinition view, DataSubject subject)
     {
         List<(string Part, string? Text)> parts = [("the query", view.Query), ("the comment", view.Comment)];
+        if (view.Stream is { } stream) parts.Add(("the options", WithOptions.ToSql(stream.ReadOptions())));
         parts.AddRange(view.ColumnComments?.Select(comment => ($"the comment on column '{comment.Key}'", (string?)comment.Value)) ?? []);
         return Report(parts, $"view '{name}'", subject);
     }

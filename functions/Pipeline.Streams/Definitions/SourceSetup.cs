@@ -65,8 +65,7 @@ internal sealed class SourceSetup(
         var sources = stream.Spec.Sources.Select(source => source.Hub).ToList();
         EnsureTimer(sources);
         var sinks = stream.Sinks.SelectMany(sink => sink is HubSink { Topic: { } topic } ? [topic.Hub] : sink.Hubs).ToList();
-        List<string> missing = local is not { IsInUse: true } ? []
-            : [.. sources.Concat(sinks).Where(hub => KafkaTopic.Of(hub) is null).Except(local.Names, StringComparer.OrdinalIgnoreCase)];
+        var missing = sources.Union(sinks, StringComparer.OrdinalIgnoreCase).Where(IsNew).ToList();
         if (missing.Select(hub => local!.FaultOf(hub)).OfType<string>().FirstOrDefault() is { } fault)
             throw new SpecException("/sinks", fault);
         foreach (var hub in sources.Where(hub => KafkaTopic.Of(hub) is not null).Concat(sinks)
@@ -74,6 +73,10 @@ internal sealed class SourceSetup(
             await log.CountPartitionsAsync(hub, cancellationToken);
         return isTrial ? missing : missing.FindAll(hub => local!.Create(hub));
     }
+
+    /// <summary>Whether a hub is a local one that does not exist yet.</summary>
+    public bool IsNew(string hub) =>
+        local is { IsInUse: true } && KafkaTopic.Of(hub) is null && !local.Names.Contains(hub, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Says that a hub is new, as its name may be a typo.</summary>
     public string DescribeNew(string hub) =>

@@ -14,7 +14,7 @@ internal sealed class StreamUses : IDataUses
         var tables = stream.Spec.TryGetProperty("tables", out var all) && all.ValueKind == JsonValueKind.Object
             ? all.EnumerateObject().Select(table => DataUse.Dataset(table.Value.GetString()!)) : [];
         string[] models = stream.Model is { } model ? [DataUse.Model(model.Model)] : [];
-        return new DataUse(
+        var use = new DataUse(
             CompiledStream.OwnerOf(stream.Name),
             [.. tables, .. stream.Hubs.Select(DataUse.Hub), .. models],
             [.. StreamDatasets.Of(stream.Spec).Select(DataUse.Dataset), .. StreamDatasets.HubsOf(stream.Spec).Select(DataUse.Hub)])
@@ -22,6 +22,7 @@ internal sealed class StreamUses : IDataUses
             Owner = stream.Owner,
             FormerSubjects = stream.FormerSubjects ?? [],
         };
+        return DefinedBy.AddTo(use, DefinedBy.Of(stream.Spec));
     }
 
     /// <summary>The datasets and models that a stream has used, and no longer does after an update; null for none.</summary>

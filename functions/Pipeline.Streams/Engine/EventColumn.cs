@@ -167,6 +167,9 @@ public sealed class EventColumn
         Count = count;
     }
 
+    /// <summary>Whether any value is not null.</summary>
+    internal bool HasValue() => Enumerable.Range(0, Count).Any(IsValid);
+
     internal bool IsValid(int index) => !_hasNulls || (_validity[index >> 6] & (1UL << (index & 63))) != 0;
 
     /// <summary>The values of a type of fixed width; a null's is 0. Of text: the length in the upper, the place in <see cref="Text"/> in the lower half.</summary>

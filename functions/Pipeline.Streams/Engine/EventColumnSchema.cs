@@ -10,6 +10,9 @@ namespace Pipeline.Streams;
 /// <param name="Scale">For <see cref="EventColumnType.Decimal"/>: the digits after the point, 0 to <paramref name="Precision"/>.</param>
 public sealed record EventColumnSchema(string Name, EventColumnType Type, int Precision = 0, int Scale = 0)
 {
+    /// <summary>For a column whose strings are JSON, the type that queries see: JSON or an array. Otherwise null.</summary>
+    internal string? JsonType { get; init; }
+
     /// <summary>The type as DuckDB prints it.</summary>
     public string SqlType => Type switch
     {
@@ -17,7 +20,7 @@ public sealed record EventColumnSchema(string Name, EventColumnType Type, int Pr
         EventColumnType.BigInt => "BIGINT",
         EventColumnType.Double => "DOUBLE",
         EventColumnType.Decimal => string.Create(CultureInfo.InvariantCulture, $"DECIMAL({Precision},{Scale})"),
-        EventColumnType.Varchar => "VARCHAR",
+        EventColumnType.Varchar => JsonType ?? "VARCHAR",
         EventColumnType.Timestamp => "TIMESTAMP",
         EventColumnType.Date => "DATE",
         _ => throw new InvalidOperationException($"There is no event column type {Type}."),
@@ -39,9 +42,12 @@ public sealed record EventColumnSchema(string Name, EventColumnType Type, int Pr
     /// </summary>
     internal static EventColumnSchema? Read(string name, string type)
     {
-        var text = type.Replace(" ", "", StringComparison.Ordinal).ToUpperInvariant();
+        var text = EventTypeNames.Normalize(type.Replace(" ", "", StringComparison.Ordinal).ToUpperInvariant());
+        var element = EventTypeNames.Normalize(EventTypeNames.ElementOf(text) ?? "");
         return text switch
         {
+            "JSON" => new(name, EventColumnType.Varchar) { JsonType = text },
+            _ when JsonValues.ElementTypes.Contains(element) => new(name, EventColumnType.Varchar) { JsonType = $"{element}[]" },
             "BOOLEAN" => new(name, EventColumnType.Boolean),
             "BIGINT" => new(name, EventColumnType.BigInt),
             "DOUBLE" => new(name, EventColumnType.Double),

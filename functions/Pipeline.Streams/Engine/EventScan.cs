@@ -38,10 +38,13 @@ internal sealed unsafe class EventScan : IDisposable
     public static EventScan Register(DuckDbSession session, string name, IReadOnlyList<EventColumnSchema> columns)
     {
         var scan = new EventScan(columns);
+        var casts = columns.Where(column => column.JsonType is not null)
+            .Select(column =>
+                $"CAST(CAST({SqlText.Name(column.Name)} AS JSON) AS {column.JsonType}) AS {SqlText.Name(column.Name)}").ToList();
         var function = NativeMethods.TableFunction.DuckDBCreateTableFunction();
         try
         {
-            NativeMethods.TableFunction.DuckDBTableFunctionSetName(function, name);
+            NativeMethods.TableFunction.DuckDBTableFunctionSetName(function, casts.Count == 0 ? name : $"{name}_strings");
             NativeMethods.TableFunction.DuckDBTableFunctionSetExtraInfo(function, GCHandle.ToIntPtr(scan._self), &Nothing);
             NativeMethods.TableFunction.DuckDBTableFunctionSetBind(function, &Bind);
             NativeMethods.TableFunction.DuckDBTableFunctionSetInit(function, &Init);
@@ -52,6 +55,8 @@ internal sealed unsafe class EventScan : IDisposable
                 throw new InvalidOperationException("Could not register the event table with DuckDB.");
             }
 
+            if (casts.Count > 0)
+                session.Execute($"CREATE MACRO {name}() AS TABLE SELECT * REPLACE ({string.Join(", ", casts)}) FROM {name}_strings()");
             return scan;
         }
         catch

@@ -144,7 +144,8 @@ internal sealed class CsvEventDecoder(IReadOnlyList<EventColumnSchema> schema, i
             case EventColumnType.Timestamp when TryTime(value, out var micros, out var unit):
                 AppendTime(values, column, micros, unit);
                 return true;
-            case EventColumnType.Varchar when Utf8.IsValid(value):
+            case EventColumnType.Varchar when Utf8.IsValid(value)
+                && (values.Schema.JsonType is not { } type || JsonValues.Fits(value, type)):
                 values.Append(value);
                 return true;
             default:

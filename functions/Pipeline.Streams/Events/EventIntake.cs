@@ -68,6 +68,7 @@ internal sealed class EventIntake
         _judgesSessions = isShuffled && _keepsLate;
         var schema = EventDecoder.SchemaOf(spec);
         Batch = new EventBatch(schema);
+        EmptyColumns = new EmptyColumns(spec, Batch, state);
         Late = new EventBatch(schema);
         _key = spec.Rules.PrimaryKey.Count > 0 ? new PrimaryKey(spec, Batch) : null;
         if (spec.PartitionKey.Count > 0 && (spec.Deduplicate is not null || (!isShuffled && (window is not null || reach is not null))))
@@ -132,6 +133,9 @@ internal sealed class EventIntake
 
     /// <summary>A sample of the partition keys that the query has seen; null where no result depends on them.</summary>
     public KeySample? KeySample => _sampler?.Sample;
+
+    /// <summary>The columns that no event has had.</summary>
+    public EmptyColumns EmptyColumns { get; }
 
     /// <summary>Whether there is anything to commit.</summary>
     public bool IsDirty { get; private set; }
@@ -268,6 +272,7 @@ internal sealed class EventIntake
     /// <summary>Forgets the events of the batch, once the query has them.</summary>
     public void ClearBatch()
     {
+        EmptyColumns.Update(Batch);
         Batch.Clear();
         _accepted.Clear();
     }

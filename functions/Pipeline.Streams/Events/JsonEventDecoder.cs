@@ -139,11 +139,14 @@ internal sealed class JsonEventDecoder : EventDecoder
     private bool TryAppend(ref Utf8JsonReader reader, ReadOnlySpan<byte> body, int column, EventColumn values)
     {
         var token = reader.TokenType;
-        if (values.Type == EventColumnType.Varchar && token is JsonTokenType.StartObject or JsonTokenType.StartArray)
+        var jsonType = token == JsonTokenType.Null ? null : values.Schema.JsonType;
+        if (jsonType is not null
+            || (values.Type == EventColumnType.Varchar && token is JsonTokenType.StartObject or JsonTokenType.StartArray))
         {
             var ahead = reader;
             ahead.Skip();
-            return values.TryAppend(body[(int)reader.TokenStartIndex..(int)ahead.BytesConsumed]);
+            var json = body[(int)reader.TokenStartIndex..(int)ahead.BytesConsumed];
+            return (jsonType is null || JsonValues.Fits(json, jsonType)) && values.TryAppend(json);
         }
         if (values.Type != EventColumnType.Varchar || !reader.ValueIsEscaped)
             return TryAppend(token, reader.ValueSpan, column, values);
@@ -192,7 +195,7 @@ internal sealed class JsonEventDecoder : EventDecoder
             case EventColumnType.Timestamp when token == JsonTokenType.Number && EpochTime.TryRead(value, out var micros, out var unit):
                 AppendTime(values, column, micros, unit);
                 return true;
-            case EventColumnType.Varchar:
+            case EventColumnType.Varchar when values.Schema.JsonType is null:
                 return values.TryAppend(value);
             default:
                 return false;

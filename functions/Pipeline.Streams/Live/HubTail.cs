@@ -28,6 +28,15 @@ internal sealed class HubTail(IPartitionLog log, TimeProvider time)
         }));
     }
 
+    /// <summary>The latest events of each partition, however old they are.</summary>
+    public async Task<IReadOnlyList<StreamEvent>> ReadLatestAsync(string hub, int max, CancellationToken cancellationToken)
+    {
+        var partitions = await log.CountPartitionsAsync(hub, cancellationToken);
+        var first = await Task.WhenAll(Enumerable.Range(0, partitions)
+            .Select(async partition => (await log.RangeAsync(hub, partition, cancellationToken)).Last + 1 - Share(max, partitions)));
+        return await ReadAsync(hub, first, max, waits: false, cancellationToken);
+    }
+
     /// <summary>Reads what has come.</summary>
     /// <param name="hub">The hub.</param>
     /// <param name="next">For each partition the first event that is wanted; moved behind those that are given.</param>

@@ -23,6 +23,9 @@ public sealed class LiveQueries
     /// <summary>What decodes the events of streams that have a schema registry.</summary>
     internal ISchemaRegistries? Registries { get; init; }
 
+    /// <summary>The sources that SQL has defined; null where there is no catalog.</summary>
+    internal PartStore? Parts { get; init; }
+
     /// <summary>The hubs in this process; null where there are none.</summary>
     internal IHubNamespace? Local { get; init; }
 
@@ -37,15 +40,19 @@ public sealed class LiveQueries
     /// <exception cref="EventHubException">The hub cannot be read.</exception>
     internal async Task<JobResult> ReadAsync(LiveQuery query, string? token, int top, CancellationToken cancellationToken)
     {
-        var applied = await FindAsync(query.Source, cancellationToken);
+        var sources = await SourcesAsync(cancellationToken);
+        var applied = await FindAsync(query.Source, cancellationToken) ?? sources.GetValueOrDefault(query.Source);
         var hub = applied?.Hub ?? HubService.NamesOf(_hubs, Local).FirstOrDefault(h => Same(h, query.Source))
             ?? throw await UnknownAsync(query.Source, cancellationToken);
         await EnsureMayReadAsync(hub, cancellationToken);
+        foreach (var (name, _) in sources.Where(source => Same(source.Value.Hub, hub)))
+            await _streams.Access.EnsureAsync(DataUse.Dataset(name), Privilege.Select, cancellationToken);
         var place = token is null ? new Place(await _tail.BeginAsync(hub, top, cancellationToken), query.Limit, null) : Place.Read(token);
         var events = await _tail.ReadAsync(hub, place.Next, top, waits: token is not null, cancellationToken);
         if (events.Count == 0) return new JobResult([], [], 0, [], place.ToString());
         if (applied?.Registry is { } registry) events = await Registries!.DecodeAsync(registry, events, cancellationToken);
-        foreach (var pseudonyms in await PseudonymsAsync(hub, cancellationToken)) events = pseudonyms.Replace(events, await _keys.GetAsync(cancellationToken));
+        foreach (var pseudonyms in await PseudonymsAsync(hub, sources.Values, cancellationToken))
+            events = pseudonyms.Replace(events, await _keys.GetAsync(cancellationToken));
         var shape = applied is null ? place.Shape ?? EventShape.Of(events) : null;
         var spec = applied ?? shape!.ToSpec(hub);
         var (batch, refused) = EventRows.Read(spec, events);
@@ -68,6 +75,12 @@ public sealed class LiveQueries
             ? StreamSpecReader.Read(SpecReader.Open(definition.Spec, []), _hubs.Names)
             : null;
 
+    private async Task<Dictionary<string, StreamSpec>> SourcesAsync(CancellationToken ct) =>
+        Parts is null ? [] : (await Parts.ListAsync(ct))
+        .Where(part => part.Value.Stream!.Kind == StreamPartKind.Source).ToDictionary(
+            source => source.Key,
+            source => StreamSpecReader.Read(SpecReader.Open(SourcePlanner.SpecOf(source.Value.Stream!.ReadOptions()), []), null));
+
     // A hub has the rows that streams write to closed tables, or have read from them.
     private async Task EnsureMayReadAsync(string hub, CancellationToken ct)
     {
@@ -78,9 +91,10 @@ public sealed class LiveQueries
     }
 
     // What any stream of the hub pseudonymises, nobody reads past it.
-    private async Task<IEnumerable<EventPseudonyms>> PseudonymsAsync(string hub, CancellationToken cancellationToken) =>
+    private async Task<IEnumerable<EventPseudonyms>> PseudonymsAsync(
+        string hub, IEnumerable<StreamSpec> sources, CancellationToken cancellationToken) =>
         (await _streams.ReadAllAsync(cancellationToken)).Definitions.SelectMany(d => StreamSpecReader.Read(SpecReader.Open(d.Spec, []), _hubs.Names).Sources)
-            .Where(s => Same(s.Hub, hub)).Select(EventPseudonyms.Of).OfType<EventPseudonyms>();
+            .Concat(sources).Where(s => Same(s.Hub, hub)).Select(EventPseudonyms.Of).OfType<EventPseudonyms>();
 
     private async Task<NotFoundException> UnknownAsync(string name, CancellationToken cancellationToken)
     {

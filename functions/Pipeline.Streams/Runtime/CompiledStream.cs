@@ -46,7 +46,7 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
     public DataUse Use(string name)
     {
         IReadOnlyList<IStreamSink> all = LateSink is null ? Sinks : [.. Sinks, LateSink];
-        return new DataUse(
+        var use = new DataUse(
             OwnerOf(name),
             [.. Spec.Tables.Select(table => DataUse.Dataset(table.Value)).Concat(Spec.Sources.Select(source => DataUse.Hub(source.Hub))).Distinct(StringComparer.Ordinal), .. Spec.Score is { } score ? [DataUse.Model(score.Model)] : Array.Empty<string>()],
             [.. all.Select(sink => sink.Dataset).OfType<string>().Select(DataUse.Dataset).Concat(all.SelectMany(sink => sink.Hubs).Select(DataUse.Hub)).Distinct(StringComparer.Ordinal)])
@@ -55,6 +55,7 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
             Action = "STREAM",
             LeavesBy = [.. all.Select(sink => sink.LeavesBy).OfType<string>().Distinct(StringComparer.Ordinal)],
         };
+        return DefinedBy.AddTo(use, Spec.DefinedBy);
     }
 
     /// <summary>Has the model score rows, if there is one. This comes before the commit: what the model says lies in the outbox with the rows, so

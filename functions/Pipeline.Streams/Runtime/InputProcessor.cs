@@ -172,6 +172,7 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
 
     private Task CommitIntakeAsync(bool idle, CancellationToken cancellationToken)
     {
+        _intake.EmptyColumns.Update(_intake.Batch);
         var position = session.State with
         {
             LastSequence = _intake.LastSequence,
@@ -179,6 +180,7 @@ internal sealed partial class InputProcessor(PartitionSession session, WorkerSer
             LastRecord = _lastRecord,
             MaxEventTime = _intake.MaxEventTime,
             TimeUnit = _intake.TimeUnit,
+            EmptyColumns = _intake.EmptyColumns.Names,
             KeySample = _intake.KeySample,
             Marks = _intake.Mark is { } mark ? LogMark.Add(session.State.Marks, mark) : session.State.Marks,
             Watermark = _intake.Watermark,

@@ -52,6 +52,9 @@ public sealed record StreamSpec(
     /// <summary>Events of other hubs that the query may join.</summary>
     public IReadOnlyList<JoinedEvents> Joins { get; init; } = [];
 
+    /// <summary>The SQL definitions that it was lowered from; null for none.</summary>
+    internal DefinedBy? DefinedBy { get; init; }
+
     /// <summary>What is to be known of the events of each hub: of the stream's own, and then of those that are joined. Late ones of these are dropped, as their
     /// columns are not those of the side output.</summary>
     public IReadOnlyList<StreamSpec> Sources =>

@@ -18,7 +18,8 @@ internal static class StreamSpecReader
     private static readonly string[] Reserved = ["enqueued_time", "sequence_number", "window_start", "window_end"];
 
     // Computed, as the fields below read it while they are made, perhaps before this class.
-    private static string[] Types => ["BOOLEAN", "BIGINT", "DOUBLE", "DECIMAL", "VARCHAR", "TIMESTAMP", "DATE"];
+    private static string[] Types =>
+        ["BOOLEAN", "BIGINT", "DOUBLE", "DECIMAL", "VARCHAR", "TIMESTAMP", "DATE", "JSON", "VARCHAR[]", "BIGINT[]"];
 
     private static readonly Fields Own = new(new SpecTable());
 
@@ -28,6 +29,7 @@ internal static class StreamSpecReader
     {
         var table = SpecTable.OfDocument("A stream: a continuous query over the events of a hub.");
         _ = new Fields(table);
+        DefinedBy.Declare(table);
         table.Sections("sinks", sinks, "The destinations for results.", MaxSinks);
         return table;
     }
@@ -65,6 +67,7 @@ internal static class StreamSpecReader
             PropertyTypes = events.PropertyTypes,
             Registry = events.Registry,
             Pseudonyms = events.Pseudonyms,
+            DefinedBy = DefinedBy.Read(reader),
             Joins = joins,
             Rules = Own.Rules.Read(reader, names),
         };
@@ -189,6 +192,8 @@ internal static class StreamSpecReader
                 (fields ?? section).Fault(fields is null ? name : "type",
                     $"'{type}' is not a column type. Use {string.Join(", ", Types)} (DECIMAL(p,s) with p up to 38).{hint}");
             }
+            if (normal == "JSON" && format.IsDebezium)
+                section.Fault(name, "Debezium sends JSON as a string. Make the column VARCHAR, which the JSON functions accept.");
             var steps = path is null ? [name] : format.IsCsv ? [path] : ReadPath(path);
             if (steps is null)
                 fields!.Fault("path", $"'{path}' is not a path such as $.order.size or $['order no'].size (at most 16 levels).");

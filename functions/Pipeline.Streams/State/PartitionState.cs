@@ -26,6 +26,9 @@ internal sealed record PartitionState
     /// <summary>Where in the log events of a time are; empty in states of earlier versions.</summary>
     public IReadOnlyList<LogMark> Marks { get; init; } = [];
 
+    /// <summary>The columns that none of its events has had; null before the first event.</summary>
+    public IReadOnlyList<string>? EmptyColumns { get; init; }
+
     /// <summary>A sample of the partition keys that have arrived; null where no result depends on them.</summary>
     public KeySample? KeySample { get; init; }
 

@@ -35,6 +35,7 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
             sources.All(source => source.IsComplete) ? lags.Values.Sum() : null, inputs.Sum(p => p.EventsPerSecond), Total(partitions),
             partitions.Sum(p => p.Keys), partitions.Sum(p => p.Bytes), alarms, partitions)
         {
+            Warnings = EmptyColumns.Warnings(stream, stored).ToList() is { Count: > 0 } warnings ? warnings : null,
             EndedAlarms = [.. stored.Values.SelectMany(state => state.EndedAlarms ?? [])],
         };
     }

@@ -20,12 +20,13 @@ public sealed class TradingTests : IAsyncLifetime, IDisposable
 
     public void Dispose() => _sample.Dispose();
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("Tier", "Long")]
-    public async Task BarsAndAlerts_AreThoseOfTheTicks()
+    public async Task BarsAndAlerts_AreThoseOfTheTicks(bool inSql)
     {
-        foreach (var stream in new[] { "vwap", "bars", "movers" })
-            await _sample.RunAsync("stream", "apply", SampleFolder.Sample("trading", $"{stream}.json"));
+        await ApplyAsync(inSql, "vwap", "bars", "movers");
         var live = _sample.RunAsync("query", "select symbol, price from stream('trades') where price > 0 limit 3", "-o", "csv", "-q");
         await _sample.RunAsync("send", "trades", "--generate", "trades", "--rate", $"{Rate}", "--count", "12000", "--seed", "7", "--start", Start, "-q");
         Assert.Equal(1 + 3, (await live).Out.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
@@ -34,7 +35,9 @@ public sealed class TradingTests : IAsyncLifetime, IDisposable
         var ticks = await TicksAsync(new TradeGenerator(7, DateTimeOffset.Parse(Start, CultureInfo.InvariantCulture), Rate).Trades().Take(12_000));
         const string Window = "time_bucket(interval '10 seconds', time)";
 
-        await _sample.ExpectAsync("vwap", $"select symbol, {Window} as w, {Window} + interval '10 seconds' as e, round(sum(price * size) / sum(size), 6) as vwap, sum(size)::bigint as volume, count(*) as trades from {ticks} group by all",
+        await _sample.ExpectAsync(inSql ? "prices" : "vwap",
+            $"select symbol, {Window} as w, {Window} + interval '10 seconds' as e, round(sum(price * size) / sum(size), 6) as vwap, "
+                + $"sum(size)::bigint as volume, count(*) as trades from {ticks} group by all",
             "select symbol, window_start, window_end, round(vwap, 6), volume, trades from read_parquet('{0}') where window_end < timestamp '2026-01-31 09:40'");
         // A tick is in the six windows of a minute that begin at most a minute before it.
         await _sample.ExpectAsync("bars", $"""
@@ -47,11 +50,13 @@ public sealed class TradingTests : IAsyncLifetime, IDisposable
         Assert.Equal(movers.Count, alerts);
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("Tier", "Long")]
-    public async Task LimitOrders_AreExecutedByTheFirstTickThatCan()
+    public async Task LimitOrders_AreExecutedByTheFirstTickThatCan(bool inSql)
     {
-        await _sample.RunAsync("stream", "apply", SampleFolder.Sample("trading", "orders.json"));
+        await ApplyAsync(inSql, "orders");
         await _sample.RunAsync("send", "events", "--generate", "orders", "--count", "20000", "--seed", "3", "--start", Start, "-q");
         var generated = new TradeGenerator(3, DateTimeOffset.Parse(Start, CultureInfo.InvariantCulture), TradeGenerator.UsualRate).Orders().Take(20_000);
         var expected = Executions([.. generated.Select(e => JsonSerializer.Deserialize<JsonElement>(e.Body.Span))]);
@@ -59,6 +64,17 @@ public sealed class TradingTests : IAsyncLifetime, IDisposable
         await _sample.ExpectAsync("executions", $"select * from (values {string.Join(", ", expected)}) t", "select order_id::bigint, price from read_parquet('{0}') where status = 'executed'");
         var report = await _sample.RunAsync("run", SampleFolder.Sample("trading", "executions.json"), "-o", "csv", "-q");
         Assert.Equal(expected.Count, report.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(1).Sum(line => int.Parse(line.Split(',')[2], CultureInfo.InvariantCulture)));
+    }
+
+    private async Task ApplyAsync(bool inSql, params string[] streams)
+    {
+        if (inSql)
+        {
+            await _sample.RunAsync("run", SampleFolder.Sample("trading", "sql"));
+            return;
+        }
+
+        foreach (var stream in streams) await _sample.RunAsync("stream", "apply", SampleFolder.Sample("trading", $"{stream}.json"));
     }
 
     private static List<string> Executions(List<JsonElement> events)

@@ -131,6 +131,24 @@ public sealed class GrantTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Fact]
+    public async Task Source_ThatIsClosed_ClosesItsViewsTheirStreamsAndItsHub()
+    {
+        const string View = "create materialized view per_badge as select badge, count(*) as n from doors group by badge";
+        await SqlAsync("operator", "create source doors (badge int) with (hub = 'doors')");
+        await app.SendAsync("submitter", "POST query", Forbidden, View);
+        await app.SendAsync("submitter", "POST query", Forbidden, "drop source doors");
+        await SqlAsync("operator", "grant select on source doors to reader");
+        await app.SendAsync("submitter", "POST streams/query", Forbidden, """{ "query": "from stream('doors')" }""");
+        await SqlAsync("operator", View);
+
+        await DeniedAsync("submitter", "from per_badge");
+        await app.SendAsync("submitter", "GET streams/per_badge/windows", Forbidden);
+        await SqlAsync("operator", "grant select on per_badge to submitter");
+        Assert.Equal("[0]", await RowsAsync("submitter", "select count(*) from per_badge"));
+        await SqlAsync("operator", "drop source doors cascade");
+    }
+
+    [Fact]
     public async Task Store_DeniesWhatNoAdmissionHasSeen_AndKnowsEntraGroups()
     {
         var group = $"{Guid.NewGuid()}";

@@ -1,6 +1,10 @@
 using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Embedded.Cli.Uploads;
+using Pipeline.Jobs;
+using Pipeline.Sql;
 
 namespace Pipeline.Embedded.Cli.Commands;
 
@@ -38,7 +42,7 @@ internal sealed class PlanCommand : Verb
     /// <summary>Shows the plan of a job.</summary>
     internal static async Task ExplainAsync(CliContext context, SpecFile spec, bool withCost = false)
     {
-        await using var app = context.ConnectToData();
+        await using var app = MayDefineStream(spec) ? await context.ConnectAsync() : context.ConnectToData();
         spec = await NearbyData.UploadMissingAsync(context, app.Client, spec with { Updates = DataUpdates.None });
         var plan = await app.Client.PlanAsync(spec.Json, context.Interrupted);
         if (!withCost)
@@ -49,4 +53,9 @@ internal sealed class PlanCommand : Verb
                 + "infra/README.md has formulas for the other kinds."));
         context.Answer(plan, CliJson.Readable.JobPlan, PlanText.WriteCsv, one => PlanText.Write(context.Out, one));
     }
+
+    // To plan a stream, the app needs its hubs.
+    private static bool MayDefineStream(SpecFile spec) =>
+        spec.Document.ValueKind == JsonValueKind.Object && JobNode.AllIn(JsonObject.Create(spec.Document)!)
+            .Any(job => job.Script is not null || job.Statement is { Stream: not null } or ViewStatement { Query: not null });
 }

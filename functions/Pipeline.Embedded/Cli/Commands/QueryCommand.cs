@@ -20,6 +20,7 @@ internal sealed class QueryCommand : Verb
 
     private readonly Option<string?> _file = new("--file", "-f") { Description = "Read the query from a file, or from standard input (-)", HelpName = "FILE" };
     private readonly Option<string[]> _set = CommonArguments.Set();
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Show the plan, or the spec of a stream, and change nothing" };
     private readonly ResultOutput _output = new();
     private readonly TableOptions _table = new();
 
@@ -29,6 +30,7 @@ internal sealed class QueryCommand : Verb
         Arguments.Add(_sql);
         Options.Add(_file);
         Options.Add(_set);
+        Options.Add(_dryRun);
         _output.AddTo(this);
         _table.AddTo(this, briefly: true);
     }
@@ -51,6 +53,8 @@ internal sealed class QueryCommand : Verb
         var parameters = QueryFile.Parameters(parsed.GetValue(_set));
         if (sql is null && file is null)
         {
+            if (parsed.GetValue(_dryRun))
+                throw new CliException(CliFault.Usage("--dry-run needs a statement, or a file with --file FILE."));
             await RunSessionAsync(context, parsed, parameters);
             return;
         }
@@ -59,7 +63,8 @@ internal sealed class QueryCommand : Verb
         var spec = file is null
             ? await QueryFile.ToSpecAsync(sql!, "query", parameters, context.Environment.WorkingFolder, context.Interrupted, lines)
             : await SpecFile.ReadQueryAsync(file, context.Environment, parameters, context.Interrupted, lines);
-        await QueryRunner.RunAsync(context, ReadOnly(spec, parsed), _output.Read(context, parsed));
+        if (parsed.GetValue(_dryRun)) await PlanCommand.ExplainAsync(context, ReadOnly(spec, parsed));
+        else await QueryRunner.RunAsync(context, ReadOnly(spec, parsed), _output.Read(context, parsed));
     }
 
     private SpecFile ReadOnly(SpecFile spec, ParseResult parsed) => spec with { Text = _table.Read(parsed), Updates = DataUpdates.None };

@@ -15,6 +15,12 @@ internal static class PlanText
         if (plan.Summary.Length > 0)
             terminal.Write(new Text(Shown.Text(plan.Summary) + "\n"));
         terminal.WriteLine("");
+        if (plan is { Kind: "batch", Stages: [] })
+        {
+            // The notes of a statement that defines a stream are the lines of its spec.
+            foreach (var line in plan.Notes) terminal.WriteLine(Shown.Text(line));
+            return;
+        }
         terminal.Write(plan.Kind == WorkflowSpec.Kind ? WorkflowText.Graph(plan) : StageTree(plan));
         if (plan.Tables.Count > 0)
         {

@@ -33,6 +33,8 @@ internal static class StreamText
             + $"{Shown.Number(counters.DeadLettered)} dead-lettered · {Shown.Count(state.Keys, "open key")} ({ByteSize.Format(state.Bytes)})";
         if (state.Partitions.Select(p => p.TimeUnit).OfType<EpochUnit>().Distinct().ToList() is { Count: > 0 } units)
             yield return $"event times are read as {string.Join(" and ", units).ToLowerInvariant()} since 1970";
+        foreach (var warning in state.Warnings ?? [])
+            yield return $"Warning: {Shown.Text(warning)}";
         foreach (var alarm in state.Alarms)
             yield return $"! {Shown.Text(alarm.Kind)}: {Shown.Text(alarm.Message)}";
     }

@@ -112,6 +112,7 @@ export default (root, context, { id }) => {
       known.failure && (known.failure.status === 404 ? h("div", { class: "card" }, empty("streams", "Stream not found", known.failure.message)) : fault(known.failure)),
       state && h("div", { class: "stack" },
         alarms(state).map(({ kind, message, since, times }) => h("div", { class: "fault", role: "alert", key: kind + message }, h("strong", {}, kind, times > 1 && ` in ${times} partitions`), h("p", {}, message), h("p", { class: "hint" }, `since ${moment(since)}`))),
+        state.warnings?.map(warning => h("div", { class: "fault warn", role: "status", key: warning }, h("p", {}, warning))),
         h("section", { class: "card", "aria-label": "Current metrics" },
           h("div", { class: "body" }, facts(["Throughput", measure(state.eventsPerSecond), "events/s"],
           ["Lag", compact(state.lag), "events"], ["Watermark", state.watermark ? ago(state.watermark) : "–"],

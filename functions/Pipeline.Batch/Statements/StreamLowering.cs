@@ -1,0 +1,89 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Checks the statements that define streams against the catalog. The stream engine does the rest.</summary>
+internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatements>? streams)
+{
+    /// <summary>Only operators manage streams.</summary>
+    public static async Task EnsureOperatorAsync(CancellationToken ct)
+    {
+        if (await AccessContext.FindUserAsync(ct) is { IsOperator: false })
+            throw new SpecException("/query", "Sources, sinks and views over sources need the operator role.", ProblemTypes.Forbidden);
+    }
+
+    /// <summary>The error for a batch query that reads a source or a sink.</summary>
+    public static StorageException HasNoRows(string name, StreamPart part) => WrongType(part.Kind == StreamPartKind.Source
+        ? $"'{name}' is a source, which stores no rows. Create a materialized view over it, "
+            + $"or watch its events with FROM stream({SqlText.Literal(name)})."
+        : $"'{name}' is a sink, which stores no rows. Query the place that it writes to.");
+
+    /// <summary>Plans a job's statement; null if it defines no stream.</summary>
+    public async Task<PlannedStatement?> TryPlanAsync(LoweredQuery job, CancellationToken ct) => job.Spec.Statement switch
+    {
+        CatalogStatement { IsDefinition: true, Stream: { } part } create =>
+            await PlanAsync(job.Spec, part, create.Query!, ActionOf(create), ct),
+        ViewStatement view => await TryPlanViewAsync(job, view, ct),
+        _ => null,
+    };
+
+    private static ViewAction ActionOf(CatalogStatement create)
+    {
+        if (create.Action == CatalogAction.ReplaceView) return ViewAction.Replace;
+        return create.IsConditional ? ViewAction.CreateIfNotExists : ViewAction.Create;
+    }
+
+    private static StorageException WrongType(string message) => new(message) { Code = ErrorCodes.WrongObjectType };
+
+    private async Task<PlannedStatement?> TryPlanViewAsync(LoweredQuery job, ViewStatement view, CancellationToken ct)
+    {
+        var name = job.Spec.Output!.Dataset;
+        if (view.Query is { } query && job.Tables.Any(table => table.View?.Stream?.Kind == StreamPartKind.Source))
+        {
+            if (view.PartitionBy.Count > 0)
+                throw WrongType(
+                    "A view over a source is partitioned by time. Write WITH (partition_by = 'day') in place of PARTITIONED BY.");
+            return await PlanAsync(job.Spec, view.Stream ?? new StreamPart(StreamPartKind.View), query.Text, view.Action, ct);
+        }
+
+        if (view.Stream is not null) throw WrongType("Only a materialized view over a source has options. Remove WITH (…).");
+        if (StreamingViews.Of(await datasets.Log.FindAsync(name, ct)) is null) return null;
+        return view.Query is null || view.Action == ViewAction.CreateIfNotExists
+            ? new PlannedStatement(view.Operation) { Notices = [$"Nothing was done: a stream keeps '{name}' current."] }
+            : throw WrongType($"The materialized view '{name}' reads a source, and the new query reads none. Drop it first.");
+    }
+
+    private async Task<PlannedStatement> PlanAsync(BatchSpec spec, StreamPart part, string query, ViewAction action, CancellationToken ct)
+    {
+        await EnsureOperatorAsync(ct);
+        if (streams is null) throw new StorageException("This app does not include streams.") { Code = ErrorCodes.NotSupported };
+        var name = spec.Output!.Dataset;
+        if (SchemaNames.IsTemporary(name)) throw WrongType($"A {part.Noun()} cannot be temporary. Put it into another schema.");
+        if (spec.Checks is not null) throw WrongType("A stream has no checks. Send the rows that break a rule to an alert sink.");
+        var planned = new PlannedStatement(spec.Statement!.Operation);
+        var stored = await FindReplacedAsync(name, part, action, ct);
+        if (stored is not null && action == ViewAction.CreateIfNotExists) return planned;
+
+        if (spec.Parameters.Count > 0) query = await QueryPlanner.FillAsync(query, spec.Parameters, ct);
+        var tables = StreamQueryText.Tables(query).ToDictionary(table => table, spec.DatasetOf);
+        await PlainViews.EnsureNoCycleAsync(name, tables.Values, datasets, [], ct);
+        stored ??= new ViewDefinition(query, tables) { Creator = await AccessContext.FindUserAsync(ct) };
+        var definition = stored with { Query = query, Tables = tables, Stream = part };
+        var plan = await streams.Value.PlanAsync(new NamedStreamPart(name, definition), ct);
+        return planned with { Streams = plan, Notices = plan.Notices };
+    }
+
+    private async Task<ViewDefinition?> FindReplacedAsync(string name, StreamPart part, ViewAction action, CancellationToken ct)
+    {
+        var stored = await StreamingViews.FindPartAsync(datasets, name, ct);
+        if (stored is null && await datasets.Names.ResolveAsync(name, ct) is null) return null;
+        if (stored?.Stream!.Kind != part.Kind)
+            throw WrongType($"'{name}' already exists, and is not this kind of {part.Noun()}. Choose another name, or drop it first.");
+        return action != ViewAction.Create ? stored
+            : throw new StorageException($"The {part.Noun()} '{name}' already exists. Write CREATE OR REPLACE.")
+            {
+                Code = ErrorCodes.DuplicateTable,
+            };
+    }
+}

@@ -1,0 +1,46 @@
+using System.Text.Json.Nodes;
+
+namespace Pipeline.Sql;
+
+/// <summary>What SQL can define of a stream. Definitions store these numbers.</summary>
+internal enum StreamPartKind
+{
+    Source = 0,
+
+    /// <summary>A materialized view over a source.</summary>
+    View = 1,
+
+    /// <summary>A further sink of such a view's stream.</summary>
+    ViewSink = 2,
+
+    /// <summary>A sink with a query, and a stream, of its own.</summary>
+    QuerySink = 3,
+}
+
+/// <summary>A source, a materialized view over one, or a sink.</summary>
+/// <param name="Kind">Which of them.</param>
+/// <param name="Options">Its fields of a stream's spec, as a JSON object.</param>
+internal sealed record StreamPart(StreamPartKind Kind, string Options = "{}")
+{
+    /// <summary>The columns that queries see. They are known once it is planned.</summary>
+    public IReadOnlyList<ColumnSchema> Columns { get; init; } = [];
+
+    /// <summary>The hub or topic of a source.</summary>
+    public IReadOnlyList<string> Hubs { get; init; } = [];
+
+    /// <summary>Orders the sinks of a view, whose pending output knows them by position.</summary>
+    public DateTimeOffset CreatedAt { get; init; }
+
+    /// <summary>Its kind in SQL's words, in lower case.</summary>
+    public string Noun() => Kind switch
+    {
+        StreamPartKind.Source => "source",
+        StreamPartKind.View => "materialized view",
+        _ => "sink",
+    };
+
+    public bool HasOwnStream() => Kind is StreamPartKind.View or StreamPartKind.QuerySink;
+
+    /// <summary>A copy of the options.</summary>
+    public JsonObject ReadOptions() => JsonNode.Parse(Options)!.AsObject();
+}

@@ -1,0 +1,25 @@
+using Pipeline.Sql;
+
+namespace Pipeline.Storage;
+
+/// <summary>A source, a sink or a view over a source, under its name.</summary>
+internal sealed record NamedStreamPart(string Name, ViewDefinition Definition);
+
+/// <summary>What a statement will do to streams.</summary>
+/// <param name="Part">What it stores, with its columns.</param>
+/// <param name="Notes">The specs that it lowers to, and their plans.</param>
+/// <param name="Notices">What its user should know.</param>
+internal sealed record PlannedStreams(NamedStreamPart Part, IReadOnlyList<string> Notes, IReadOnlyList<string> Notices);
+
+/// <summary>Lets SQL statements define streams. Each call may run twice.</summary>
+internal interface IStreamStatements
+{
+    /// <summary>Checks a definition, and each stream that it would change. It changes nothing.</summary>
+    Task<PlannedStreams> PlanAsync(NamedStreamPart part, CancellationToken ct);
+
+    /// <summary>Stores a planned definition, and applies the streams that depend on it.</summary>
+    Task CreateAsync(NamedStreamPart part, CancellationToken ct);
+
+    /// <summary>Deletes the streams of what is about to be dropped, and takes its sinks out of other streams.</summary>
+    Task BeforeDropAsync(IReadOnlyList<NamedStreamPart> parts, CancellationToken ct);
+}

@@ -1,0 +1,47 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Streams;
+
+/// <summary>Stores sources and sinks as plain views are stored, and views over sources as tables.</summary>
+internal sealed class PartStore(DatasetCatalog datasets, TableCommitter tables)
+{
+    /// <summary>All of them, by name, whoever asks.</summary>
+    public async Task<Dictionary<string, ViewDefinition>> ListAsync(CancellationToken ct)
+    {
+        AccessContext.Leave();
+        var all = await new Relations(datasets).ListAsync("", ct);
+        return all.Where(relation => relation.View?.Stream is not null).ToDictionary(relation => relation.Name, relation => relation.View!);
+    }
+
+    public Task<ViewDefinition?> FindAsync(string name, CancellationToken ct) => StreamingViews.FindPartAsync(datasets, name, ct);
+
+    /// <exception cref="StorageException">Something else has taken the name.</exception>
+    public async Task WriteAsync(string name, ViewDefinition definition, CancellationToken ct)
+    {
+        if (definition.Stream!.Kind != StreamPartKind.View)
+        {
+            var replaces = (await FindAsync(name, ct))?.Stream!.Kind == definition.Stream.Kind;
+            if (!await ViewFiles.TryWriteAsync(datasets.Store, name, definition, replaces, ct)) throw Taken(name);
+            return;
+        }
+
+        await tables.CommitAsync(name, table =>
+        {
+            var stored = table is null ? null : StreamingViews.ToJson(StreamingViews.Of(table) ?? throw Taken(name));
+            return stored == StreamingViews.ToJson(definition) ? null : new TableChange(table is null ? "CREATE TABLE" : "ALTER TABLE")
+            {
+                Columns = ParquetCarrier.WithStoredNames(definition.Stream.Columns),
+                StreamingView = definition,
+                Sources = [.. definition.Tables.Values.Distinct().Select(dataset => new DataSource(DataUse.Dataset(dataset)))],
+            };
+        }, ct);
+    }
+
+    /// <summary>Takes back a write, given what the name had before it.</summary>
+    public Task RestoreAsync(string name, ViewDefinition? before, CancellationToken ct) =>
+        before is null ? tables.DeleteAsync(name, ct) : WriteAsync(name, before, ct);
+
+    private static StorageException Taken(string name) =>
+        new($"Another statement has created '{name}' meanwhile. Choose another name, or drop it.") { Code = ErrorCodes.DuplicateTable };
+}

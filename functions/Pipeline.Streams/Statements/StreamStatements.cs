@@ -1,0 +1,190 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Streams;
+
+/// <summary>
+/// Keeps streams equal to their definitions in SQL. A statement stores its definition, and then applies each spec that no longer is what
+/// the stored definitions lower to. So it may run twice, and beside another.
+/// </summary>
+internal sealed class StreamStatements(
+    PartStore store, SourcePlanner sources, DefinitionStore definitions, StreamService streams, StreamRuntime runtime, TimeProvider time)
+    : IStreamStatements
+{
+    private const int MaxAttempts = 50;
+
+    private static readonly JsonSerializerOptions s_readable =
+        new() { WriteIndented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public async Task<PlannedStreams> PlanAsync(NamedStreamPart part, CancellationToken ct)
+    {
+        try
+        {
+            return await PlanAsync(part.Name, part.Definition, ct);
+        }
+        catch (SpecException e)
+        {
+            throw PartOptions.InStatement(e);
+        }
+        catch (EventHubException e)
+        {
+            throw new SpecException("/query", e.Message);
+        }
+    }
+
+    public async Task CreateAsync(NamedStreamPart part, CancellationToken ct)
+    {
+        var before = await store.FindAsync(part.Name, ct);
+        if (part.Definition.Stream is { Kind: StreamPartKind.Source } source) await sources.CreateHubAsync(source, ct);
+        await store.WriteAsync(part.Name, part.Definition, ct);
+        var all = await store.ListAsync(ct);
+        var owners = all.ContainsKey(part.Name) ? new SpecLowering(all).OwnersOfStreams(part.Name).ToList() : [];
+        try
+        {
+            foreach (var owner in owners) await ApplyAsync(owner, without: [], ct);
+        }
+        catch (SpecException e)
+        {
+            // Something has changed since the statement was planned.
+            await store.RestoreAsync(part.Name, before, ct);
+            foreach (var owner in owners) await ApplyAsync(owner, without: [], ct);
+            throw PartOptions.InStatement(e);
+        }
+    }
+
+    public async Task BeforeDropAsync(IReadOnlyList<NamedStreamPart> parts, CancellationToken ct)
+    {
+        foreach (var (name, definition) in parts)
+        {
+            if (definition.Stream!.Kind == StreamPartKind.ViewSink)
+                await ApplyAsync(definition.Tables.Values.Single(), without: parts, ct);
+            else if (await FindSpecAsync(name, ct) is { } spec && DefinedBy.Of(spec)?.Name == name)
+                await streams.DeleteAsync(StreamingViews.StreamOf(name), ct);
+        }
+    }
+
+    /// <summary>Checks that a stream may be changed by a spec, or deleted. Its view would otherwise go stale without a word.</summary>
+    /// <exception cref="ConflictException">SQL has defined it.</exception>
+    public async Task EnsureIsNotFromSqlAsync(string stream, CancellationToken ct)
+    {
+        if (StreamName.Fault(stream) is not null || await definitions.FindAsync(stream, ct) is not var (stored, _)) return;
+        if (DefinedBy.Of(stored.Spec)?.Name is not { } name || StreamingViews.StreamOf(name) != stream) return;
+        if ((await store.FindAsync(name, ct))?.Stream!.Noun() is { } noun)
+            throw new ConflictException($"The stream '{stream}' belongs to the {noun} '{name}'. Replace or drop that with SQL.");
+    }
+
+    private static bool IsSame(JsonElement? stored, JsonObject spec) =>
+        stored is { } json && JsonElement.DeepEquals(json, JsonSerializer.SerializeToElement(spec));
+
+    private static void EnsureFollowsView(ViewDefinition sink, ViewDefinition? replaced, Dictionary<string, ViewDefinition> all)
+    {
+        var view = sink.Tables.Values.Single();
+        if (all.GetValueOrDefault(view)?.Stream!.Kind != StreamPartKind.View)
+        {
+            throw new SpecException("", $"'{view}' is not a materialized view over a source. For a source's events, write "
+                + "CREATE SINK … WITH (…) AS SELECT …; to export a table, use COPY or a job.");
+        }
+
+        if (replaced?.Tables.Values.Single() is { } other && other != view)
+            throw new SpecException("", $"The sink has the rows of '{other}'. Drop it first.");
+    }
+
+    // As in PostgreSQL, a replaced view can only gain columns: its table has rows with the others.
+    private static void EnsureKeepsColumns(StreamPart? stored, List<ColumnSchema> columns, bool mayGain)
+    {
+        if (stored?.Kind != StreamPartKind.View) return;
+        if (stored.Columns.SequenceEqual(mayGain ? columns.Take(stored.Columns.Count) : columns)) return;
+        throw new SpecException("", $"Its columns are {string.Join(", ", stored.Columns.Select(c => $"{c.Name} {c.Type}"))}. Only a new "
+            + "query of the view can change them, by adding columns at the end. Otherwise, drop the view and create it again.");
+    }
+
+    private async Task<PlannedStreams> PlanAsync(string name, ViewDefinition definition, CancellationToken ct)
+    {
+        var all = await store.ListAsync(ct);
+        var replaced = all.GetValueOrDefault(name);
+        var part = PartOptions.Normalize(definition.Stream!) with { CreatedAt = replaced?.Stream!.CreatedAt ?? time.GetUtcNow() };
+        var report = new Report([], []);
+        if (part.Kind == StreamPartKind.ViewSink) EnsureFollowsView(definition, replaced, all);
+        if (part.Kind == StreamPartKind.Source)
+        {
+            part = await sources.PlanAsync(part, replaced?.Stream, report.Notices, ct);
+            report.Show($"The specs of the streams over '{name}' get these fields:", part.ReadOptions());
+        }
+
+        all[name] = definition with { Stream = part };
+        var lowering = new SpecLowering(all);
+        foreach (var owner in lowering.OwnersOfStreams(name))
+        {
+            try
+            {
+                var columns = await TryOutAsync(owner, lowering.Lower(owner), part, report, ct);
+                EnsureKeepsColumns(owner == name ? replaced?.Stream : all[owner].Stream, columns, mayGain: owner == name);
+                if (part.Kind != StreamPartKind.Source) part = part with { Columns = columns };
+            }
+            catch (SpecException e) when (part.Kind == StreamPartKind.Source)
+            {
+                throw PartOptions.InStatement(e, $"'{owner}' reads this source. ");
+            }
+        }
+
+        return new PlannedStreams(new NamedStreamPart(name, definition with { Stream = part }), report.Notes, report.Notices);
+    }
+
+    // Returns the columns of the stream's result.
+    private async Task<List<ColumnSchema>> TryOutAsync(string owner, JsonObject spec, StreamPart changed, Report report,
+        CancellationToken ct)
+    {
+        var stream = StreamingViews.StreamOf(owner);
+        var stored = await FindSpecAsync(owner, ct);
+        if (stored is { } other && DefinedBy.Of(other)?.Name != owner)
+            throw new SpecException("", $"A spec has defined a stream '{stream}'. Choose another name, or delete that stream first.");
+        var (view, isNew) = await streams.PutAsync(stream, JsonSerializer.SerializeToUtf8Bytes(spec), isTrial: true, ct);
+        report.Show($"Stream {stream}: {view.Change}", spec);
+        report.Notes.AddRange(view.Plan!);
+        if (!isNew && !IsSame(stored, spec))
+        {
+            if (changed.Kind != StreamPartKind.ViewSink) report.Notices.Add($"Stream {stream} is updated. {view.Change}");
+            if (!await streams.EmitsTotalsAsync(stream, ct))
+            {
+                report.Notices.Add($"This applies to the rows that '{owner}' emits from now on. "
+                    + $"For earlier ones, run 'pipeline stream rewind {stream} --to earliest'.");
+            }
+        }
+
+        return [.. view.Columns!.Select(column => new ColumnSchema(column.Name, column.Type))];
+    }
+
+    private async Task ApplyAsync(string owner, IReadOnlyList<NamedStreamPart> without, CancellationToken ct)
+    {
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            var all = await store.ListAsync(ct);
+            foreach (var dropped in without) all.Remove(dropped.Name);
+            if (!all.ContainsKey(owner)) return;
+            var spec = new SpecLowering(all).Lower(owner);
+            if (IsSame(await FindSpecAsync(owner, ct), spec)) return;
+            try
+            {
+                await streams.PutAsync(StreamingViews.StreamOf(owner), JsonSerializer.SerializeToUtf8Bytes(spec), isTrial: false, ct);
+                runtime.Scheduler.AdoptSoon();
+            }
+            catch (ConflictException)
+            {
+                // Another statement has applied a spec meanwhile.
+            }
+        }
+
+        throw new StorageException($"Other statements keep changing the stream of '{owner}'. Try again.") { MayHeal = true };
+    }
+
+    private async Task<JsonElement?> FindSpecAsync(string owner, CancellationToken ct) =>
+        (await definitions.FindAsync(StreamingViews.StreamOf(owner), ct))?.Definition.Spec;
+
+    private sealed record Report(List<string> Notes, List<string> Notices)
+    {
+        public void Show(string heading, JsonObject spec) => Notes.AddRange([heading, .. spec.ToJsonString(s_readable).Split('\n')]);
+    }
+}
