@@ -40,7 +40,7 @@ public sealed class StreamWindows
             .OrderByDescending(f => stream.Query.IsWindowed ? f.Window.End : f.Result.Commit).ThenByDescending(f => f.Window.Start).ThenBy(f => f.Partition);
         var views = new List<StreamWindowView>();
         using var folder = TaskFolder.Create();
-        using var session = DuckDbSession.Open();
+        using var session = DuckDbSession.Rent();
         var shown = latest.Take(top).ToList();
         var tables = await OpenAsync(session, shown, columns, folder, cancellationToken);
         var left = stream.Query.IsWindowed ? MaxRows : top;

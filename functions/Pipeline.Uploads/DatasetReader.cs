@@ -48,7 +48,7 @@ public sealed class DatasetReader(DatasetCatalog catalog, ParquetFetcher fetcher
         var table = dataset.Table("dataset");
         var columns = table.Columns;
         using var folder = TaskFolder.Create();
-        using var session = DuckDbSession.Open();
+        using var session = DuckDbSession.Rent();
         session.AddTable(table, await FetchAsync(dataset, top, folder, cancellationToken));
         session.Confine();
         var rows = await session.ReadRowsAsync($"SELECT {ResultValues.ForJson(columns)} FROM dataset", columns, top, cancellationToken);

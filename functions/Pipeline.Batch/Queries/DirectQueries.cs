@@ -87,7 +87,7 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         BatchPlan plan, TaskFolder folder, QueryMemory.Reservation memory, Func<DuckDbSession, BatchPlan, string, Task<long>> write,
         CancellationToken cancellationToken)
     {
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions
+        using var session = DuckDbSession.Rent(new DuckDbSessionOptions
         {
             MemoryLimitBytes = memory.Bytes,
             SpillLimitBytes = memory.ShareOf(SpillLimit.Usual),

@@ -7,9 +7,6 @@ namespace Pipeline.Batch;
 /// <summary>The one row that is a statement's result. It is stored after the commit, so it also shows a retry that all is done.</summary>
 internal static class StatementSummary
 {
-    // They need no confinement: their statements select literals.
-    private static readonly SessionPool<DuckDbSession> s_writers = new(() => DuckDbSession.Open(), session => session.Dispose());
-
     /// <summary>Numbers as SQL.</summary>
     public static string[] Numbers(params long?[] values) =>
         [.. values.Select(value => value is { } number ? SqlText.Number(number) : "NULL")];
@@ -26,7 +23,8 @@ internal static class StatementSummary
     {
         using var folder = TaskFolder.Create();
         var path = folder.File("result.parquet");
-        await s_writers.UseAsync(session => session.WriteAsync($"SELECT {string.Join(", ", values)}", columns, path, "snappy", [], ct));
+        using (var session = DuckDbSession.Rent())
+            await session.WriteAsync($"SELECT {string.Join(", ", values)}", columns, path, "snappy", [], ct);
         await using var content = File.OpenRead(path);
         await store.CommitAsync(JobFiles.Results, BatchFiles.Summary(run), content, ct);
     }

@@ -23,7 +23,7 @@ public sealed class BatchTaskRunner
         (_store, _publisher, _partitioned, _layouts) = (store, publisher, partitioned, layouts);
         _pruner = new RuntimePruner(inputs, sessions);
         _queries = new QueryTasks(new TaskWriter(store, inputs, scoring, shuffles, sessions), inputs, partitioned, sorted, divided);
-        _final = new FinalTask(store, inputs, publisher, _queries, sessions);
+        _final = new FinalTask(store, inputs, publisher, _queries);
     }
 
     /// <summary>Decides what the tasks of a stage read.</summary>

@@ -4,7 +4,7 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>Ends a job: runs the final query unless stages have written the result, commits the output, and deletes the rest.</summary>
-internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPublisher publisher, QueryTasks queries, TaskSessions sessions)
+internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPublisher publisher, QueryTasks queries)
 {
     private const int ParallelDeletes = 8;
 
@@ -18,7 +18,6 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
             return ended;
         var hasQuery = !plan.StatesAreResult && target.NeedsRows;
         var report = hasQuery ? await queries.RunFinalQueryAsync(plan, run, ct) : new TaskReport();
-        sessions.Close(run);
         if (returnsCounts)
         {
             await target.CommitAsync(publisher, plan, run, ct);
@@ -43,7 +42,6 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
     /// <summary>Deletes what a job that failed has written.</summary>
     public async Task RemoveRemainsAsync(BatchPlan plan, JobRun run, CancellationToken ct)
     {
-        sessions.Close(run);
         await RemoveAsync(JobFiles.Container, run.Folder, ct);
         await RemoveAsync(JobFiles.Results, BatchFiles.Parts(run), ct);
         await plan.Target.AbandonAsync(publisher, run.JobId, mayStillRun: false, ct);

@@ -94,7 +94,7 @@ internal sealed class InputStager(IObjectStore store, FooterReader footers, Parq
         using var folder = TaskFolder.Create();
         var slice = new DatasetFile(file.Source!, [], footer) { Deletes = file.Deletes }.Slice(columns);
         var (local, copy) = (await fetcher.FetchAsync(slice, folder, ct), folder.File("copy.parquet"));
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         session.AddTable(new TableSchema("file", columns), [local.ToFile([], [])]);
         session.Confine(copy);
         await session.WriteAsync("SELECT * FROM file", DeltaTypes.StoredColumns(columns), copy, "snappy", [], ct);

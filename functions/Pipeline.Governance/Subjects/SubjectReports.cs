@@ -145,7 +145,7 @@ public sealed class SubjectReports
             .Concat(report.Remains.Select(r => $"SELECT NULL, NULL, NULL, {SqlText.Literal(r.Where)}, {SqlText.Literal(r.Until)}")).ToList();
         using var folder = TaskFolder.Create();
         var local = folder.File("report.parquet");
-        using (var session = DuckDbSession.Open())
+        using (var session = DuckDbSession.Rent())
             await session.WriteResultAsync(rows.Count == 0 ? SqlText.EmptySelect(s_columns) : string.Join(" UNION ALL ", rows), s_columns, local, "zstd", [], cancellationToken);
         await using var content = File.OpenRead(local);
         await _store.WriteAsync(JobFiles.Results, SubjectWork.Table(jobId), content, WriteCondition.None, cancellationToken);

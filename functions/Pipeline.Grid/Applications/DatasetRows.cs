@@ -35,7 +35,7 @@ internal static class DatasetRows
             using var folder = TaskFolder.Create();
             var slice = file.Slice(schema);
             var local = await fetcher.FetchAsync(slice, folder, ct);
-            using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+            using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
             session.AddTable(new TableSchema(Table, schema), [local.ToFile([], [])]);
             session.Confine();
             T rows;

@@ -10,9 +10,6 @@ internal sealed class OpenResult : IDisposable
 {
     private const string Table = "result";
 
-    // Sessions that show pages, one after another: all statements are this class's own.
-    private static readonly SessionPool<DuckDbSession> s_readers = new(() => DuckDbSession.Open(), session => session.Dispose());
-
     private readonly TaskFolder _folder;
     private readonly DuckDbSession _session;
     private readonly IReadOnlyList<ColumnSchema> _declared;
@@ -37,7 +34,7 @@ internal sealed class OpenResult : IDisposable
     private static OpenResult Open(
         TaskFolder folder, IReadOnlyList<ColumnSchema> columns, TableSchema stored, IReadOnlyList<ParquetFile> files)
     {
-        var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         var table = new OpenResult(folder, session, columns);
         try
         {
@@ -56,11 +53,10 @@ internal sealed class OpenResult : IDisposable
     public static async Task<IReadOnlyList<JsonElement>> ReadAsync(IReadOnlyList<ResultColumn> columns, IReadOnlyList<ParquetFile> files, long skip, int top, CancellationToken cancellationToken)
     {
         var stored = Stored(columns);
-        return await s_readers.UseAsync(session =>
-        {
-            session.ShowTable(new TableSchema(Table, stored), files);
-            return ReadAsync(session, stored, skip, top, cancellationToken);
-        });
+        using var session = DuckDbSession.Rent();
+        session.AddTable(new TableSchema(Table, stored), files);
+        session.Confine();
+        return await ReadAsync(session, stored, skip, top, cancellationToken);
     }
 
     /// <summary>Some of the rows, each an array of JSON values.</summary>

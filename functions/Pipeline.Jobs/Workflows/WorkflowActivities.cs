@@ -91,7 +91,7 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
             });
             using var folder = TaskFolder.Create();
             var file = folder.File("steps.parquet");
-            using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+            using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
             var columns = string.Join(", ", s_columns.Select((column, i) => $"col{i}::{column.Type}"));
             var count = await session.WriteResultAsync(
                 $"SELECT {columns} FROM (VALUES ({string.Join("), (", rows)}))", s_columns, file, "zstd", [], token);

@@ -10,34 +10,19 @@ internal sealed class QueryBinder : IDisposable
     /// <summary>A table must have one column: one that no query can name.</summary>
     private static readonly ColumnSchema NoColumn = new(SplitNames.None, "INTEGER");
 
-    private readonly DuckDbSession _session = EmptySessions.Take();
-    private readonly HashSet<string> _views = new(StringComparer.OrdinalIgnoreCase);
+    private readonly DuckDbSession _session = DuckDbSession.RentForPlanning();
 
     public QueryBinder(IReadOnlyList<TableSchema> tables)
     {
-        try
-        {
-            Parser = new SqlParser(_session);
-            foreach (var table in tables)
-            {
-                AddTable(table.Name, table.Columns);
-            }
-        }
-        catch
-        {
-            _session.Dispose();
-            throw;
-        }
+        Parser = new SqlParser(_session);
+        foreach (var table in tables) AddTable(table.Name, table.Columns);
     }
 
     public SqlParser Parser { get; }
 
     /// <summary>Adds a table, or replaces it. It is a view, as in a task: a real table would have row ids too.</summary>
-    public void AddTable(string name, IReadOnlyList<ColumnSchema> columns)
-    {
-        _views.Add(name);
-        _session.Execute($"CREATE OR REPLACE VIEW {SqlText.Name(name)} AS {SqlText.EmptySelect(columns.Count > 0 ? columns : [NoColumn])}");
-    }
+    public void AddTable(string name, IReadOnlyList<ColumnSchema> columns) =>
+        _session.AddEmptyTable(name, columns.Count > 0 ? columns : [NoColumn]);
 
     /// <summary>The names and types of a user's query, or a fault with its place in the query and the nearest names.</summary>
     /// <exception cref="SqlException">The query does not bind.</exception>
@@ -215,5 +200,5 @@ internal sealed class QueryBinder : IDisposable
         }
     }
 
-    public void Dispose() => EmptySessions.GiveBack(_session, _views);
+    public void Dispose() => _session.Dispose();
 }

@@ -59,7 +59,7 @@ public static class ScanPruner
         var lists = columns.Select((c, i) =>
             $"CAST(unnest(from_json({SqlText.Literal(JsonSerializer.Serialize(rows.Select(row => value(row, i))))}, '[\"VARCHAR\"]')) AS {c.Type}) AS {SqlText.Name(c.Name)}");
         var sql = $"SELECT i FROM (SELECT unnest(range({SqlText.Number(rows.Count)})) AS i, {string.Join(", ", lists)}) AS r WHERE {predicate}";
-        var session = EmptySessions.Take();
+        using var session = DuckDbSession.RentForPlanning();
         try
         {
             return await session.RunAsync(sql, reader =>
@@ -77,10 +77,6 @@ public static class ScanPruner
         {
             // A condition that fails on a value, such as a cast, may never meet that value in the query itself.
             return [.. Enumerable.Repeat(true, rows.Count)];
-        }
-        finally
-        {
-            EmptySessions.GiveBack(session, []);
         }
     }
 }

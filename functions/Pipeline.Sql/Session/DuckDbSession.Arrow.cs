@@ -25,7 +25,7 @@ public sealed partial class DuckDbSession
 
     private long WriteArrow(string sql, IReadOnlyList<ColumnSchema> columns, string path, CancellationToken cancellationToken)
     {
-        if (NativeMethods.PreparedStatements.DuckDBPrepare(Native, sql, out var statement) != DuckDBState.Success)
+        if (NativeMethods.PreparedStatements.DuckDBPrepare(Connect().NativeConnection, sql, out var statement) != DuckDBState.Success)
             throw Failed(NativeMethods.PreparedStatements.DuckDBPrepareError(statement));
         using var prepared = statement;
         var state = NativeMethods.PreparedStatements.DuckDBExecutePreparedStreaming(prepared, out var result);

@@ -2,9 +2,7 @@ namespace Pipeline.Sql;
 
 public sealed partial class DuckDbSession
 {
-    private readonly HashSet<string> _functions = new(StringComparer.OrdinalIgnoreCase);
-
-    // To define a function takes up to a millisecond, so a session gets each one with the first statement that may call it.
+    // To define a function takes up to a millisecond, so a database gets each one with the first statement that may call it.
     private void DefineFunctions(string sql)
     {
         var macros = SparkDialect.Macros.GetAlternateLookup<ReadOnlySpan<char>>();
@@ -21,7 +19,7 @@ public sealed partial class DuckDbSession
     private void Define(string name, Action define)
     {
         // Added first, because Execute comes back here.
-        if (!_functions.Add(name)) return;
+        if (!Database.Functions.Add(name)) return;
         try
         {
             // A function joins the transaction of an unfinished statement, and is rolled back with it. This ends that statement.
@@ -31,7 +29,7 @@ public sealed partial class DuckDbSession
         }
         catch
         {
-            _functions.Remove(name);
+            Database.Functions.Remove(name);
             throw;
         }
     }

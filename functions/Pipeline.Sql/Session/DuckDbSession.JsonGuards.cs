@@ -2,13 +2,10 @@ namespace Pipeline.Sql;
 
 public sealed partial class DuckDbSession
 {
-    private bool _hasJsonFunctions;
-    private bool _hasJsonMacros;
-
     private void GuardJson(string sql)
     {
-        if (_hasJsonMacros || !JsonGuards.Concern(sql)) return;
-        if (!_hasJsonFunctions)
+        if (Database.HasJsonMacros || !JsonGuards.Concern(sql)) return;
+        if (!Database.HasJsonFunctions)
         {
             // A function joins the transaction of an unfinished statement, and is rolled back with it. This ends that statement.
             Execute("SELECT 1");
@@ -16,15 +13,15 @@ public sealed partial class DuckDbSession
         }
 
         // Set first, because Execute comes back here.
-        _hasJsonFunctions = _hasJsonMacros = true;
+        Database.HasJsonFunctions = Database.HasJsonMacros = true;
         try
         {
             Execute(JsonGuards.Statements());
         }
         catch (Exception e)
         {
-            _hasJsonFunctions = !e.Message.Contains("does not exist", StringComparison.Ordinal);
-            _hasJsonMacros = false;
+            Database.HasJsonFunctions = !e.Message.Contains("does not exist", StringComparison.Ordinal);
+            Database.HasJsonMacros = false;
             throw;
         }
     }

@@ -139,12 +139,14 @@ public sealed partial class DuckDbSession
         return Prepare(CopySql(sql, stored, stored.Select(c => c.Type), path, SmallFiles));
     }
 
-    private Task<IReadOnlyList<WrittenFile>> CopyAsync(
+    private async Task<IReadOnlyList<WrittenFile>> CopyAsync(
         string sql, IReadOnlyList<ColumnSchema> columns, IEnumerable<string> types, string path, string options,
         CancellationToken cancellationToken, long maxGroupRows = DefaultRowGroupRows)
     {
-        var statement = CopySql(sql, columns, types, path, "RETURN_STATS, " + options, maxGroupRows);
-        return RunAsync<IReadOnlyList<WrittenFile>>(statement, reader =>
+        Connect();
+        var staged = Stage(path);
+        var statement = CopySql(sql, columns, types, staged ?? path, "RETURN_STATS, " + options, maxGroupRows);
+        var written = await RunAsync(statement, reader =>
         {
             var files = new List<WrittenFile>();
             while (reader.Read())
@@ -155,6 +157,9 @@ public sealed partial class DuckDbSession
 
             return files;
         }, cancellationToken);
+        if (staged is null) return written;
+        _pooled!.Folder!.Publish(staged);
+        return written.ConvertAll(file => file with { Path = Path.TrimEndingDirectorySeparator(path) + file.Path[staged.Length..] });
     }
 
     private static string CopySql(
@@ -193,6 +198,7 @@ public sealed partial class DuckDbSession
         }
         catch (Exception e) when (stop.IsCancellationRequested && (e is DuckDBException or OperationCanceledException or TimeoutException))
         {
+            _isReusable = false;
             cancellationToken.ThrowIfCancellationRequested();
             // It waited for a thread, or the whole process waited for the CPU.
             if (_options.CpuTime is { } cpu && (cpuAtStart is null || cpu() - cpuAtStart < _options.StatementTimeout / 4))
@@ -235,7 +241,7 @@ public sealed partial class DuckDbSession
 
     private T Run<T>(string sql, Func<DbDataReader, T> read, CancellationToken stop) => Run(sql, () =>
     {
-        using var command = _connection.CreateCommand();
+        using var command = Connect().CreateCommand();
         command.CommandText = sql;
         command.UseStreamingMode = true;
         using var reader = command.ExecuteReader();
@@ -245,12 +251,14 @@ public sealed partial class DuckDbSession
     private T Run<T>(string sql, Func<T> execute, CancellationToken stop)
     {
         Guard(sql);
+        NoteStatement(sql);
+        var native = Connect().NativeConnection;
         using var ceiling = MemoryCeiling.Hold(_options.MemoryLimitBytes);
 
         // An interrupt that comes before the statement has begun is lost, so it is repeated until the statement ends.
         Timer? interrupts = null;
         using var registration = stop.Register(() => interrupts =
-            new Timer(_ => NativeMethods.Startup.DuckDBInterrupt(Native), null, TimeSpan.Zero, TimeSpan.FromMilliseconds(20)));
+            new Timer(_ => NativeMethods.Startup.DuckDBInterrupt(native), null, TimeSpan.Zero, TimeSpan.FromMilliseconds(20)));
         try
         {
             return execute();
@@ -267,7 +275,7 @@ public sealed partial class DuckDbSession
 
             if (IsConfined && _options.TempDirectory is not null)
             {
-                BytesSpilled = Math.Max(BytesSpilled, SpillMeter.Read(_connection.NativeConnection));
+                BytesSpilled = Math.Max(BytesSpilled, SpillMeter.Read(native));
             }
         }
     }

@@ -17,19 +17,15 @@ public sealed partial class DuckDbSession : IDisposable
 {
     private static readonly string[] s_definitions = ["CREATE", "DROP", "ALTER"];
 
-    private readonly DuckDBConnection _connection;
     private readonly DuckDbSessionOptions _options;
     private readonly TimeProvider _time;
     private readonly List<string> _readable = [];
-    private readonly List<string> _queries = [];
-    private readonly Dictionary<string, string> _views = new(StringComparer.OrdinalIgnoreCase);
+    private readonly List<(string Name, string Sql)> _queries = [];
     private StatementValues? _values;
-    private bool _isGuarded;
     private bool _disposed;
 
-    private DuckDbSession(DuckDBConnection connection, DuckDbSessionOptions options, TimeProvider time)
+    private DuckDbSession(DuckDbSessionOptions options, TimeProvider time)
     {
-        _connection = connection;
         _options = options;
         _time = time;
     }
@@ -37,40 +33,23 @@ public sealed partial class DuckDbSession : IDisposable
     /// <summary>True once <see cref="Confine"/> was called.</summary>
     public bool IsConfined { get; private set; }
 
-    /// <summary>True once <see cref="Share"/> was called.</summary>
-    internal bool IsShared { get; private set; }
-
     /// <summary>The most bytes that a statement had moved to disk at once, since the session was confined.</summary>
     internal long BytesSpilled { get; private set; }
 
-    /// <summary>Opens an empty session.</summary>
+    /// <summary>Opens an empty session with a database of its own.</summary>
     /// <param name="options">The bounds; default those of <see cref="DuckDbSessionOptions"/>.</param>
     /// <param name="time">The clock for statement timeouts; default the system's.</param>
     public static DuckDbSession Open(DuckDbSessionOptions? options = null, TimeProvider? time = null)
     {
-        options ??= new DuckDbSessionOptions();
-        var connection = SpareDatabases.Take(Math.Max(1, options.Threads), options.MemoryLimitBytes);
-        try
-        {
-            var session = new DuckDbSession(connection, options, time ?? TimeProvider.System);
-            var spill = options.TempDirectory is null ? 0 : options.SpillLimitBytes;
-            session.Execute(string.Create(CultureInfo.InvariantCulture, $"""
-                SET temp_directory = {SqlText.Literal(options.TempDirectory ?? "")};
-                {(spill is null ? "RESET max_temp_directory_size" : $"SET max_temp_directory_size = '{spill}B'")}
-                """));
-            return session;
-        }
-        catch
-        {
-            connection.Dispose();
-            throw;
-        }
+        var session = Rent(options, time);
+        session.OpenDatabase();
+        return session;
     }
 
     /// <summary>Adds a table over Parquet files, in the files' order. Columns have the order, names and types of the schema.</summary>
     /// <param name="schema">The table.</param>
     /// <param name="files">Its files; none makes an empty table.</param>
-    public void AddTable(TableSchema schema, IReadOnlyList<ParquetFile> files) => AddView(schema.Name, TableSql(schema, files));
+    public void AddTable(TableSchema schema, IReadOnlyList<ParquetFile> files) => AddView(schema.Name, () => TableSql(schema, files));
 
     /// <summary>Reads Parquet files into a table in memory, which replaces the one of that name. A confined session reads what lies in its folders.</summary>
     internal void LoadTable(TableSchema schema, IReadOnlyList<ParquetFile> files) => Replace("TABLE", schema.Name, () => TableSql(schema, files));
@@ -83,11 +62,11 @@ public sealed partial class DuckDbSession : IDisposable
 
     private void Replace(string kind, string name, Func<string> sql)
     {
+        Connect();
         var known = _readable.Count;
-        _views.Remove(name);
         try
         {
-            Execute($"CREATE OR REPLACE {kind} {SqlText.Name(name)} AS {sql()}");
+            Create(kind, name, sql());
         }
         finally
         {
@@ -99,24 +78,25 @@ public sealed partial class DuckDbSession : IDisposable
     /// <param name="block">The block.</param>
     /// <param name="files">Files written by <see cref="WriteExactAsync"/> for <see cref="ScanBlock.PartialSql"/> or <see cref="ScanBlock.MergeSql"/>; may be none.</param>
     /// <param name="condition">Rows that are left out where it does not hold; null for none.</param>
-    public void AddPartials(ScanBlock block, IReadOnlyList<string> files, string? condition = null) => AddView(block.Name, ExactSql(block.Columns, files, withOrder: true, condition));
+    public void AddPartials(ScanBlock block, IReadOnlyList<string> files, string? condition = null) =>
+        AddView(block.Name, () => ExactSql(block.Columns, files, withOrder: true, condition));
 
     /// <summary>Adds a derived table under its name.</summary>
     /// <param name="table">The derived table.</param>
     /// <param name="files">Files written by <see cref="WriteExactAsync"/> for <see cref="DerivedTable.Sql"/>.</param>
     /// <param name="condition">Rows that are left out where it does not hold; null for none.</param>
-    public void AddDerived(DerivedTable table, IReadOnlyList<string> files, string? condition = null) => AddView(table.Name, ExactSql(table.Columns, files, withOrder: false, condition));
+    public void AddDerived(DerivedTable table, IReadOnlyList<string> files, string? condition = null) =>
+        AddView(table.Name, () => ExactSql(table.Columns, files, withOrder: false, condition));
 
     /// <summary>Adds a view of a user's query. To define it binds it, so that waits until the session is confined.</summary>
-    internal void AddQuery(string name, string sql)
-    {
-        _views.Remove(name);
-        _queries.Add($"CREATE OR REPLACE VIEW {SqlText.Name(name)} AS {sql}");
-    }
+    internal void AddQuery(string name, string sql) => _queries.Add((name, sql));
+
+    /// <summary>Adds a table without rows, or replaces one.</summary>
+    internal void AddEmptyTable(string name, IReadOnlyList<ColumnSchema> columns) => AddView(name, () => SqlText.EmptySelect(columns));
 
     /// <summary>Adds files of a shuffle under a name, in the order of the tasks that wrote them.</summary>
     internal void AddShuffled(string name, ShuffledTable table, IReadOnlyList<string> files, string? condition) =>
-        AddView(name, ExactSql(table.Columns, files, table.HasOrder, condition));
+        AddView(name, () => ExactSql(table.Columns, files, table.HasOrder, condition));
 
     /// <summary>
     /// Closes the session: from here on it reads only the files added so far, writes only to <paramref name="writable"/>, and its
@@ -125,45 +105,39 @@ public sealed partial class DuckDbSession : IDisposable
     /// <param name="writable">Paths of files, and of folders ending in a slash, that statements of this app may write to.</param>
     public void Confine(params IReadOnlyList<string> writable)
     {
-        if (!IsShared) Restrict(writable);
-        _queries.ForEach(Execute);
-    }
-
-    /// <summary>Confines a new session for the tasks of one job, which take turns: each adds tables over these files and folders.</summary>
-    internal void Share(IReadOnlyList<string> files, IReadOnlyList<string> folders)
-    {
-        // Tasks check that no file changes while they read it.
-        Execute("SET parquet_metadata_cache = true");
-        _readable.AddRange(files);
-        Restrict([.. folders.Select(folder => folder + Path.DirectorySeparatorChar)]);
-        IsShared = true;
-        EndTask();
-    }
-
-    /// <summary>Forgets what a task has added. The next one replaces the views that it needs.</summary>
-    internal void EndTask()
-    {
-        _readable.Clear();
-        _queries.Clear();
-    }
-
-    private void Restrict(IReadOnlyList<string> writable)
-    {
         if (IsConfined)
         {
             throw new InvalidOperationException("The session is already confined.");
         }
 
-        // DuckDB lets in what lies in an allowed folder, but not the folder itself.
-        var folders = writable.Where(p => p.EndsWith('/') || p.EndsWith(Path.DirectorySeparatorChar)).ToList();
-        Execute($"""
-            {(_options.TempDirectory is null ? "" : SpillMeter.TurnOn)}
-            SET allowed_paths = {SqlText.Literals(_readable.Concat(writable.Select(p => Path.TrimEndingDirectorySeparator(p))).Distinct(StringComparer.Ordinal))};
-            SET allowed_directories = {SqlText.Literals(folders)};
-            SET enable_external_access = false;
-            SET lock_configuration = true
-            """);
+        _writable = writable;
+        if (_connection is not null && _pooled is null) Restrict();
         IsConfined = true;
+        if (_connection is not null) CreateQueryViews();
+    }
+
+    private static bool IsFolder(string path) => Path.EndsInDirectorySeparator(path);
+
+    private void Restrict()
+    {
+        // DuckDB lets in what lies in an allowed folder, but not the folder itself.
+        var paths = _readable.Union(_writable.Select(path => Path.TrimEndingDirectorySeparator(path)), StringComparer.Ordinal);
+        Execute((_options.TempDirectory is null ? "" : SpillMeter.TurnOn) + DuckDbDatabase.Confinement(paths, _writable.Where(IsFolder)));
+    }
+
+    private void CreateQueryViews()
+    {
+        if (!IsConfined) return;
+        foreach (var (name, sql) in _queries) CreateView(name, sql);
+    }
+
+    private void CreateView(string name, string sql) => Create("VIEW", name, sql);
+
+    private void Create(string kind, string name, string query)
+    {
+        var sql = $"CREATE OR REPLACE {(_pooled is null ? "" : "TEMP ")}{kind} {SqlText.Name(name)} AS {query}";
+        _isReusable &= IsOneStatement(sql);
+        ExecuteLocal(sql);
     }
 
     /// <inheritdoc/>
@@ -174,11 +148,12 @@ public sealed partial class DuckDbSession : IDisposable
             _disposed = true;
             if (WasLeftBehind)
             {
-                _ = _running!.ContinueWith(_ => SpareDatabases.Close(_connection), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+                _isReusable = false;
+                _ = _running!.ContinueWith(_ => Release(), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
             }
             else
             {
-                SpareDatabases.Close(_connection);
+                Release();
             }
         }
     }
@@ -188,17 +163,26 @@ public sealed partial class DuckDbSession : IDisposable
     /// </summary>
     internal void Guard(string sql)
     {
+        Connect();
+        // What these define is the same for every session.
+        var isReusable = _isReusable;
         GuardJson(sql);
         DefineFunctions(sql);
-        if (_isGuarded || !SizeGuards.Concern(sql)) return;
-        _isGuarded = true;
+        GuardSizes(sql);
+        _isReusable = isReusable;
+    }
+
+    private void GuardSizes(string sql)
+    {
+        if (Database.HasSizeGuards || !SizeGuards.Concern(sql)) return;
+        Database.HasSizeGuards = true;
         try
         {
             Execute(SizeGuards.Statements);
         }
         catch
         {
-            _isGuarded = false;
+            Database.HasSizeGuards = false;
             throw;
         }
     }
@@ -206,8 +190,15 @@ public sealed partial class DuckDbSession : IDisposable
     /// <summary>Runs a statement of our own, as part of the set-up.</summary>
     internal void Execute(string sql)
     {
+        _isReusable = false;
+        ExecuteLocal(sql);
+    }
+
+    // For a statement whose effect ends with the connection.
+    private void ExecuteLocal(string sql)
+    {
         Guard(sql);
-        using var command = _connection.CreateCommand();
+        using var command = Connect().CreateCommand();
         command.CommandText = sql;
         try
         {
@@ -248,7 +239,8 @@ public sealed partial class DuckDbSession : IDisposable
     internal long MemoryLimit => _options.MemoryLimitBytes;
 
     /// <summary>Adds a function of a text, which several threads call at a time. A null stays null.</summary>
-    internal void AddFunction(string name, Func<string, string> function) => _connection.RegisterScalarFunction<string, string>(name, (columns, result, rows) =>
+    internal void AddFunction(string name, Func<string, string> function) =>
+        Connection.RegisterScalarFunction<string, string>(name, (columns, result, rows) =>
     {
         for (var row = 0UL; row < rows; row++)
         {
@@ -257,11 +249,8 @@ public sealed partial class DuckDbSession : IDisposable
         }
     }, new ScalarFunctionOptions { HandlesNulls = true }, false);
 
-    /// <summary>The connection, for appending rows.</summary>
-    internal DuckDBConnection Connection => _connection;
-
     /// <summary>DuckDB's own handle, for what its .NET library does not offer.</summary>
-    internal DuckDBNativeConnection Native => _connection.NativeConnection;
+    internal DuckDBNativeConnection Native => Connection.NativeConnection;
 
     private string TableSql(TableSchema schema, IReadOnlyList<ParquetFile> files)
     {
@@ -304,37 +293,33 @@ public sealed partial class DuckDbSession : IDisposable
 
     private string ReadParquet(IEnumerable<string> paths, bool withFolders = false, bool unionByName = false)
     {
-        var list = paths.ToList();
-        _readable.AddRange(list);
-        return $"read_parquet([{string.Join(", ", list.Select(SqlText.File))}], {(unionByName ? "union_by_name = true, " : "")}"
+        var list = paths.Select(path => Locate(path, withFolders));
+        return $"read_parquet([{string.Join(", ", list)}], {(unionByName ? "union_by_name = true, " : "")}"
             + $"hive_partitioning = {(withFolders ? "true, hive_types_autocast = false" : "false")})";
     }
 
     // A SELECT for each range: DuckDB skips row groups by this condition, but not where conditions are joined by OR.
     private string ReadRows(ParquetFile file, (long First, long Last)? range)
     {
-        _readable.Add(file.Path);
         var conditions = new List<string>();
         if (range is var (first, last)) conditions.Add($"file_row_number BETWEEN {SqlText.Number(first)} AND {SqlText.Number(last)}");
         if (file.Deleted is { } deleted) conditions.Add($"file_row_number NOT IN (SELECT unnest([{string.Join(',', deleted.Select(SqlText.Number))}]::BIGINT[]))");
 
         // DuckDB estimates by the whole file, and would build a join's hash table from the wrong side.
         var estimate = range is var (from, to) ? $", explicit_cardinality = {SqlText.Number(to - from + 1)}" : "";
-        return $"read_parquet({SqlText.File(file.Path)}, hive_partitioning = false, file_row_number = true{estimate}) "
+        return $"read_parquet({Locate(file.Path)}, hive_partitioning = false, file_row_number = true{estimate}) "
             + $"WHERE {string.Join(" AND ", conditions)}";
     }
 
-    private void AddView(string name, string sql)
+    private void AddView(string name, Func<string> sql)
     {
-        if (IsConfined && !IsShared)
+        if (IsConfined)
         {
             throw new InvalidOperationException("Cannot add a table after the session is confined.");
         }
 
-        // The tasks that share a session read the same broadcast tables.
-        if (IsShared && _views.GetValueOrDefault(name) == sql) return;
-        Execute($"CREATE OR REPLACE VIEW {SqlText.Name(name)} AS {sql}");
-        if (IsShared) _views[name] = sql;
+        if (_connection is null) _pendingViews[name] = sql;
+        else CreateView(name, sql());
     }
 
     internal Exception Translate(string message) => Translate(DuckDbError.From(message, ""), new InvalidOperationException(message));
@@ -343,6 +328,9 @@ public sealed partial class DuckDbSession : IDisposable
 
     internal Exception Translate(DuckDbError error, Exception exception)
     {
+        if (_pooled?.Folder is { } folder) error = error with { Message = folder.WithOriginalPaths(error.Message) };
+        // After others, such as an internal error, DuckDB may refuse all further statements.
+        _isReusable &= error.Type is "Parser" or "Binder" or "Catalog" or "Conversion" or "Out of Range" or "Invalid Input";
         if (SqlFunctions.IsConfidential() && UserFunction.WithoutValues(error.Message) is { } redacted)
             return new SqlExecutionException(redacted, error.Type, new InvalidOperationException(redacted));
         return error.Type switch

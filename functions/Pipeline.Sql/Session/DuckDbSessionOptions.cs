@@ -22,6 +22,12 @@ public sealed record DuckDbSessionOptions
     /// <see cref="SqlBusyException"/>.</summary>
     internal Func<TimeSpan>? CpuTime { get; init; }
 
+    /// <summary>Whether a rented session only parses, binds and computes constants.</summary>
+    internal bool IsForPlanning { get; init; }
+
+    /// <summary>Whether a rented session counts its <see cref="DuckDbSession.BytesSpilled"/>.</summary>
+    internal bool MeasuresSpill { get; init; }
+
     /// <summary>How long an interrupted statement is waited for, before it is left behind: a vector of large values takes a second or two.</summary>
     internal TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(10);
 }

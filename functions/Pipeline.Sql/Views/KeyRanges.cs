@@ -67,26 +67,19 @@ internal sealed record KeyRanges(IReadOnlyList<(string Min, string Max)> Ranges,
 
     private static async Task<List<(string Low, string High, string Last)>?> ReadAsync(string sql, CancellationToken ct)
     {
-        var session = EmptySessions.Take();
-        try
+        using var session = DuckDbSession.RentForPlanning();
+        return await session.RunAsync(sql, reader =>
         {
-            return await session.RunAsync(sql, reader =>
+            var rows = new List<(string Low, string High, string Last)>();
+            while (reader.Read())
             {
-                var rows = new List<(string Low, string High, string Last)>();
-                while (reader.Read())
-                {
-                    // SQL cannot spell a NUL character.
-                    if (reader.IsDBNull(0) || reader.IsDBNull(1) || $"{reader.GetString(0)}{reader.GetString(1)}".Contains('\0'))
-                        return null;
-                    rows.Add((reader.GetString(0), reader.GetString(1), reader.GetString(2)));
-                }
+                // SQL cannot spell a NUL character.
+                if (reader.IsDBNull(0) || reader.IsDBNull(1) || $"{reader.GetString(0)}{reader.GetString(1)}".Contains('\0'))
+                    return null;
+                rows.Add((reader.GetString(0), reader.GetString(1), reader.GetString(2)));
+            }
 
-                return rows;
-            }, ct);
-        }
-        finally
-        {
-            EmptySessions.GiveBack(session, []);
-        }
+            return rows;
+        }, ct);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class ChangeWriter(
     /// <summary>The numbers of the data files that a change set touches, ascending. It reads only the row ids.</summary>
     public static async Task<List<int>> TouchedAsync(IReadOnlyList<ParquetFile> changes, TaskFolder folder, CancellationToken ct)
     {
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         session.AddTable(new TableSchema("changes", [new(MetadataColumns.RowId, "BIGINT")]), changes);
         session.Confine();
         var sql = $"SELECT DISTINCT {s_rowId} >> {MetadataColumns.RowBits} FROM changes WHERE {s_rowId} IS NOT NULL ORDER BY 1";

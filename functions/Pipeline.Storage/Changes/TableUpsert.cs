@@ -70,7 +70,7 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
         var keys = rows.Key.Select(target.Column).ToList();
         var files = await FetchAsync(dataset, keys, await MayMatchAsync(dataset, rows, keys, options, ct), folder, ct);
         IReadOnlyList<ColumnSchema> columns;
-        using (var session = DuckDbSession.Open(options))
+        using (var session = DuckDbSession.Rent(options))
         {
             var partitions = target.Schema.PartitionColumns.Intersect(keys.Select(key => key.Name)).ToList();
             session.AddTable(new(target.Schema.Name, [.. keys, new(MetadataColumns.RowId, "BIGINT")]) { PartitionColumns = partitions },
@@ -111,7 +111,7 @@ internal sealed class TableUpsert(IObjectStore store, DatasetCatalog catalog, Ta
     private static async Task<IReadOnlyList<bool>> MayMatchAsync(
         DatasetSnapshot dataset, UpsertRows rows, List<ColumnSchema> keys, DuckDbSessionOptions options, CancellationToken ct)
     {
-        using var session = DuckDbSession.Open(options);
+        using var session = DuckDbSession.Rent(options);
         AddRows(session, rows);
         session.Confine();
         return await KeyFilter.MayMatchAsync(session, "rows", keys, dataset.Files.Select(file => file.Entry!), ct);

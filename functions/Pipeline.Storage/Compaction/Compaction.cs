@@ -14,7 +14,7 @@ internal sealed class Compaction(
     private IObjectStore Store => catalog.Store;
 
     public static DuckDbSession OpenSession(TaskFolder folder, TimeProvider time) =>
-        DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path, MemoryLimitBytes = 512L << 20 }, time);
+        DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path, MemoryLimitBytes = 512L << 20 }, time);
 
     /// <summary>Writes a run; null if another writer has changed its sources.</summary>
     public async Task<ObjectInfo?> WriteRunAsync(string dataset, CompactionPlan plan, int index, CancellationToken ct)

@@ -123,7 +123,7 @@ internal static partial class CsvSource
                 + $"{types[other.Name]}. Declare its type after the table's name: ?types={other.Name}={other.Type}");
         }
 
-        using var session = DuckDbSession.Open();
+        using var session = DuckDbSession.Rent();
         session.AddTable(found, [new ParquetFile(parquet)]);
         session.Confine(target);
         await session.WriteResultAsync(

@@ -123,7 +123,7 @@ internal sealed class ConstraintValidator(DatasetCatalog catalog, DeltaSnapshot 
         return files.GroupBy(file => (bytes += file.Size) / GroupBytes).Select(group => group.ToList());
     }
 
-    private static DuckDbSession Open(TaskFolder folder) => DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+    private static DuckDbSession Open(TaskFolder folder) => DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
 
     private IncompatibleColumnsException Violation(TableConstraint constraint, string problem) =>
         new($"Dataset '{before.Dataset}' was not changed, because of the constraint '{constraint.Name}', {constraint.ToSql()}: {problem}")

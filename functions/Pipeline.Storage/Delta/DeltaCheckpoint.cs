@@ -7,9 +7,6 @@ namespace Pipeline.Storage;
 /// <summary>Reads and writes checkpoints: all that a log adds up to at one version, in Parquet, or in JSON for version 2 of them.</summary>
 internal static class DeltaCheckpoint
 {
-    // A session takes longer to open than most checkpoints to read.
-    private static readonly SessionPool<DuckDbSession> s_sessions = new(() => DuckDbSession.Open(), session => session.Dispose());
-
     /// <summary>Applies a checkpoint to an empty state.</summary>
     /// <param name="store">Where the table is.</param>
     /// <param name="dataset">The table.</param>
@@ -93,23 +90,8 @@ internal static class DeltaCheckpoint
 
     private static void Read(string local, ParquetFooter footer, DeltaState state, List<string> sidecars)
     {
-        var session = s_sessions.Take();
-        try
-        {
-            Read(session, local, footer, state, sidecars);
-        }
-        catch
-        {
-            session.Dispose();
-            throw;
-        }
-
-        s_sessions.GiveBack(session);
-    }
-
-    private static void Read(DuckDbSession session, string local, ParquetFooter footer, DeltaState state, List<string> sidecars)
-    {
-        var source = $"read_parquet({SqlText.File(local)}, hive_partitioning = false)";
+        using var session = DuckDbSession.Rent();
+        var source = session.Scan(local);
         var others = new (string Name, Action<string> Apply)[]
         {
             ("protocol", json => state.Apply(new DeltaAction { Protocol = DeltaAction.Parse<DeltaProtocol>(json) })),

@@ -63,7 +63,7 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
     private async ValueTask<bool> HasNanosecondsAsync(DatasetFile file, ColumnSchema column, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         var local = await _fetcher.FetchAsync(file.Slice([column]), folder, ct);
         session.AddTable(new TableSchema(Table, [column]), [local.ToFile([], [])]);
         session.Confine();
@@ -103,7 +103,7 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
             await copy.WriteAsync(footer, ct);
         }
 
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         session.AddTable(new TableSchema(Table, [local]), [new ParquetFile(path)]);
         session.Confine();
         var value = SqlText.Name(local.Name);
@@ -144,7 +144,7 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
             };
             var local = await _fetcher.FetchAsync(slice, folder, ct);
             var input = local.ToFile([], []);
-            using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+            using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
             session.AddTable(new TableSchema(Table, schema.Input), [rows is null ? input : input with { Rows = rows }]);
             session.Confine(target);
             await ReadingAsync(source.Path, () => session.WriteAsync(sql, schema.Columns, target, "zstd", [], ct));

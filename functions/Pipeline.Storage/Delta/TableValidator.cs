@@ -91,7 +91,7 @@ internal sealed class TableValidator(IObjectStore store, DatasetCatalog catalog)
         // Delta reads an empty partition value as null.
         file = file with { PartitionValues = file.PartitionValues.Where(value => value.Value is not "").ToDictionary() };
         var local = await FetchAsync(store, catalog, dataset, file, table, folder, ct);
-        var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         try
         {
             session.AddTable(table, [local]);

@@ -47,7 +47,7 @@ internal sealed class KnownColumns(IEnumerable<KeyValuePair<string, KnownType?>>
     public async Task<KnownColumns> WithAsync(TextOptions options, CancellationToken ct)
     {
         if (options.Types.Count == 0) return this;
-        using var session = DuckDbSession.Open();
+        using var session = DuckDbSession.Rent();
         var given = new List<KeyValuePair<string, KnownType?>>();
         foreach (var (name, type) in options.Types)
         {

@@ -91,7 +91,7 @@ internal static class TableFile
         if (casts.TrueForAll(cast => cast.Source is null)) return parquet;
         await VariantGuard.CheckAsync(parquet, name, footer, ct);
         var target = folder.File("typed.parquet");
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         await CellCast.WriteAsync(session, parquet, casts, target, ct);
         return target;
     }

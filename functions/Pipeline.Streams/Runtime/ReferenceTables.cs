@@ -72,7 +72,7 @@ internal sealed class ReferenceTables(IObjectStore store, DatasetListing listing
         foreach (var file in opened.Files)
             files.Add((await fetcher.FetchAsync(file.Slice(table.Columns), scratch, cancellationToken)).ToFile(opened.PartitionColumns, file.Partition));
         var target = _folder.File($"{Guid.NewGuid():N}.parquet");
-        using var session = DuckDbSession.Open();
+        using var session = DuckDbSession.Rent();
         session.AddTable(new TableSchema("reference", table.Columns) { PartitionColumns = opened.PartitionColumns }, files);
         await session.WriteExactAsync("SELECT * FROM reference", table.Columns, target, cancellationToken);
         return target;

@@ -4,32 +4,21 @@ using Pipeline.Sql;
 
 namespace Pipeline.Streams;
 
-/// <summary>
-/// Reads the rows of a sink's outputs, in confined sessions that the sink keeps from commit to commit. Nobody else uses them, as a condition of one stream must not meet the rows of another.
-/// </summary>
+/// <summary>Reads the rows of a sink's outputs, in confined sessions.</summary>
 public sealed class StreamOutputReader : IDisposable
 {
     private const int PageRows = 10_000;
+    private const string Table = "output";
 
-    private readonly SessionPool<OutputSession> _sessions;
-
-    /// <summary>Opens nothing yet.</summary>
-    public StreamOutputReader() => _sessions = new(() => new OutputSession(_sessions!), session => session.Close());
+    private readonly DuckDbSessionOptions _options = new();
 
     /// <summary>Opens a confined session in which the output is the table <c>output</c>: its rows in order, under the result's stored names.</summary>
-    internal OutputSession Open(StreamOutput output)
+    internal DuckDbSession Open(StreamOutput output)
     {
-        var session = _sessions.Take();
-        try
-        {
-            session.Show(output);
-            return session;
-        }
-        catch
-        {
-            session.Close();
-            throw;
-        }
+        var session = DuckDbSession.Rent(_options);
+        session.AddTable(new TableSchema(Table, ParquetCarrier.WithStoredNames(output.Columns)), [new ParquetFile(output.File)]);
+        session.Confine();
+        return session;
     }
 
     /// <summary>The rows in order, each a JSON array of the values in the columns' order; NaN and infinities are strings.</summary>
@@ -39,13 +28,15 @@ public sealed class StreamOutputReader : IDisposable
         using var opened = Open(output);
         for (var first = 0L; first < output.Rows; first += PageRows)
         {
-            var sql = string.Create(CultureInfo.InvariantCulture, $"SELECT * FROM {OutputSession.Table} OFFSET {first}");
-            var page = await opened.Session.ReadRowsAsync(sql, output.Columns, PageRows, cancellationToken);
+            var sql = string.Create(CultureInfo.InvariantCulture, $"SELECT * FROM {Table} OFFSET {first}");
+            var page = await opened.ReadRowsAsync(sql, output.Columns, PageRows, cancellationToken);
             foreach (var row in page.Rows)
                 yield return row;
         }
     }
 
-    /// <summary>Closes what is kept. Sessions in use are closed when they are given back.</summary>
-    public void Dispose() => _sessions.Dispose();
+    /// <summary>Does nothing, as it keeps no session.</summary>
+    public void Dispose()
+    {
+    }
 }

@@ -41,7 +41,7 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         using var folder = TaskFolder.Create();
         var slice = new ParquetSlice(DatasetFolders.Container, file.Path, file.ETag, source.Stored(), file.RowGroups) { Deletes = file.Deletes };
         var local = await fetcher.FetchAsync(slice, folder, cancellationToken);
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path }, time);
+        using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path }, time);
         session.AddTable(source.ReadSchema(), [local.ToFile(source.PartitionColumns, file.Partition)]);
         session.Confine();
         var row = data.ValidationWhere is not null ? "Row (among those selected for training, or for validation)"

@@ -51,7 +51,7 @@ public sealed class TrainingResults(JobPlans plans, EpochRunner epochs, IObjectS
     {
         using var folder = TaskFolder.Create();
         var local = folder.File($"{name}.parquet");
-        using (var session = DuckDbSession.Open(time: time))
+        using (var session = DuckDbSession.Rent(time: time))
         {
             session.Confine(local);
             await session.WriteResultAsync(

@@ -46,26 +46,6 @@ public sealed class DuckDbSessionTests : IDisposable
     }
 
     [Fact]
-    public async Task Shared_Session_ReadsOnlyTheFilesOfItsJob()
-    {
-        var (first, second, other) = (Write("first", "SELECT 1 AS a"), Write("second", "SELECT 2 AS a"), Write("other", "SELECT 3 AS a"));
-        var table = new TableSchema("t", [new("a", "INTEGER")]);
-        using var session = DuckDbSession.Open();
-        session.Share([first, second], []);
-
-        foreach (var (file, row) in new[] { (first, "[1]"), (second, "[2]") })
-        {
-            session.AddTable(table, [new ParquetFile(file)]);
-            session.Confine();
-            Assert.Equal([row], (await session.ReadRowsAsync("SELECT a FROM t", table.Columns, 10, CancellationToken.None)).Rows);
-            session.EndTask();
-        }
-
-        Assert.Throws<SqlExecutionException>(() => session.AddTable(table, [new ParquetFile(other)]));
-        Assert.Throws<SqlExecutionException>(() => session.Execute("SET enable_external_access = true"));
-    }
-
-    [Fact]
     public async Task Confined_Session_WritesToThePathsItWasGiven()
     {
         var path = Path.Combine(_folder, "out.parquet");

@@ -173,7 +173,7 @@ internal sealed class SplitRunner(
             return await run(shared);
         }
 
-        using var session = DuckDbSession.Open();
+        using var session = DuckDbSession.Rent();
         setUp(session);
         session.Confine(writable);
         return await run(session);

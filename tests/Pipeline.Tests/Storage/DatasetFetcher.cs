@@ -6,8 +6,6 @@ namespace Pipeline.Tests.Storage;
 /// <summary>Reads rows of a dataset as the tasks of jobs do.</summary>
 internal sealed class DatasetFetcher(IObjectStore store, FooterReader footers) : IDisposable
 {
-    private static readonly SessionPool<DuckDbSession> s_sessions = new(() => DuckDbSession.Open(), session => session.Dispose());
-
     private readonly ParquetFetcher _fetcher = new(store, footers);
     private readonly TaskFolder _folder = TaskFolder.Create();
 
@@ -32,9 +30,10 @@ internal sealed class DatasetFetcher(IObjectStore store, FooterReader footers) :
     }
 
     /// <summary>The values of an expression over the dataset's columns, one a row, in the order of files and rows.</summary>
-    public Task<List<object?[]>> RowsAsync(Dataset dataset, string sql) => s_sessions.UseAsync(async session =>
+    public async Task<List<object?[]>> RowsAsync(Dataset dataset, string sql)
     {
-        session.ShowTable(dataset.Table("t"), await FetchAsync(dataset));
+        using var session = DuckDbSession.Rent();
+        session.AddTable(dataset.Table("t"), await FetchAsync(dataset));
         return session.Read($"SELECT {sql} FROM t", reader =>
         {
             var rows = new List<object?[]>();
@@ -42,7 +41,7 @@ internal sealed class DatasetFetcher(IObjectStore store, FooterReader footers) :
                 rows.Add([.. Enumerable.Range(0, reader.FieldCount).Select(i => reader.IsDBNull(i) ? null : reader.GetValue(i))]);
             return rows;
         });
-    });
+    }
 
     /// <summary>A session with the dataset as a table.</summary>
     public async Task<DuckDbSession> OpenAsync(Dataset dataset, string name)

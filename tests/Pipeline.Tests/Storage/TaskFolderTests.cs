@@ -45,8 +45,8 @@ public sealed class TaskFolderTests : IDisposable
     [Fact]
     public void Remove_AtTheEndOfAProcess_LeavesNothing()
     {
-        using var home = new TaskFolder.Home(_parent.Path);
-        File.WriteAllText(home.Create().File("part.parquet"), "x");
+        using var home = new ProcessFolder(_parent.Path);
+        File.WriteAllText(TaskFolder.CreateIn(home).File("part.parquet"), "x");
 
         home.Remove();
 
@@ -56,18 +56,18 @@ public sealed class TaskFolderTests : IDisposable
     [Fact]
     public void Start_FoldersOfAKilledProcess_RemovesThemButNoneInUse()
     {
-        using var living = new TaskFolder.Home(_parent.Path);
-        var inUse = living.Create();
+        using var living = new ProcessFolder(_parent.Path);
+        var inUse = TaskFolder.CreateIn(living);
         string left;
-        using (var killed = new TaskFolder.Home(_parent.Path))
+        using (var killed = new ProcessFolder(_parent.Path))
         {
-            left = killed.Create().Path;
+            left = TaskFolder.CreateIn(killed).Path;
             File.WriteAllText(Path.Combine(left, "part.parquet"), "x");
         }
 
         Directory.CreateDirectory(_parent["somebody-elses"]);
-        using var next = new TaskFolder.Home(_parent.Path);
-        next.Create();
+        using var next = new ProcessFolder(_parent.Path);
+        TaskFolder.CreateIn(next);
 
         Assert.False(Directory.Exists(left));
         Assert.True(Directory.Exists(inUse.Path));
@@ -81,35 +81,35 @@ public sealed class TaskFolderTests : IDisposable
         var making = _parent["pipeline-tasks-new"];
         Directory.CreateDirectory(making);
 
-        using var now = new TaskFolder.Home(_parent.Path);
-        now.Create();
+        using var now = new ProcessFolder(_parent.Path);
+        TaskFolder.CreateIn(now);
         Assert.True(Directory.Exists(making));
-        using var later = new TaskFolder.Home(_parent.Path, new FakeTimeProvider(DateTimeOffset.UtcNow + TimeSpan.FromMinutes(2)));
-        later.Create();
+        using var later = new ProcessFolder(_parent.Path, new FakeTimeProvider(DateTimeOffset.UtcNow + TimeSpan.FromMinutes(2)));
+        TaskFolder.CreateIn(later);
         Assert.False(Directory.Exists(making));
     }
 
     [Fact]
     public void Create_FailedOnce_SucceedsWhenItsCauseHasGone()
     {
-        using var home = new TaskFolder.Home(_parent["disk"]);
-        Assert.Throws<DirectoryNotFoundException>(home.Create);
+        using var home = new ProcessFolder(_parent["disk"]);
+        Assert.Throws<DirectoryNotFoundException>(() => TaskFolder.CreateIn(home));
 
         Directory.CreateDirectory(_parent["disk"]);
 
-        Assert.True(Directory.Exists(home.Create().Path));
+        Assert.True(Directory.Exists(TaskFolder.CreateIn(home).Path));
     }
 
     [SkippableFact]
     public void Create_TemporaryFolderTidiedUpMeanwhile_IsForItsUserOnlyAndNoLeftover()
     {
         Skip.If(OperatingSystem.IsWindows(), "Windows does not delete what is open");
-        using var home = new TaskFolder.Home(_parent.Path);
-        Directory.Delete(Path.GetDirectoryName(home.Create().Path)!, recursive: true);
+        using var home = new ProcessFolder(_parent.Path);
+        Directory.Delete(Path.GetDirectoryName(TaskFolder.CreateIn(home).Path)!, recursive: true);
 
-        var folder = home.Create();
-        using var next = new TaskFolder.Home(_parent.Path, new FakeTimeProvider(DateTimeOffset.UtcNow + TimeSpan.FromMinutes(2)));
-        next.Create();
+        var folder = TaskFolder.CreateIn(home);
+        using var next = new ProcessFolder(_parent.Path, new FakeTimeProvider(DateTimeOffset.UtcNow + TimeSpan.FromMinutes(2)));
+        TaskFolder.CreateIn(next);
 
         Assert.True(Directory.Exists(folder.Path));
         AssertForItsUserOnly(folder);
@@ -121,8 +121,8 @@ public sealed class TaskFolderTests : IDisposable
         {
             for (var i = 0; i < 200; i++)
             {
-                using var home = new TaskFolder.Home(_parent.Path);
-                Assert.True(Directory.Exists(home.Create().Path));
+                using var home = new ProcessFolder(_parent.Path);
+                Assert.True(Directory.Exists(TaskFolder.CreateIn(home).Path));
                 home.Remove();
             }
         });
@@ -131,9 +131,9 @@ public sealed class TaskFolderTests : IDisposable
     public void Start_Folder_IsForItsUserOnly()
     {
         Skip.If(OperatingSystem.IsWindows(), "Windows has other rights");
-        using var home = new TaskFolder.Home(_parent.Path);
+        using var home = new ProcessFolder(_parent.Path);
 
-        AssertForItsUserOnly(home.Create());
+        AssertForItsUserOnly(TaskFolder.CreateIn(home));
     }
 
     private static void AssertForItsUserOnly(TaskFolder folder)

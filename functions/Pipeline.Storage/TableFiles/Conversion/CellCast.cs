@@ -53,7 +53,7 @@ internal static class CellCast
         DuckDbSession session, string cells, IReadOnlyList<ColumnCast> columns, string target, CancellationToken ct, bool hasLines = false)
     {
         var aliases = string.Join(", ", columns.Select((_, i) => $"c{i}"));
-        var source = $"read_parquet({SqlText.File(cells)}, hive_partitioning = false) AS cells({aliases})";
+        var source = $"{session.Scan(cells)} AS cells({aliases})";
         try
         {
             var casts = new List<ColumnCast>();

@@ -30,7 +30,7 @@ internal static class CellConverter
             await cells.FlushAsync(ct);
         }
 
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         await CellCast.WriteAsync(session, path, casts, target, ct, hasLines: true);
         File.Delete(path);
     }

@@ -26,7 +26,7 @@ internal static class ArrowTable
         }
 
         var target = folder.File("table.parquet");
-        using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
+        using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         await CellCast.WriteAsync(session, cells, casts, target, ct);
         File.Delete(cells);
         return target;

@@ -245,7 +245,7 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
         var byColumn = partition is null && spec.By is not null;
         var target = folder.File(id);
         IReadOnlyList<WrittenFile> written;
-        using (var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path }, services.Time))
+        using (var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path }, services.Time))
         {
             session.AddTable(new TableSchema(Table, ParquetCarrier.WithStoredNames(columns)), files);
             session.Confine(byColumn ? target + Path.DirectorySeparatorChar : target);

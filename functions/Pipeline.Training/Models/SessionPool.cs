@@ -1,6 +1,6 @@
-namespace Pipeline.Sql;
+namespace Pipeline.Training;
 
-/// <summary>Keeps sessions from one use to the next: to open one costs many times what most of what is asked of it does. A session is lent
+/// <summary>Keeps sessions with tables for scoring from one use to the next: to open one costs many times what most of what is asked of it does. A session is lent
 /// to one at a time.</summary>
 /// <typeparam name="TSession">A session with what belongs to it.</typeparam>
 /// <param name="open">Opens one.</param>
