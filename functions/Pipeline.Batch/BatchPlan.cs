@@ -43,6 +43,9 @@ public sealed record BatchPlan(
     /// <summary>The block of a stage that has one.</summary>
     internal ScanBlock BlockOf(int stage) => ((BlockStage)Graph[stage]).Block;
 
+    /// <summary>Whether its query uses neither the time nor a random number. That is not stored.</summary>
+    internal bool IsDeterministic { get; init; }
+
     /// <summary>How many threads a task has.</summary>
     public int Threads { get; init; } = 1;
 

@@ -19,10 +19,14 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
 
     /// <summary>Checks a document that somebody sent, by planning its job.</summary>
     /// <exception cref="SpecException">The document, the datasets that it names or its query are faulty; all faults at once.</exception>
-    public Task<BatchPlan> CheckAsync(JobSpec spec, CancellationToken cancellationToken)
+    public async Task<BatchPlan> CheckAsync(JobSpec spec, CancellationToken cancellationToken) =>
+        await PlanAsync(await LowerAsync(spec, cancellationToken), null, cancellationToken);
+
+    /// <summary>The first half of that, which tells what the job's rows depend on.</summary>
+    internal Task<LoweredJob> LowerAsync(JobSpec spec, CancellationToken cancellationToken)
     {
         var faults = new List<SpecFault>();
-        return PlanAsync(spec.Find<BatchSpec>() ?? BatchSpec.Read(spec, faults), null, faults, cancellationToken);
+        return LowerAsync(spec.Find<BatchSpec>() ?? BatchSpec.Read(spec, faults), null, faults, cancellationToken);
     }
 
     /// <summary>Plans a job that is to run.</summary>
@@ -30,9 +34,10 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     /// <param name="jobId">The job.</param>
     /// <param name="cancellationToken">Stops planning.</param>
     /// <exception cref="SpecException">The spec no longer fits the datasets.</exception>
-    public Task<BatchPlan> PlanAsync(BatchSpec spec, string jobId, CancellationToken cancellationToken) => PlanAsync(spec, jobId, [], cancellationToken);
+    public async Task<BatchPlan> PlanAsync(BatchSpec spec, string jobId, CancellationToken cancellationToken) =>
+        await PlanAsync(await LowerAsync(spec, jobId, [], cancellationToken), jobId, cancellationToken);
 
-    private async Task<BatchPlan> PlanAsync(BatchSpec spec, string? jobId, List<SpecFault> faults, CancellationToken cancellationToken)
+    private async Task<LoweredJob> LowerAsync(BatchSpec spec, string? jobId, List<SpecFault> faults, CancellationToken cancellationToken)
     {
         if (DeletesHistory(spec) && jobId is null && Caller.Current?.Has(Role.Operator) == false)
             throw new SpecException(
@@ -54,10 +59,19 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         };
         var lowered = spec.Query.Length == 0 ? new LoweredQuery(spec, open, null, e => e.Message)
             : await lowering.LowerAsync(spec, open, faults, cancellationToken);
-        (spec, var tables) = (lowered.Spec, lowered.Tables);
+        return new LoweredJob(lowered, open, faults);
+    }
+
+    /// <summary>The second half. Without a job's id, it only checks.</summary>
+    internal async Task<BatchPlan> PlanAsync(LoweredJob job, string? jobId, CancellationToken cancellationToken)
+    {
+        var (lowered, open, faults) = job;
+        var spec = lowered.Spec;
+        var tables = lowered.Tables;
         if (Slots is not null && spec.Options.TaskSize is null && Largest(spec, tables) is not null)
             lowered = lowered with { Spec = spec = spec with { Slots = await Slots.CountAsync(cancellationToken) } };
-        var query = spec.Query.Length == 0 ? null : await QueryAsync(lowered, faults, cancellationToken);
+        var planner = job.SkipsPruning ? queries.WithoutPruning : queries;
+        var query = spec.Query.Length == 0 ? null : await QueryAsync(planner, lowered, faults, cancellationToken);
         var score = query is not null && spec.Score is { } model ? await scoring.PlanAsync(model, query.Result, faults, cancellationToken) : null;
         // Without the model, nobody can tell a wrong column from one of the model's.
         var lacksModel = spec.Score is not null && score is null;
@@ -71,6 +85,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         return StatementStages.AddTo(plan, lowered) with
         {
             Warnings = PseudonymGenerations.Warnings(plan, tables, query!.Reads),
+            IsDeterministic = query.IsDeterministic,
             Checks = spec.Checks,
             Export = spec.Export,
             Sources = OutputSources.Of(spec, open, plan),
@@ -231,12 +246,13 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         }
     }
 
-    private async Task<QueryPlan?> QueryAsync(LoweredQuery lowered, List<SpecFault> faults, CancellationToken cancellationToken)
+    private static async Task<QueryPlan?> QueryAsync(
+        QueryPlanner planner, LoweredQuery lowered, List<SpecFault> faults, CancellationToken cancellationToken)
     {
         var (spec, tables) = (lowered.Spec, lowered.Tables);
         try
         {
-            return await (spec.Statement is null ? queries : queries.ForGenerated).PlanAsync(
+            return await (spec.Statement is null ? planner : planner.ForGenerated).PlanAsync(
                 spec.Query, [.. tables.Select(t => t.Schema)], Largest(spec, tables), cancellationToken,
                 reads => new TableMeter(tables, Shares(spec, tables)).MeasureAsync(reads, cancellationToken));
         }

@@ -45,5 +45,13 @@ public static class BatchServices
         .AddSingleton(QueryPlanner.Create)
         .AddSingleton<DividedTask>()
         .AddSingleton<BatchTaskRunner>()
-        .AddSingleton<DirectQueries>();
+        .AddSingleton(provider => new QueryCache(
+            QueryCache.SizeOf(provider.GetService<IConfiguration>()), provider.GetRequiredService<TimeProvider>()))
+        .AddSingleton(provider => new DirectQueries(
+            provider.GetRequiredService<BatchPlanner>(), provider.GetRequiredService<BatchInputs>(),
+            provider.GetRequiredService<TimeProvider>())
+        {
+            Cache = provider.GetRequiredService<QueryCache>(),
+            Results = provider.GetService<JobResultReader>(),
+        });
 }

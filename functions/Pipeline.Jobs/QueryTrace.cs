@@ -28,6 +28,9 @@ internal sealed class QueryTrace
     /// <summary>The data that it names; null if it could not be parsed.</summary>
     public DataUse? Use { get; set; }
 
+    /// <summary>Whether the cache has answered it.</summary>
+    public bool IsCached { get; set; }
+
     /// <summary>The number of rows of a direct query's result.</summary>
     public long? Rows { get; set; }
 

@@ -13,6 +13,9 @@ public sealed record QueryPlan(
     SplitQuery? Split,
     string? Reason)
 {
+    /// <summary>Whether it uses neither the time nor a random number.</summary>
+    internal bool IsDeterministic { get; init; }
+
     /// <summary>Where one task of a split query gets all rows of an input.</summary>
     internal IReadOnlyList<Bottleneck> Bottlenecks { get; init; } = [];
 }

@@ -23,6 +23,13 @@ public sealed class QueryPlanner
     /// <summary>The planner for such SQL.</summary>
     internal QueryPlanner ForGenerated => new(_time) { IsForGenerated = true, IsStrict = IsStrict, Logger = Logger };
 
+    /// <summary>
+    /// The planner for a query that runs in one task and whose files are not pruned. It finds no filters, and binds once.
+    /// </summary>
+    internal QueryPlanner WithoutPruning => new(_time) { SkipsPruning = true };
+
+    private bool SkipsPruning { get; init; }
+
     /// <summary>Whether a bug of the planner fails the query, instead of running it as one task. Tests and their child processes
     /// inherit the variable.</summary>
     internal bool IsStrict { get; init; } = Environment.GetEnvironmentVariable("PIPELINE_STRICT_PLANNER") == "true";
@@ -55,11 +62,14 @@ public sealed class QueryPlanner
         if (ShowGrants.Parse(sql) is not null) return [];
         if (ShowCreate.Parse(sql) is { } show) return [show.Table];
         if (CopyStatement.Parse(sql) is { } copy) (sql, parameters) = (copy.Query, copy.OfQuery(parameters));
+        // A request asks several times. No statement starts like this key.
+        var key = $"tables of {sql}";
+        if (parameters.Count == 0 && SqlParser.Known(key) is { } known) return known;
         using var binder = new QueryBinder([]);
         var names = new List<string>();
         new SqlChecker(sql, []) { Unknown = names.Add, Found = _ => { } }
             .Check(await binder.Parser.ParseAsync(sql, parameters, cancellationToken));
-        return [.. names.Distinct()];
+        return parameters.Count == 0 ? SqlParser.Remember(key, [.. names.Distinct()]) : [.. names.Distinct()];
     }
 
     /// <summary>Puts values in place of the parameters of a query. They get there as constants of its syntax tree, so that no text can become SQL.</summary>
@@ -135,15 +145,19 @@ public sealed class QueryPlanner
         var read = new List<TableSchema>();
         foreach (var table in tables.Where(t => Reads(query, t)))
         {
-            var columns = await ColumnUse.NeededAsync(binder, query, sql, result, table, cancellationToken);
+            var columns = SkipsPruning && ColumnUse.HasStar(query) ? [.. table.Columns.Select(column => column.Name)]
+                : await ColumnUse.NeededAsync(binder, query, sql, result, table, cancellationToken);
             reads.Add(new TableRead(table.Name, columns, null));
             read.Add(table with { Columns = [.. table.Columns.IntersectBy(columns, column => column.Name)] });
         }
 
-        var reason = await new FunctionRewriter(binder, tables, _time).RewriteAsync(query, cancellationToken)
+        var functions = new FunctionRewriter(binder, tables, _time);
+        var volatility = await functions.RewriteAsync(query, cancellationToken);
+        var reason = volatility
             ?? (large is null ? TooSmall
                 : measure is null && !Reads(query, large) ? $"the query does not read {large.Name}" : null);
-        var plan = new QueryPlan(sql, result, reads, null, reason);
+        var plan = new QueryPlan(sql, result, reads, null, reason) { IsDeterministic = volatility is null && !functions.UsesTime };
+        if (SkipsPruning) return plan;
         var hasConditions = query.Everything().Any(node => node["where_clause"] is not null || node["condition"] is not null);
         if (reason is not null && !hasConditions) return plan;
         try

@@ -30,6 +30,7 @@ internal static class Catalog
         new CommandBenchmark(), new H2oBenchmark(), new StandaloneBenchmark(), new ClusteringBenchmark(), new GatewayBenchmark(),
         new FairnessBenchmark(),
         new GrantsBenchmark(),
+        new SmallQueryBenchmark(),
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =

@@ -1,6 +1,9 @@
 using Pipeline.Benchmarks;
 using Pipeline.Benchmarks.Measuring;
 
+// A benchmark repeats its queries to run them again. The apps that it starts inherit this.
+Environment.SetEnvironmentVariable("PipelineQueryCache", "0");
+
 using var interrupted = new CancellationTokenSource();
 Console.CancelKeyPress += (_, press) =>
 {

@@ -14,6 +14,12 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
     /// <summary>The memory that all running queries share.</summary>
     internal QueryMemory Memory { get; init; } = new(QueryMemory.DefaultLimit, time);
 
+    /// <summary>Has recent results; null for none.</summary>
+    internal QueryCache? Cache { get; init; }
+
+    /// <summary>Reads the results of the jobs that the cache knows; null without a cache.</summary>
+    internal JobResultReader? Results { get; init; }
+
     /// <inheritdoc/>
     public void Dispose() => Memory.Dispose();
 
@@ -28,40 +34,25 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         return [.. (await planner.CheckAsync(spec, cancellationToken)).Written().Select(c => new ResultColumn(c.Name, c.Type))];
     }
 
-    /// <summary>Runs a query.</summary>
-    /// <param name="spec">The spec of a batch job.</param>
-    /// <param name="cancellationToken">Interrupts it.</param>
-    /// <returns>The rows, and how many there are; null where it is the work of a job.</returns>
-    /// <exception cref="SpecException">The query is wrong, or fails on the data.</exception>
-    internal async Task<(OpenResult Table, IReadOnlyList<ResultColumn> Columns, long Rows)?> TryRunAsync(
-        JobSpec spec, CancellationToken cancellationToken)
+    /// <summary>Opens a query's tables and inlines its views, once for a spec; null if it is a statement.</summary>
+    internal async Task<LoweredJob?> LowerAsync(JobSpec spec, CancellationToken cancellationToken)
     {
-        var (columns, rows) = (new List<ResultColumn>(), 0L);
-        var table = await TryRunAsync(spec, WriteAsync, (folder, path) => OpenResult.Open(folder, columns, [new(path)]), cancellationToken);
-        return table is null ? null : (table, columns, rows);
-
-        async Task<long> WriteAsync(DuckDbSession session, BatchPlan plan, string path)
-        {
-            columns.AddRange(plan.ResultColumns.Select(c => new ResultColumn(c.Name, c.Type)));
-            rows = await session.WriteResultAsync(plan.FinalSql, plan.ResultColumns, path, "snappy", [], cancellationToken);
-            return rows;
-        }
-    }
-
-    /// <summary>Runs a query straight into an Arrow file, which saves the Parquet file and a second session.</summary>
-    internal Task<Stream?> TryWriteArrowAsync(JobSpec spec, CancellationToken cancellationToken) => TryRunAsync<Stream>(
-        spec, (session, plan, path) => session.WriteArrowAsync(plan.FinalSql, plan.ResultColumns, path, cancellationToken),
-        (folder, path) => new ResultStream(path, 0, folder), cancellationToken);
-
-    private async Task<T?> TryRunAsync<T>(
-        JobSpec spec, Func<DuckDbSession, BatchPlan, string, Task<long>> write, Func<TaskFolder, string, T> open,
-        CancellationToken cancellationToken)
-        where T : class
-    {
-        var read = BatchSpec.Read(spec);
+        if (spec.Find<LoweredJob>() is { } known) return known;
+        var read = spec.Once(BatchSpec.Read);
         if (read.Statement is not null || read.Export is not null) return null;
         spec.Keep(read with { Options = read.Options with { TaskSize = MostBytes } });
-        var plan = await planner.CheckAsync(spec, cancellationToken);
+        var job = await planner.LowerAsync(spec, cancellationToken);
+        spec.Keep(job);
+        return job;
+    }
+
+    /// <summary>Runs a query; null if it has to be a job. The spec keeps its plan.</summary>
+    /// <exception cref="SpecException">It is not valid, or fails.</exception>
+    internal async Task<QueryAnswer?> TryAnswerAsync(JobSpec spec, AnswerForm form, CancellationToken cancellationToken)
+    {
+        if (await LowerAsync(spec, cancellationToken) is not { } job) return null;
+        var plan = await planner.PlanAsync(job with { SkipsPruning = job.IsSmallAndLocal(MostBytes) }, null, cancellationToken);
+        spec.Keep(plan);
         if (plan.Stages.Count > 0 || plan.Target is not ResultTarget || plan.Score is not null) return null;
         var bytes = plan.FilesOf(plan.FinalInputs).Sum(f => f.Bytes);
         if (bytes > MostBytes) return null;
@@ -69,23 +60,42 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
         if (memory is null) return null;
         ReadWarnings.Add(plan.Warnings);
         var folder = TaskFolder.Create();
+        QueryAnswer? answer = null;
         try
         {
-            return open(folder, await RunAsync(plan, folder, memory, write, cancellationToken));
+            return answer = await RunAsync(plan, form, folder, memory, cancellationToken);
         }
-        catch (Exception e)
+        catch (Exception e) when (e is SqlTimeoutException or SqlMemoryException)
         {
-            folder.Dispose();
-            if (e is SqlTimeoutException or SqlMemoryException) return null;
-            if (!cancellationToken.IsCancellationRequested && JobFaults.Describe(e, "query") is not null)
-                throw new SpecException("/query", e);
+            return null;
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested && e is not (SpecException or ConflictException)
+            && JobFaults.Describe(e, "query") is not null)
+        {
+            throw new SpecException("/query", e);
+        }
+        finally
+        {
+            // A file has taken over its folder.
+            if (answer is null or RowsAnswer) folder.Dispose();
+        }
+    }
+
+    private static async Task<QueryAnswer> ConvertAsync(OpenResult table, ResultFormat format, AnswerForm form, CancellationToken ct)
+    {
+        try
+        {
+            return QueryAnswer.Of(await table.WriteAsync(format, form.IsForExcel, form.Top, ct), format);
+        }
+        catch
+        {
+            table.Dispose();
             throw;
         }
     }
 
-    private async Task<string> RunAsync(
-        BatchPlan plan, TaskFolder folder, QueryMemory.Reservation memory, Func<DuckDbSession, BatchPlan, string, Task<long>> write,
-        CancellationToken cancellationToken)
+    private async Task<QueryAnswer> RunAsync(
+        BatchPlan plan, AnswerForm form, TaskFolder folder, QueryMemory.Reservation memory, CancellationToken ct)
     {
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions
         {
@@ -96,12 +106,30 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
             TempDirectory = folder.Path,
         }, time);
         var input = new TaskInput(session, folder);
-        await inputs.AddAsync(input, plan, new JobRun("query", "direct"), plan.FinalInputs, cancellationToken);
-        var path = folder.File("result.parquet");
+        await inputs.AddAsync(input, plan, new JobRun("query", "direct"), plan.FinalInputs, ct);
+        var path = folder.File("result");
         session.Confine(path);
-        var rows = await write(session, plan, path);
-        await inputs.EnsureUnchangedAsync(input, cancellationToken);
-        QueryTrace.Current?.Rows = rows;
-        return path;
+        var sql = session.WithTables(plan.FinalSql);
+        List<ResultColumn> columns = [.. plan.ResultColumns.Select(c => new ResultColumn(c.Name, c.Type))];
+
+        // Most results fit into a page. The others are written to a file, which tells how many rows they have.
+        if (form.Format is null && await OpenResult.TryReadAllAsync(session, sql, columns, (int)form.Top!, ct) is { } all)
+        {
+            await inputs.EnsureUnchangedAsync(input, ct);
+            return new RowsAnswer(new JobResult(columns, all, all.Count, [])) { RowCount = all.Count };
+        }
+
+        var isArrow = form is { Format: ResultFormat.Arrow, Top: null };
+        var rows = isArrow ? await session.WriteArrowAsync(sql, plan.ResultColumns, path, ct)
+            : await session.WriteResultAsync(sql, plan.ResultColumns, path, "snappy", [], ct);
+        await inputs.EnsureUnchangedAsync(input, ct);
+        var answer = form.Format switch
+        {
+            null =>
+                new RowsAnswer(new JobResult(columns, await OpenResult.ReadAsync(columns, [new(path)], 0, (int)form.Top!, ct), rows, [])),
+            _ when isArrow => QueryAnswer.Of(new ResultStream(path, 0, folder), ResultFormat.Arrow),
+            { } format => await ConvertAsync(OpenResult.Open(folder, columns, [new(path)]), format, form, ct),
+        };
+        return answer with { RowCount = rows };
     }
 }

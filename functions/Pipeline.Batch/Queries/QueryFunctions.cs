@@ -13,6 +13,8 @@ namespace Pipeline.Batch;
 /// <summary>Queries over HTTP: SQL in, rows out.</summary>
 public sealed class QueryFunctions(DirectQueries queries, JobService jobs, DatasetCatalog datasets, IDataPolicy policy)
 {
+    private const string CacheHeader = "Pipeline-Cache";
+
     /// <summary>Runs a query or a batch job spec and returns 200 with the rows. A large query becomes a job: 202 with the job's URL.</summary>
     /// <remarks>Whatever writes a dataset, a table or a file needs the role submitter.</remarks>
     [Function("Query")]
@@ -23,6 +25,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     [Query("format", ResultFile.AboutFormat, Words = typeof(ResultFormat))]
     [Query("excel", ResultFile.AboutExcel, 0, 1, 0)]
     [Query("describe", "1: returns the result's columns without running the query.", 0, 1, 0)]
+    [Query("cache", "0: runs the query even if its result is cached.", 0, 1, 1)]
     [Answers(200, typeof(JobResult))]
     [Answers(202, typeof(JobAccepted), Headers = ["Location: The job's URL."])]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy, ProblemTypes.StorageFull)]
@@ -99,51 +102,31 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         HttpRequest request, DurableTaskClient client, ReadOnlyMemory<byte> json, IReadOnlyList<string> notices,
         CancellationToken cancellationToken)
     {
-        var format = ResultFile.FormatOf(request);
-        var top = format is null ? Responses.Top(request.Query, 1_000, 100_000) : Responses.Number(request.Query, "top", 1);
+        var form = AnswerForm.Of(request);
         // What runs now means the dates of now, whether or not it becomes a job.
         (var spec, json) = jobs.Read(json);
         var sent = json;
         if (spec.Kind == "batch") (spec, json) = await jobs.ExpandAsync((spec, json), cancellationToken, isStep: true);
-        var use = jobs.Use(json, "query");
+        var use = jobs.KindOf(spec).Use(spec, "query");
         QueryTrace.Current?.Use ??= use;
         if (IsDescribe(request)) use = AsDescribe(use);
         var isBatch = spec.Kind == "batch";
         var isStatement = isBatch && spec.Once(BatchSpec.Read) is { Statement: not null } or { Export: not null };
         if (AnalystJobs.IsAnalyst && (!isBatch || isStatement || use.Outputs.Count + use.LeavesBy.Count > 0))
             await DenyAsync(use, cancellationToken);
+        var responder = new QueryResponder(queries, jobs, datasets.Store, spec);
         // The admission of its job decides, and records the decision.
         if (isStatement && !IsDescribe(request)) return await SubmitAsync();
         if (await policy.EnsureAsync(use, cancellationToken)) DataFlow.Enter(use with { IsConfidential = true });
         if (IsDescribe(request))
             return Responses.Ok(new JobResult(await queries.DescribeAsync(spec, cancellationToken), [], 0, []));
-        var warnings = ReadWarnings.Collect();
-        ReadWarnings.Add(notices);
-        if (format == ResultFormat.Arrow && top is null)
-        {
-            return await queries.TryWriteArrowAsync(spec, cancellationToken) is { } arrow
-                ? AsFile(arrow, ResultFormat.Arrow) : await SubmitAsync();
-        }
-
-        if (await queries.TryRunAsync(spec, cancellationToken) is not var (table, columns, rows)) return await SubmitAsync();
-        if (format is { } file) return AsFile(await table.WriteAsync(file, ResultFile.IsForExcel(request), top, cancellationToken), file);
-        using (table)
-        {
-            var first = await table.ReadAsync(0, (int)top!, cancellationToken);
-            return Responses.Ok(new JobResult(columns, first, rows, []) { Warnings = warnings.All });
-        }
-
-        IActionResult AsFile(Stream content, ResultFormat type)
-        {
-            AddHeaders(warnings.All ?? []);
-            return ResultFile.Answer(content, type, "query");
-        }
-
-        void AddHeaders(IEnumerable<string> messages)
-        {
-            foreach (var message in messages)
-                request.HttpContext.Response.Headers.Append(JobResult.WarningHeader, Uri.EscapeDataString(message));
-        }
+        var usesCache = Responses.Number(request.Query, "cache", 0, 1) != 0;
+        if (await responder.TryAnswerAsync(form, usesCache, client, cancellationToken) is not { } answer) return await SubmitAsync();
+        QueryTrace.Current?.Rows = answer.RowCount;
+        QueryTrace.Current?.IsCached = answer.IsCached;
+        if (answer.IsCached) request.HttpContext.Response.Headers[CacheHeader] = "hit";
+        return (answer with { Warnings = ReadWarnings.Join(null, [.. notices, .. answer.Warnings ?? []]) }).ToResult(
+            request.HttpContext.Response);
 
         async Task<IActionResult> SubmitAsync()
         {
@@ -152,7 +135,8 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
                 return Responses.Ok(new JobAccepted("", "batch", null, null, null, null, null, null), StatusCodes.Status202Accepted);
             var (id, kind) = await jobs.SubmitAsync(client, sent, jobs.NewQueryId(), cancellationToken);
             QueryTrace.Current?.JobId = id;
-            AddHeaders(notices);
+            responder.Remember(id);
+            QueryAnswer.AddHeaders(request.HttpContext.Response, notices);
             return JobsFunctions.Accepted(request, client, id, kind);
         }
     }

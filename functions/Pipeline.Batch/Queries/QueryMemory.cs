@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Threading.RateLimiting;
 
 namespace Pipeline.Batch;
@@ -42,7 +43,9 @@ internal sealed class QueryMemory(long limitBytes, TimeProvider time) : IDisposa
     {
         if (_megabytes.AttemptAcquire((int)(_full / Megabyte)) is { IsAcquired: true } free)
             return new Reservation(_full, free);
-        var megabytes = (int)(Math.Clamp(Expansion * inputBytes, MinPerQuery, _full) / Megabyte);
+        // Few sizes, so that queries find pooled databases with their limit.
+        var wanted = (long)BitOperations.RoundUpToPowerOf2((ulong)(Expansion * inputBytes));
+        var megabytes = (int)(Math.Clamp(wanted, MinPerQuery, _full) / Megabyte);
         using var timeout = new CancellationTokenSource(MaxWait, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try

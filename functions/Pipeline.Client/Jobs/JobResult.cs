@@ -23,6 +23,9 @@ public sealed record JobResult(
     /// <summary>For a query that ran without a job, what was guessed, skipped or changed in its files; null if nothing was.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
+    /// <summary>True if a query was answered from the cache of results; otherwise null.</summary>
+    public bool? Cached { get; init; }
+
     /// <summary>For a described statement, the SQL types of <c>$1</c>, <c>$2</c> and so on; null unless they were requested.</summary>
     public IReadOnlyList<string>? ParameterTypes { get; init; }
 }

@@ -46,6 +46,7 @@ internal static class QueryRunner
         var rows = new QueryRows(app.Client, spec.Json);
         var isDone = await target.WriteAsync(rows);
         JobText.Warn(context, rows.Warnings);
+        if (rows.IsCached) context.Note("These rows are from the cache: the tables have not changed since you last ran the query.");
         if (isDone) return;
         if (rows.Job is { Id.Length: > 0 } job)
             await JobRunner.FinishAsync(context, app, job.Id, target);
@@ -61,12 +62,15 @@ internal static class QueryRunner
         /// <summary>The job that finds them instead.</summary>
         public JobAccepted? Job { get; private set; }
 
+        public bool IsCached { get; private set; }
+
         /// <summary>What was guessed, skipped or changed in the files that the query read.</summary>
         public List<string> Warnings { get; } = [];
 
         public async Task<JobResult?> ReadAsync(int top, string? continuationToken, CancellationToken cancellationToken)
         {
             (var rows, Job) = await client.QueryAsync(query, top, cancellationToken);
+            IsCached = rows?.Cached == true;
             Warnings.AddRange(rows?.Warnings ?? []);
             return rows;
         }

@@ -19,7 +19,8 @@ internal sealed class QueryHistory(IObjectStore store, QueryBuffer buffer, Resid
         try
         {
             var response = await request();
-            Add(trace.JobId is null ? "completed" : "job");
+            if (trace.JobId is not null) Add("job");
+            else Add(trace.IsCached ? "cached" : "completed");
             return response;
         }
         catch (Exception e)

@@ -4,7 +4,7 @@ namespace Pipeline.Governance;
 /// <param name="Id">Identifies it. Later queries have lower ids.</param>
 /// <param name="At">When it arrived.</param>
 /// <param name="User">Who sent it, such as <c>user:anna</c>.</param>
-/// <param name="Outcome"><c>completed</c>, <c>failed</c>, <c>denied</c>, <c>cancelled</c>, or <c>job</c> if it became one.</param>
+/// <param name="Outcome"><c>completed</c>, <c>cached</c>, <c>failed</c>, <c>denied</c>, <c>cancelled</c> or <c>job</c>.</param>
 /// <param name="DurationMs">How long the request took, without the time of its job.</param>
 /// <param name="Subjects">The data that it names, such as <c>datasets/flights</c>.</param>
 internal sealed record QueryRecord(

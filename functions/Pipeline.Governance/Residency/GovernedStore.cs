@@ -59,6 +59,9 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : 
         return local;
     }
 
+    public ValueTask EnsureReadableAsync(ObjectInfo file, CancellationToken ct) =>
+        GovernedSubject.Of(file.Container, file.Path) is { } subject ? EnsureReadAsync(subject, file.Path, ct) : ValueTask.CompletedTask;
+
     private async ValueTask EnsureReadAsync(GovernedSubject subject, string path, CancellationToken ct)
     {
         if (NeedsGrant(subject, path))

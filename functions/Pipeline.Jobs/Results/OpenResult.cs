@@ -59,6 +59,18 @@ internal sealed class OpenResult : IDisposable
         return await ReadAsync(session, stored, skip, top, cancellationToken);
     }
 
+    /// <summary>The rows of a query as its stored result would give them; null if it has more than <paramref name="top"/>.</summary>
+    public static async Task<IReadOnlyList<JsonElement>?> TryReadAllAsync(
+        DuckDbSession session, string sql, IReadOnlyList<ResultColumn> columns, int top, CancellationToken cancellationToken)
+    {
+        var stored = Stored(columns).Select((column, i) => column with { Name = $"c{i}" }).ToList();
+        var values = stored.Select((column, i) =>
+            column.Type == columns[i].Type ? ResultValues.ForJson([column]) : $"CAST({column.Name} AS {column.Type})");
+        var select = $"SELECT {string.Join(", ", values)} FROM (\n{sql}\n) AS q({string.Join(", ", stored.Select(column => column.Name))})";
+        var rows = await session.ReadRowsAsync(select, stored, top, cancellationToken);
+        return rows.Truncated ? null : [.. rows.Rows.Select(Parse)];
+    }
+
     /// <summary>Some of the rows, each an array of JSON values.</summary>
     public Task<IReadOnlyList<JsonElement>> ReadAsync(long skip, int top, CancellationToken cancellationToken) => ReadAsync(_session, _columns, skip, top, cancellationToken);
 

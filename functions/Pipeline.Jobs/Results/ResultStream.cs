@@ -10,10 +10,21 @@ internal sealed class ResultStream : FileStream
         : base(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.Asynchronous | FileOptions.SequentialScan)
     {
         Seek(start, SeekOrigin.Begin);
+        Remaining = Length - start;
         _owner = owner;
     }
 
+    /// <summary>The number of bytes that it sends.</summary>
+    public long Remaining { get; }
+
     public override bool CanSeek => _owner is null;
+
+    public byte[] ReadToEnd()
+    {
+        var content = new byte[Remaining];
+        ReadExactly(content);
+        return content;
+    }
 
     protected override void Dispose(bool disposing)
     {

@@ -71,6 +71,9 @@ internal static class ColumnUse
         IReadOnlyList<string> Except(List<string> dropped) => [.. all.Except(dropped, StringComparer.Ordinal)];
     }
 
+    /// <summary>Whether finding the columns may take further bindings of the query.</summary>
+    public static bool HasStar(JsonObject query) => query.Everything().Any(IsStar);
+
     private static ColumnSchema Placeholder(int number) => new($"{SplitNames.None}{SqlText.Number(number)}", "INTEGER");
 
     // UNION ALL pairs columns by position. If stars put a table's columns at different positions of several sides, the query still binds

@@ -39,21 +39,14 @@ public sealed partial class DuckDbSession
     /// <param name="columns">The result's columns, as <see cref="DescribeAsync"/> or the plan gives them.</param>
     /// <param name="top">How many rows at most.</param>
     /// <param name="cancellationToken">Interrupts the query.</param>
-    public Task<QueryRows> ReadRowsAsync(string sql, IReadOnlyList<ColumnSchema> columns, int top, CancellationToken cancellationToken)
+    public async Task<QueryRows> ReadRowsAsync(
+        string sql, IReadOnlyList<ColumnSchema> columns, int top, CancellationToken cancellationToken)
     {
         // Names may repeat, so values travel as a JSON array and not as an object.
         var names = columns.Select((_, i) => $"c{i}").ToList();
         var statement = $"SELECT CAST(json_array({string.Join(", ", names)}) AS VARCHAR) FROM (\n{sql}\n) AS r({string.Join(", ", names)}) LIMIT {SqlText.Number(top + 1L)}";
-        return RunAsync(statement, reader =>
-        {
-            var rows = new List<string>();
-            while (rows.Count < top && reader.Read())
-            {
-                rows.Add(JsonRows.QuoteNonFinite(reader.GetString(0)));
-            }
-
-            return new QueryRows(columns, rows, Truncated: rows.Count == top && reader.Read());
-        }, cancellationToken);
+        var rows = await SuperviseAsync(stop => Run(statement, () => ReadStrings(statement, stop), stop), cancellationToken);
+        return new QueryRows(columns, [.. rows.Take(top).Select(JsonRows.QuoteNonFinite)], Truncated: rows.Count > top);
     }
 
     /// <summary>Runs a query into one Parquet file whose values a later session reads back exactly (see <see cref="ParquetCarrier"/>).</summary>

@@ -6,6 +6,16 @@ namespace Pipeline.Storage;
 internal interface IGuardedStore
 {
     DataAccess Access { get; }
+
+    /// <summary>That layer of a store; null if it has none.</summary>
+    static IGuardedStore? Of(IObjectStore store)
+    {
+        while (store is IObjectStoreLayer layer and not IGuardedStore) store = layer.Inner;
+        return store as IGuardedStore;
+    }
+
+    /// <summary>Checks and records all that opening a file would.</summary>
+    ValueTask EnsureReadableAsync(ObjectInfo file, CancellationToken ct);
 }
 
 /// <summary>A privilege of a user or a group, or an ownership.</summary>
@@ -29,11 +39,7 @@ internal class DataAccess
     public static DataAccess Unrestricted { get; } = new();
 
     /// <summary>The rules that a store enforces.</summary>
-    public static DataAccess Of(IObjectStore store)
-    {
-        while (store is IObjectStoreLayer layer and not IGuardedStore) store = layer.Inner;
-        return (store as IGuardedStore)?.Access ?? Unrestricted;
-    }
+    public static DataAccess Of(IObjectStore store) => IGuardedStore.Of(store)?.Access ?? Unrestricted;
 
     /// <summary>Whether the user may read a subject.</summary>
     public async Task<bool> AllowsAsync(string subject, CancellationToken ct) => (await FilterAsync([subject], one => one, ct)).Count > 0;

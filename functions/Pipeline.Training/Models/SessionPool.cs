@@ -1,7 +1,6 @@
 namespace Pipeline.Training;
 
-/// <summary>Keeps sessions with tables for scoring from one use to the next: to open one costs many times what most of what is asked of it does. A session is lent
-/// to one at a time.</summary>
+/// <summary>Keeps the sessions that have tables for scoring, which no pooled database may have. Each is lent to one user.</summary>
 /// <typeparam name="TSession">A session with what belongs to it.</typeparam>
 /// <param name="open">Opens one.</param>
 /// <param name="close">Closes one for good.</param>

@@ -16,33 +16,29 @@ public sealed class DirectQueriesTests : IDisposable
     [Theory]
     [InlineData("select count(*) from sales", "[[10]]")]
     [InlineData("select region, count(*) from sales where day = $day group by all order by region;", "[[0,2],[1,1],[2,2]]")]
+    [InlineData("with sales as (from sales where id < 2) select a.id, b.id from sales a join sales b on a.id < b.id", "[[0,1]]")]
     [InlineData("select 42", "[[42]]")]
     [InlineData("select column_name, column_type from (describe sales)", """[["id","BIGINT"],["region","BIGINT"],["day","DATE"]]""")]
     [InlineData("select column_name, min, max from (summarize select id from sales)", """[["id","0","9"]]""")]
     public async Task TryRun_ASmallQuery_HasItsRowsAtOnce(string sql, string rows)
     {
-        var (table, _, count) = (await RunAsync(sql))!.Value;
-        using (table)
-        {
-            var read = await table.ReadAsync(0, 100, default);
-            Assert.Equal(rows, $"[{string.Join(',', read.Select(r => r.GetRawText()))}]");
-            Assert.Equal(read.Count, count);
-        }
+        var result = await RunAsync(sql);
+        Assert.Equal(rows, $"[{string.Join(',', result.Rows.Select(r => r.GetRawText()))}]");
+        Assert.Equal(result.Rows.Count, result.RowCount);
     }
 
     [Fact]
     public async Task TryRun_DescribeAlone_HasAllColumns()
     {
-        var (table, columns, count) = (await RunAsync("describe sales"))!.Value;
-        table.Dispose();
-        Assert.Equal(("column_name", 3), (columns[0].Name, count));
+        var result = await RunAsync("describe sales");
+        Assert.Equal(("column_name", 3), (result.Columns[0].Name, result.RowCount));
     }
 
     [Fact]
     public async Task TryRun_AQueryThatWritesADataset_IsAJob()
     {
         var spec = JobSpec.Parse("""{ "kind": "batch", "name": "n", "tables": { "sales": "sales" }, "query": "select * from sales", "output": { "dataset": "copy" } }"""u8.ToArray(), null);
-        Assert.Null(await _bed.Get<DirectQueries>().TryRunAsync(spec, default));
+        Assert.Null(await _bed.Get<DirectQueries>().TryAnswerAsync(spec, Page, default));
     }
 
     [Theory]
@@ -77,7 +73,7 @@ public sealed class DirectQueriesTests : IDisposable
         using var rest = await queries.Memory.TryReserveAsync((256 << 20) / 12, default);
         var spec = JobSpec.Parse(await QuerySpec.MakeAsync("select count(*) from sales", "query", [], null, default), null);
 
-        var query = queries.TryRunAsync(spec, default);
+        var query = queries.TryAnswerAsync(spec, Page, default);
         while (!queries.Memory.HasWaiters && !query.IsCompleted)
             await Task.Yield();
         if (isFreedInTime)
@@ -85,15 +81,24 @@ public sealed class DirectQueriesTests : IDisposable
         else
             time.Advance(QueryMemory.MaxWait);
 
-        using var table = (await query)?.Table;
-        Assert.Equal(isFreedInTime, table is not null);
+        Assert.Equal(isFreedInTime, await query is not null);
         var next = queries.Memory.TryReserveAsync(64 << 20, default);
         Assert.Equal(isFreedInTime, next.IsCompleted);
     }
 
-    private async Task<(OpenResult Table, IReadOnlyList<ResultColumn> Columns, long Rows)?> RunAsync(string sql)
+    [Fact]
+    public async Task TryRun_MoreRowsThanAPage_CountsAll()
+    {
+        var result = await RunAsync("from sales, range(50)");
+        Assert.Equal((100, 500), (result.Rows.Count, result.RowCount));
+    }
+
+    private static AnswerForm Page => new(null, 100, IsForExcel: false);
+
+    private async Task<JobResult> RunAsync(string sql)
     {
         JsonObject parameters = sql.Contains("$day", StringComparison.Ordinal) ? new() { ["day"] = "2026-12-01" } : [];
-        return await _bed.Get<DirectQueries>().TryRunAsync(JobSpec.Parse(await QuerySpec.MakeAsync(sql, "query", parameters, null, default), null), default);
+        var spec = JobSpec.Parse(await QuerySpec.MakeAsync(sql, "query", parameters, null, default), null);
+        return Assert.IsType<RowsAnswer>(await _bed.Get<DirectQueries>().TryAnswerAsync(spec, Page, default)).Rows;
     }
 }

@@ -70,6 +70,7 @@ internal static class SettingsPage
         ("`PipelineStuckAfter`", "time without progress after which an orchestration counts as stuck", Time(JobWatch.UsualStuckAfter)),
         ("`PipelineMaxSlots`", "the slots of an app that has scaled out fully, which its [jobs share](scheduling.md#on-azure)",
             "set by the templates"),
+        ("`PipelineQueryCache`", "memory for the results of recent queries, on each instance. `0` turns the cache off", "`64MB`"),
         ("`PipelineSpillLimit`", "max data that a task may spill. The templates set it, as Azure does not expose the disk quota",
             "90% of the free space"),
         (Keys("PipelinePrices"), "the prices of `plan --cost`, and their label", "East US list prices"),

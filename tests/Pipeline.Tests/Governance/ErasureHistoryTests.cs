@@ -28,7 +28,9 @@ public sealed class ErasureHistoryTests(ITestOutputHelper output) : GovernedApp
             "create table badges as select name from people", "grant select on badges to public");
         for (var step = 0; step < TestTier.Count(8, 25); step++) await StepAsync($"n{step}");
 
+        await AssertCacheIsCurrentAsync();
         var remains = Remains(await ForgetAsync());
+        await AssertCacheIsCurrentAsync();
 
         output.WriteLine(remains);
         var containers = Directory.GetDirectories(Path.Combine(App.Root, "store")).Select(folder => Path.GetFileName(folder))
@@ -47,6 +49,13 @@ public sealed class ErasureHistoryTests(ITestOutputHelper output) : GovernedApp
         ["datasets" or "jobs" or "results", var name, ..] => $"'{name}'",
         _ => file,
     };
+
+    // This also fills the cache.
+    private async Task AssertCacheIsCurrentAsync()
+    {
+        foreach (var sql in _tables.Concat(_views).Select(table => $"from {table} order by all"))
+            Assert.Equal(await App.QueryAsync($"{sql} limit {_random.Next(1 << 20, 1 << 30)}"), await App.QueryAsync(sql));
+    }
 
     private async Task StepAsync(string name)
     {

@@ -25,10 +25,12 @@ public sealed class ResultFormatTests : IDisposable
     [Fact]
     public async Task Read_EveryType_IsAsTheDocumentationPromises()
     {
-        using var result = (await QueryAsync(Values)).Table;
+        var row = await FirstRowAsync(Values);
+        // A longer result goes through a file.
+        Assert.Equal(row, await FirstRowAsync($"select v.* from ({Values}) v, range(2)"));
 
         Assert.Equal("""[9007199254740993,1.1,"NaN","2026-01-02","2026-01-02T08:00:00.5","2026-01-02T08:00:00Z","w6k=",["2026-01-02T08:00:00"],{"a":"w6k=","n":null},"=1+1",null]""",
-            Assert.Single(await result.ReadAsync(0, 10, default)).GetRawText());
+            row);
     }
 
     [Fact]
@@ -61,9 +63,9 @@ public sealed class ResultFormatTests : IDisposable
     [Fact]
     public async Task Read_JsonValueBeyondTheNestingLimit_SaysSo()
     {
-        using var table = (await QueryAsync($"select '{Nested.Arrays(65)}'::json")).Table;
+        var sql = $"select '{Nested.Arrays(65)}'::json";
 
-        Assert.Contains(Nested.Error, (await Assert.ThrowsAsync<ConflictException>(() => table.ReadAsync(0, 1, default))).Message);
+        Assert.Contains(Nested.Error, (await Assert.ThrowsAsync<ConflictException>(() => FirstRowAsync(sql))).Message);
     }
 
     [Fact]
@@ -139,22 +141,12 @@ public sealed class ResultFormatTests : IDisposable
         Assert.Equal([9007199254740993L, "=1+1"], _bed.Duck.Rows($"SELECT big, text FROM '{file}'").Single());
     }
 
-    private async Task<byte[]> WriteAsync(string sql, ResultFormat format, bool forExcel = false)
-    {
-        var (table, _, _) = await QueryAsync(sql);
-        using var whole = new MemoryStream();
-        try
-        {
-            await using var content = await table.WriteAsync(format, forExcel, null, default);
-            await content.CopyToAsync(whole);
-            return whole.ToArray();
-        }
-        finally
-        {
-            table.Dispose();
-        }
-    }
+    private async Task<byte[]> WriteAsync(string sql, ResultFormat format, bool forExcel = false) =>
+        Assert.IsType<BufferedAnswer>(await QueryAsync(sql, new AnswerForm(format, long.MaxValue / 4, forExcel))).Content;
 
-    private async Task<(OpenResult Table, IReadOnlyList<ResultColumn> Columns, long Rows)> QueryAsync(string sql) =>
-        (await _bed.Get<DirectQueries>().TryRunAsync(JobSpec.Parse(await QuerySpec.MakeAsync(sql, "query", [], null, default), null), default))!.Value;
+    private async Task<string> FirstRowAsync(string sql) =>
+        Assert.IsType<RowsAnswer>(await QueryAsync(sql, new AnswerForm(null, 1, IsForExcel: false))).Rows.Rows[0].GetRawText();
+
+    private async Task<QueryAnswer?> QueryAsync(string sql, AnswerForm form) => await _bed.Get<DirectQueries>()
+        .TryAnswerAsync(JobSpec.Parse(await QuerySpec.MakeAsync(sql, "query", [], null, default), null), form, default);
 }

@@ -26,6 +26,7 @@ internal static class SettingChecks
         ("grid limits", configuration => GridLimitSettings.Read(configuration)),
         ("compaction", configuration => CompactionSettings.Read(configuration)),
         ("streams", configuration => BatchInterval.Read(configuration)),
+        ("query cache", configuration => Batch.QueryCache.SizeOf(configuration)),
         ("uploads", configuration => UploadGate.LimitOf(configuration)),
         ("notifications", configuration => NotificationSettings.Read(configuration)),
         ("telemetry", configuration => OtlpSettings.Read(configuration)),

@@ -33,6 +33,11 @@ public sealed class AccessHistoryTests(ITestOutputHelper output) : GovernedApp
         var history = new AccessHistory(new Random(TestTier.Seed(0) + seed), admin, keeper, colleague, output);
         await history.StartAsync();
         await TrainAndStreamAsync(admin, keeper);
+        // The cache has the mark for a user who then loses the right.
+        await keeper.RunAsync("grant select on base to s");
+        Assert.True(HasMark((await outsiders[^1].TrySendAsync("POST query", "from base")).Body));
+        await keeper.RunAsync("revoke select on base from s");
+        CheckHasNoMark(outsiders[^1], "the cache", (await outsiders[^1].TrySendAsync("POST query", "from base")).Body);
         await history.ContinueAsync(TestTier.Count(4, 24));
         await RunLastJobsAsync(history, keeper);
         history.Datasets.AddRange(["streamed", "printed", "scored"]);

@@ -64,7 +64,7 @@ export default (root, context, { query }) => {
       if (!answer.columns) follow(answer);
       else if (/^\s*explain\s/i.test(sql)) known.plan = answer.rows.map(([line]) => line);
       else {
-        known.note = `${plural(answer.rowCount, "row")} · ${duration(performance.now() - start)}`;
+        known.note = `${plural(answer.rowCount, "row")} · ${duration(performance.now() - start)}${answer.cached ? " · cached" : ""}`;
         known.warnings = answer.warnings;
         known.rows = definition(answer) ?? resultBody("Rows", known.name || "query", answer, { file: file(text) });
       }

@@ -1,0 +1,36 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>A job halfway through planning: its tables are open, and its SQL is one SELECT over them.</summary>
+/// <param name="Query">That SELECT.</param>
+/// <param name="Open">All tables and views of its spec.</param>
+/// <param name="Faults">Its errors so far.</param>
+internal sealed record LoweredJob(LoweredQuery Query, IReadOnlyList<OpenTable> Open, List<SpecFault> Faults)
+{
+    private const int MaxUnprunedFiles = 32;
+    private const long TinyBytes = 1 << 20;
+
+    /// <summary>Whether DuckDB alone skips the files and row groups that its conditions rule out.</summary>
+    public bool SkipsPruning { get; init; }
+
+    /// <summary>Whether it only returns rows, of the latest versions of the app's own Delta tables.</summary>
+    public bool ReadsOnlyCurrentTables => IsPlainQuery && Query.Tables.All(table => table is { Dataset.Version: not null, IsPast: false });
+
+    private bool IsPlainQuery => Faults.Count == 0
+        && Query.Spec is { Output: null, Sink: null, Score: null, Checks: null, IsIncremental: false }
+        && !Query.Spec.Tables.Any(table => ConnectedName.Is(table.Value.Name));
+
+    /// <summary>Whether its files are so few and so near that pruning them would take longer than giving all to DuckDB.</summary>
+    public bool IsSmallAndLocal(long maxBytes) => IsPlainQuery && Query.Spec.Options.ShufflePartitions is null
+        && Query.Tables.Sum(table => table.Dataset.Files.Count) <= MaxUnprunedFiles
+        && Query.Tables.Sum(BytesOf) <= maxBytes
+        && Query.Tables.All(table => table.IsLocal && (BytesOf(table) <= TinyBytes || !UsesConvertedColumn(table)));
+
+    private static long BytesOf(OpenTable table) => table.Dataset.Files.Sum(file => file.Object.Length);
+
+    // These are read through an expression, which hides their statistics from DuckDB.
+    private bool UsesConvertedColumn(OpenTable table) =>
+        table.Schema.Columns.Any(column => column.Type is "TIMESTAMP" or "BLOB" && SqlTokens.Mentions(Query.Spec.Query, column.Name));
+}
