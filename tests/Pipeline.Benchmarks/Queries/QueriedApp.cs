@@ -65,10 +65,9 @@ internal sealed class QueriedApp : IAsyncDisposable
     private async Task ConnectAsync(CancellationToken ct)
     {
         var endpoint = new Uri((await _process.HearAsync("PostgreSQL endpoint: ", ct)).Split(' ')[0]);
-        using var served = JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(_folder.Path, "serve.json"), ct));
+        _http.BaseAddress = new Uri((await _process.HearAsync("Serving ", ct)).Split(" at ")[^1].Split(' ')[0]);
         using var keys = JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(_folder.Path, "keys.json"), ct));
         var key = keys.RootElement.GetProperty("function").GetString();
-        _http.BaseAddress = new Uri(served.RootElement.GetProperty("url").GetString()!);
         _http.DefaultRequestHeaders.Add("x-functions-key", key);
         _endpoint = NpgsqlDataSource.Create(
             $"Host={endpoint.Host};Port={endpoint.Port};Database=pipeline;Username=user;Password={key};No Reset On Close=true");

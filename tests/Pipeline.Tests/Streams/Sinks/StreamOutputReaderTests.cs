@@ -3,7 +3,7 @@ using Pipeline.Streams;
 
 namespace Pipeline.Tests.Streams.Sinks;
 
-/// <summary>A sink keeps its sessions from commit to commit. None shows more than one output, and none reads anything else.</summary>
+/// <summary>A sink's session shows one output, and reads nothing else.</summary>
 public sealed class StreamOutputReaderTests : IDisposable
 {
     private readonly Outputs _outputs = new();
@@ -16,18 +16,10 @@ public sealed class StreamOutputReaderTests : IDisposable
     }
 
     [Fact]
-    public async Task Read_OneOutputAfterTheOther_TakesOneSession()
+    public async Task Read_OneOutputAfterTheOther_GivesTheRowsOfEach()
     {
-        var sessions = new HashSet<DuckDbSession>();
         foreach (var rows in (int[])[3, 1, 2])
-        {
-            var output = _outputs.Rows(rows, rows);
-            using (var opened = _reader.Open(output))
-                sessions.Add(opened.Session);
-            Assert.Equal(rows, (await ReadAsync(output)).Count);
-        }
-
-        Assert.Single(sessions);
+            Assert.Equal(rows, (await ReadAsync(_outputs.Rows(rows, rows))).Count);
     }
 
     [Fact]
@@ -43,7 +35,8 @@ public sealed class StreamOutputReaderTests : IDisposable
     public async Task Open_AfterAQueryThatFailed_ShowsTheNextOutput()
     {
         using (var opened = _reader.Open(_outputs.Rows(1, 3)))
-            await Assert.ThrowsAsync<SqlExecutionException>(() => opened.Session.ReadRowsAsync("SELECT CAST(symbol AS DOUBLE) FROM output", [new ColumnSchema("x", "DOUBLE")], 10, default));
+            await Assert.ThrowsAsync<SqlExecutionException>(() =>
+                opened.ReadRowsAsync("SELECT CAST(symbol AS DOUBLE) FROM output", [new ColumnSchema("x", "DOUBLE")], 10, default));
 
         using var next = _reader.Open(_outputs.Rows(2, 4));
         Assert.Equal(4, await CountAsync(next));
@@ -58,25 +51,24 @@ public sealed class StreamOutputReaderTests : IDisposable
         using var opened = _reader.Open(output);
 
         foreach (var path in (string[])[other.File, output.File, "/etc/passwd"])
-            await Assert.ThrowsAnyAsync<Exception>(() => opened.Session.ReadRowsAsync($"SELECT content FROM read_blob('{path}')", [new ColumnSchema("x", "BLOB")], 1, default));
+            await Assert.ThrowsAnyAsync<Exception>(() =>
+                opened.ReadRowsAsync($"SELECT content FROM read_blob('{path}')", [new ColumnSchema("x", "BLOB")], 1, default));
     }
 
     [Fact]
-    public void Dispose_SessionsThatAreKeptAndInUse_LeaveNothingBehind()
+    public async Task Dispose_ASession_LeavesNoFileBehind()
     {
-        var (kept, used) = (_reader.Open(_outputs.Rows(1, 1)), _reader.Open(_outputs.Rows(2, 1)));
-        string[] folders = [Path.GetDirectoryName(kept.File("x"))!, Path.GetDirectoryName(used.File("x"))!];
-        kept.Dispose();
-        Assert.All(folders, folder => Assert.True(Directory.Exists(folder)));
+        var opened = _reader.Open(_outputs.Rows(1, 1));
+        await CountAsync(opened);
+        var link = Assert.Single(Directory.GetFiles(opened.Pooled!.Folder!.Root));
 
-        _reader.Dispose();
-        used.Dispose();
+        opened.Dispose();
 
-        Assert.All(folders, folder => Assert.False(Directory.Exists(folder)));
+        Assert.False(File.Exists(link));
     }
 
-    private static async Task<int> CountAsync(OutputSession opened) =>
-        (await opened.Session.ReadRowsAsync($"SELECT symbol FROM {OutputSession.Table}", [new ColumnSchema("symbol", "VARCHAR")], 100, default)).Rows.Count;
+    private static async Task<int> CountAsync(DuckDbSession opened) =>
+        (await opened.ReadRowsAsync("SELECT symbol FROM output", [new ColumnSchema("symbol", "VARCHAR")], 100, default)).Rows.Count;
 
     private async Task<List<string>> ReadAsync(StreamOutput output)
     {
