@@ -214,22 +214,6 @@ public sealed class QueryPlanner
     private static bool Reads(JsonObject query, TableSchema table) => query.Everything()
         .Any(n => n.Type() == "BASE_TABLE" && string.Equals(n.Text("table_name"), table.Name, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>A result column without an alias is named after its expression, which splitting changes: so each gets its name as an alias.</summary>
-    internal static void NameColumns(JsonObject query, IReadOnlyList<ColumnSchema> result)
-    {
-        for (var select = query; select is not null; select = select.Type() == "SET_OPERATION_NODE" ? select.Objects("children").FirstOrDefault() : null)
-        {
-            var items = select.Objects("select_list").ToList();
-            if (items.Count == result.Count)
-            {
-                foreach (var (item, column) in items.Zip(result).Where(p => p.First.Text("alias").Length == 0 && !p.First.IsExpression("STAR") && !p.First.IsExpression("COLUMN_REF")))
-                {
-                    item["alias"] = column.Name;
-                }
-            }
-        }
-    }
-
     /// <summary>Steps put the query into parentheses, which a semicolon at its end would break. Only the parser can tell which semicolon that is.</summary>
     private static async Task<string> EmbeddableAsync(SqlParser parser, string sql, JsonObject query, CancellationToken cancellationToken)
     {

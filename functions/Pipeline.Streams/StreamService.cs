@@ -84,7 +84,7 @@ public sealed class StreamService
         if (found is null || change.From is not null)
             definition = await _generations.LayOutAsync(definition, compiled, cancellationToken);
         definition = definition with { StateLayout = compiled.Spec.Rules.Layout };
-        var loss = active is not null && change.IsReplay
+        var loss = active is not null && (change.IsReplay || change.RereadsTables)
             ? await _replays.CheckAsync(active, definition, change.Retained, compiled.Spec.Rules.AllowsDataLoss, cancellationToken)
             : null;
         if (!isTrial)
@@ -215,7 +215,9 @@ public sealed class StreamService
             Origin = retained.Count == 0 || to.Earliest ? null : definition.Origin ?? definition.From,
             IsReplay = true,
             Truncations = null,
-            StateLayout = active?.Query.IsTotal == true && retained.Count == 0 ? StateLayout.Current : definition.ReplayLayout,
+            StateLayout = active?.Query is { IsTotal: true, Plan: StatePlan { RetractsThroughReferences: true } }
+                ? StateLayout.Current
+                : definition.ReplayLayout,
         };
         // Windows whose first events have expired are not computed again, so only totals can shrink.
         var loss = active?.Query.IsTotal == true
@@ -288,6 +290,7 @@ public sealed class StreamService
             : "processes each partition independently"])
     {
         Owner = definition.Owner,
+        Warnings = compiled?.Query.Plan.Warnings is [_, ..] warnings ? warnings : null,
     };
 
     private static void CheckName(string name)

@@ -19,4 +19,7 @@ public sealed record StreamView(
 {
     /// <summary>Who created it, such as <c>user:anna</c>; null if that is unknown.</summary>
     public string? Owner { get; init; }
+
+    /// <summary>What may go wrong with its plan, such as a state that grows without bound, and the remedy; null if nothing.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
 }

@@ -50,7 +50,7 @@ internal static class AsofNulls
     private static void AddToCondition(JsonObject join, JsonObject condition, SqlParser parser)
     {
         var template = parser.ParseGenerated($"SELECT {Condition("\"left\"", "\"right\"")}").Objects("select_list").Single();
-        var conjuncts = HistoryPlanner.All(condition).ToList();
+        var conjuncts = ExpressionBinder.Conjuncts(condition).ToList();
         var added = conjuncts.Where(RejectsNulls).Select(comparison =>
             template.Replace(node => node.Texts("column_names") is [var side] ? comparison.Object(side)!.Copy() : null));
         join["condition"] = TreeBuilder.All([.. added, .. conjuncts]);

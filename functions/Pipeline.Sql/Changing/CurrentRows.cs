@@ -15,6 +15,9 @@ internal sealed record CurrentRows(int Number, string Sql, IReadOnlyList<(string
     /// <summary>The condition for the states that belong to it.</summary>
     public string States { get; init; } = "true";
 
+    /// <summary>The SQL for a column of the query, over the cache.</summary>
+    public Func<string, string> ValueOf { get; init; } = name => name;
+
     public bool HasNullKeys { get; init; } = true;
 
     /// <summary>The condition for a row that lacks a value (see <see cref="UnavailableValue"/>); empty if none can.</summary>

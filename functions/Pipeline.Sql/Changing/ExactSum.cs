@@ -17,7 +17,8 @@ internal static class ExactSum
     /// <summary>An expression over aggregates.</summary>
     /// <param name="value">The value of a row.</param>
     /// <param name="sign">1 for a row that is added, and -1 for one that is retracted.</param>
-    public static string Sql(string value, string sign)
+    /// <param name="sum">Writes the sum of an expression.</param>
+    public static string Sql(string value, string sign, Func<string, string> sum)
     {
         var number = $"CAST({value} AS DOUBLE)";
         var limbs = new List<string>();
@@ -26,11 +27,11 @@ internal static class ExactSum
             var bits = low + LimbBits > MaxExponent ? number : $"({number} % {Power(low + LimbBits)})";
             var limb = $"CASE WHEN abs({number}) >= {Power(low)} AND abs({number}) < {Power(low + LimbBits + MantissaBits)} "
                 + $"THEN CAST(trunc({bits} / {Power(low)}) * {sign} AS HUGEINT) END";
-            limbs.Add($"CAST(coalesce(sum({limb}), 0) AS DOUBLE) * {Power(low)}");
+            limbs.Add($"CAST(coalesce({sum(limb)}, 0) AS DOUBLE) * {Power(low)}");
         }
 
         var special = ((string[])["inf", "-inf", "nan"]).Select(name => $"CAST('{name}' AS DOUBLE)")
-            .Select(other => $"CASE WHEN sum(CASE WHEN {number} = {other} THEN {sign} END) > 0 THEN {other} ELSE 0 END");
+            .Select(other => $"CASE WHEN {sum($"CASE WHEN {number} = {other} THEN {sign} END")} > 0 THEN {other} ELSE 0 END");
         return $"({string.Join(" + ", limbs.Concat(special))})";
     }
 

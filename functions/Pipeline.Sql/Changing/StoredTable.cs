@@ -19,6 +19,9 @@ internal sealed class StoredTable
     public const string Enqueued = "enqueued_time";
     public const string Sequence = "sequence_number";
 
+    /// <summary>A hidden column of plain events that ascends in the order of their log.</summary>
+    public const string Arrival = SplitNames.Prefix + "arrival";
+
     /// <summary>The low bits of a position, which tell apart the records of one event.</summary>
     public const int RecordBits = 22;
 
@@ -64,12 +67,6 @@ internal sealed class StoredTable
     /// <summary>Of plain events: the state's column with the partition that they came through.</summary>
     public string PartitionState => Key[1].State;
 
-    /// <summary>The table as a query sees it.</summary>
-    public TableSchema Visible(bool withArrival) => Events with
-    {
-        Columns = withArrival && Identity != RowIdentity.Values ? [.. _own, .. Events.Columns.TakeLast(2)] : _own,
-    };
-
     /// <summary>Whether a column may hold a placeholder for the value of the version before.</summary>
     public bool MayBeUnavailable(ColumnSchema column) =>
         Identity == RowIdentity.PrimaryKey && column.Type == "VARCHAR" && Values.Any(value => value.Column == column);
@@ -78,6 +75,7 @@ internal sealed class StoredTable
     public string ValueOf(string column) => column switch
     {
         Enqueued => $"make_timestamp({TableState.UpdatedAt})",
+        Arrival => $"((CAST({Key[0].State} AS HUGEINT) << 63) + {Key[2].State})",
         Sequence => $"({TableState.Position} >> {RecordBits})",
         _ => Key.Concat(Values).First(stored => stored.Column.Name == column) is var (own, state) && MayBeUnavailable(own)
             ? $"nullif({state}, {UnavailableValue.Literal})"

@@ -27,6 +27,9 @@ internal sealed record StreamRules
     /// <summary>The rules by which the stream's state was laid out and partitioned. They hold as long as that state lives.</summary>
     public StateLayout Layout { get; init; } = StateLayout.Current;
 
+    /// <summary>Whether a change carries the previous row, and there is no key by which to find that.</summary>
+    public bool Retracts => Changelog != ChangelogKind.None && PrimaryKey.Count == 0;
+
     /// <summary>Whether events have the column <see cref="Retractions.Gone"/>.</summary>
     public bool HasDeletes => Changelog != ChangelogKind.None || PrimaryKey.Count > 0;
 }

@@ -77,6 +77,7 @@ internal sealed class TableState
         };
         return new CurrentRows(source, sql, [.. keys.Select(key => (key, key))])
         {
+            ValueOf = table.ValueOf,
             States = IsOf(source),
             HasNullKeys = table.Identity == RowIdentity.Values,
             IsIncomplete = string.Join(
@@ -85,7 +86,7 @@ internal sealed class TableState
     }
 
     /// <summary>The plan that stores the sources' rows.</summary>
-    public StreamPlan Plan(IReadOnlyList<ColumnSchema> result, IReadOnlyList<string> references)
+    public WindowPlan Plan(IReadOnlyList<ColumnSchema> result)
     {
         var end = SplitNames.Group(_keys.Count + 1);
         List<string> names = [.. Tables.SelectMany(t => t.Key).Select(key => key.Column.Name), .. _keys.Skip(Tables.Sum(t => t.Key.Count))
@@ -98,7 +99,15 @@ internal sealed class TableState
             Table = this,
         };
         var partials = Tables.Select((_, source) => PartialSql(source, windowed.StateColumns)).ToList();
-        return new StreamPlan(result, partials[0], references, windowed, [.. Tables.Select(Describe)]) { JoinedSql = partials[1..] };
+        return new WindowPlan(result, partials, windowed) { Description = [.. Tables.Select(Describe)] };
+    }
+
+    /// <summary>A query for the states of a source that meet some conditions over a scan's columns, and then one on their rank.</summary>
+    public string Select(int source, IEnumerable<SqlExpr> conditions, SqlExpr? rank)
+    {
+        string Print(SqlExpr value) => $"({value.Print(column => Tables[source].ValueOf(column.Title))})";
+        return $"SELECT * FROM {Rows}{SqlWriter.Where(conditions.Select(Print).Prepend(IsOf(source)))}"
+            + (rank is null ? "" : $" QUALIFY {Print(rank)}");
     }
 
     /// <summary>States without the tombstones that meet a condition, and without the versions that these have deleted.</summary>
@@ -123,7 +132,9 @@ internal sealed class TableState
         {
             RowIdentity.PrimaryKey => $"stores the latest row{of} for each {string.Join(", ", table.Key.Select(key => key.Column.Name))}",
             RowIdentity.Values => $"stores the table's current rows{of}",
-            _ => Needed.ContainsKey(source) ? $"stores the top events{of}" : $"stores every event{of}",
+            _ when !Needed.ContainsKey(source) => $"stores every event{of}",
+            _ when TemporalFilter.ReadsClock(new SqlExpr(Needed[source], [])) => $"stores the recent events{of}",
+            _ => $"stores the top events{of}",
         } + (source == Tables.Count - 1 ? ", and emits the query's result as it changes" : "");
     }
 

@@ -6,32 +6,43 @@ namespace Pipeline.Sql;
 /// <summary>
 /// Derives the changes of each operator from those of its inputs. Stateless operators pass changes on, joins look them up in the other
 /// side, and any other operator is materialized, and computed again for the keys that have changed.
+/// <code>
+/// select region, median(x) from orders o join shops s on s.id = o.shop group by region
+///
+/// Δjoin   = Δorders ⋈ (shops before) + (orders after) ⋈ Δshops
+/// Δresult = for the regions in Δjoin: their medians over the join, less their stored medians
+/// </code>
 /// </summary>
 /// <param name="shape">Knows which tables change.</param>
-/// <param name="scan">Reads a source: its current rows or, with a weight column, its changes.</param>
-internal sealed class DeltaRules(StreamShape shape, Func<ScanNode, PlanColumn?, PlanNode> scan)
+/// <param name="sources">The rows of these tables.</param>
+internal sealed class DeltaRules(StreamShape shape, IReadOnlyList<CurrentRows> sources)
 {
-    private readonly DeltaWriter _writer = new(shape.Compiler);
+    // The changes of a join take a statement for each subset of its inputs.
+    private const int MaxJoined = 6;
 
-    /// <summary>Whether some operator is computed from all its rows whenever one of them changes.</summary>
-    public bool Recomputes { get; private set; }
+    private readonly DeltaWriter _writer = new(shape.Compiler);
+    private bool _recomputes;
 
     /// <summary>Plans the maintenance of a result.</summary>
-    public IncrementalPlan Plan(PlanNode root, IReadOnlyList<CurrentRows> inputs)
+    public IncrementalPlan Plan(PlanNode root)
     {
-        var flow = Of(root);
+        var flow = shape.Changes(root) ? Of(root) : Whole(root);
         var changes = SqlNode.Writer.Write(flow.Changes!, [.. root.Columns.Select((_, i) => SplitNames.Column(i)), Weight]);
-        return new IncrementalPlan(inputs, _writer.Build, _writer.Update, SqlNode.Result(flow.Rows), changes);
+        return new IncrementalPlan(sources, _writer.Build, _writer.Update, SqlNode.Result(flow.Rows), changes)
+        {
+            ClockChanges = [.. shape.Scans(root).Where(ReadsClock).Select(scan => Select(MovedByClock(scan)))],
+            Description = _recomputes ? ["reads all rows of a step again when one of them changes"] : [],
+        };
     }
 
     private Flow Of(PlanNode node) => node switch
     {
         _ when !shape.Changes(node) => new Flow(node, null),
-        ScanNode source => new Flow(scan(source, null), scan(source, _writer.NewWeight())),
+        ScanNode source => new Flow(Rows(source), Changes(source)),
         FilterNode filter when WindowBelow(filter) is { } window => Recompute(filter, window, [window.CommonKeys]),
         SetNode { IsUnion: true } union => Union(union),
         _ when shape.IsStateless(node) => Stateless(node),
-        InnerJoinNode join => Inner(join),
+        InnerJoinNode join when join.Inputs.Count(shape.Changes) <= MaxJoined => Inner(join),
         JoinNode { Method: JoinMethod.Regular, Kind: JoinKind.Right } join =>
             Of((join with { Left = join.Right, Right = join.Left, Kind = JoinKind.Left }).Select(join.Columns)),
         JoinNode { Method: JoinMethod.Regular or JoinMethod.Asof } join => Join(join),
@@ -55,6 +66,22 @@ internal sealed class DeltaRules(StreamShape shape, Func<ScanNode, PlanColumn?, 
     {
         var queue = new Queue<PlanNode>(inputs);
         return node.MapInputs(_ => queue.Dequeue());
+    }
+
+    private static bool ReadsClock(ScanNode scan) => scan.Conditions.Any(TemporalFilter.ReadsClock);
+
+    private PlanNode Rows(ScanNode scan) => SqlNode.Scan(scan, sources[shape.SourceOf(scan)].Table, sources[shape.SourceOf(scan)].ValueOf);
+
+    private PlanNode MovedByClock(ScanNode scan) =>
+        Rows(scan with { Conditions = [shape.Compiler.FromText($"{TemporalFilter.Weight(scan)} <> 0")] });
+
+    private PlanNode Changes(ScanNode scan)
+    {
+        var source = sources[shape.SourceOf(scan)];
+        var weight = _writer.NewWeight();
+        var changes = SqlNode.Scan(TemporalFilter.Before(scan), source.Changes, source.ValueOf, weight);
+        if (!ReadsClock(scan)) return changes;
+        return SetNode.Concat([changes, MovedByClock(scan).Extend(new Assignment(weight, TemporalFilter.Weight(scan)))]);
     }
 
     private Flow Stateless(PlanNode node)
@@ -123,7 +150,7 @@ internal sealed class DeltaRules(StreamShape shape, Func<ScanNode, PlanColumn?, 
     private Flow Outer(JoinNode join, List<SqlExpr> leftKey, List<SqlExpr> rightKey)
     {
         var (left, right) = (Of(join.Left), Of(join.Right));
-        Recomputes |= leftKey.Count == 0;
+        _recomputes |= leftKey.Count == 0;
         var rows = join with { Left = left.Rows, Right = right.Rows };
         var keys = _writer.Keys([(right, rightKey)]);
         var (weight, after) = (_writer.NewWeight(), Restrict(right.Rows, Numbered(rightKey), keys));
@@ -157,7 +184,7 @@ internal sealed class DeltaRules(StreamShape shape, Func<ScanNode, PlanColumn?, 
         PlanNode node, PlanNode stateful, IReadOnlyList<IReadOnlyList<SqlExpr>> inputKeys, IReadOnlyList<SqlExpr>? outputKey = null)
     {
         var inputs = stateful.Inputs.Select(Of).ToList();
-        Recomputes |= inputKeys[0].Count == 0;
+        _recomputes |= inputKeys[0].Count == 0;
         var stored = _writer.Materialize(Over(inputs.Select(input => input.Rows)));
         var keys = _writer.Keys(inputs.Zip(inputKeys));
         return Refill(stored, Over(inputs.Zip(inputKeys, (input, key) => Restrict(input.Rows, Numbered(key), keys))),
@@ -170,8 +197,8 @@ internal sealed class DeltaRules(StreamShape shape, Func<ScanNode, PlanColumn?, 
     // Its inputs may be correlated, so they are not materialized apart.
     private Flow Whole(PlanNode node)
     {
-        Recomputes = true;
-        var rows = StreamShape.Replace(node, own => shape.SourceOf(own) >= 0 ? scan((ScanNode)own, null) : null);
+        _recomputes = true;
+        var rows = StreamShape.Replace(node, own => shape.SourceOf(own) >= 0 ? Rows((ScanNode)own) : null);
         return Refill(_writer.Materialize(rows), rows, [], _writer.Store($"SELECT 1 AS {SplitNames.None}"));
     }
 

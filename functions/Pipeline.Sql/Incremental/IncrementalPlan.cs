@@ -8,14 +8,19 @@ namespace Pipeline.Sql;
 /// <param name="Build">Creates the intermediate results from all rows of the inputs.</param>
 /// <param name="Update">Brings them up to date with the changes of the inputs.</param>
 /// <param name="ResultSql">The whole result, with columns named by <see cref="SplitNames.Column"/>.</param>
-/// <param name="ChangesSql">After an update, the changes of the result; null if the query can only be computed as a whole.</param>
+/// <param name="ChangesSql">After an update, the changes of the result.</param>
 internal sealed record IncrementalPlan(
-    IReadOnlyList<CurrentRows> Inputs, IReadOnlyList<string> Build, IReadOnlyList<UpdateStep> Update, string ResultSql, string? ChangesSql)
+    IReadOnlyList<CurrentRows> Inputs, IReadOnlyList<string> Build, IReadOnlyList<UpdateStep> Update, string ResultSql, string ChangesSql)
 {
     public const string Weight = SplitNames.Prefix + "weight";
 
     /// <summary>Whether <see cref="ResultSql"/> has an order that the query asks for.</summary>
     public bool IsOrdered { get; init; }
+
+    /// <summary>Queries for the rows that the clock has moved into or out of a <see cref="TemporalFilter"/>.</summary>
+    public IReadOnlyList<string> ClockChanges { get; init; } = [];
+
+    public IReadOnlyList<string> Description { get; init; } = [];
 
     /// <summary>Changes without those that cancel each other.</summary>
     public static string Consolidate(string changes, IEnumerable<string> columns)
@@ -56,6 +61,9 @@ internal sealed record SqlNode(string Query, IReadOnlyList<PlanColumn> Output) :
         var sql = $"SELECT {SqlWriter.List(items.Select(item => $"{item.Value} AS {item.Column}"))} FROM {from}";
         return new SqlNode(sql, items.ConvertAll(item => item.Column)).Where(scan.Conditions);
     }
+
+    /// <summary>The <see cref="Result"/> as a statement of its own: equal plans give equal SQL.</summary>
+    public static string Statement(PlanNode plan) => PlanColumn.Canonicalize(Result(plan));
 
     /// <summary>A SELECT of exactly the columns of a result, named by <see cref="SplitNames.Column"/>.</summary>
     public static string Result(PlanNode plan) => Writer.Write(plan, [.. plan.Columns.Select((_, i) => SplitNames.Column(i))]);

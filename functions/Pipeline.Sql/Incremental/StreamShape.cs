@@ -1,31 +1,31 @@
-using System.Text.Json.Nodes;
-
 namespace Pipeline.Sql;
 
 /// <summary>Tells how a logical plan uses the tables that change: the sources of a stream. All others are static.</summary>
 /// <param name="compiler">The plan's compiler.</param>
 /// <param name="sources">The names of the tables that change.</param>
-internal sealed class StreamShape(ExpressionCompiler compiler, IReadOnlyList<string> sources)
+internal class StreamShape(ExpressionCompiler compiler, IReadOnlyList<string> sources)
 {
-    private const int MaxNodes = 1_000;
-
     public ExpressionCompiler Compiler => compiler;
 
-    /// <summary>The plan of a query, with a copy of each CTE where it is read.</summary>
-    /// <exception cref="CannotSplitException">The query uses something that the planner does not model.</exception>
-    public PlanNode Build(JsonObject query, IReadOnlyList<TableSchema> tables)
-    {
-        var nodes = 0;
-        return Inline(PlanBuilder.Build(compiler, tables, query).Plan);
+    /// <summary>Pushes predicates down, and prunes columns.</summary>
+    public static PlanNode Optimize(PlanNode plan, bool pushesHaving = true) => Prune(PredicatePushdown.Run(plan, [], pushesHaving));
 
-        PlanNode Inline(PlanNode node) => ++nodes > MaxNodes ? throw CannotSplitException.TooComplex()
-            : node is SharedNode shared ? Inline(shared.Plan.Root).Rename(shared.Columns)
-            : node.MapInputs(Inline);
+    public static PlanNode Prune(PlanNode plan) => ColumnPruning.Run(plan, []).Plan;
+
+    /// <summary>A column, and those in a plan that only rename it.</summary>
+    public static HashSet<PlanColumn> CopiesOf(PlanColumn column, PlanNode plan)
+    {
+        HashSet<PlanColumn> copies = [column];
+        foreach (var item in plan.Descendants().Reverse().OfType<ProjectNode>().SelectMany(project => project.Items))
+        {
+            if (item.Value.AsColumn is { } value && copies.Contains(value)) copies.Add(item.Column);
+        }
+
+        return copies;
     }
 
-    /// <summary>Pushes predicates down, and prunes columns.</summary>
-    public static PlanNode Optimize(PlanNode plan, bool pushesHaving = true) =>
-        ColumnPruning.Run(PredicatePushdown.Run(plan, [], pushesHaving), []).Plan;
+    public static PlanNode Replace(PlanNode plan, PlanNode node, PlanNode replacement) =>
+        Replace(plan, own => ReferenceEquals(own, node) ? replacement : null);
 
     /// <summary>A plan with others in place of some of its nodes, from the top down.</summary>
     public static PlanNode Replace(PlanNode plan, Func<PlanNode, PlanNode?> replacement) =>
@@ -42,7 +42,7 @@ internal sealed class StreamShape(ExpressionCompiler compiler, IReadOnlyList<str
     /// <summary>Whether an operator treats each row of its changing inputs by itself, so that it needs no state.</summary>
     public bool IsStateless(PlanNode node) => node switch
     {
-        ScanNode or FilterNode or ProjectNode or UnnestNode or SortNode { Limit: "" } => true,
+        ScanNode or FilterNode or ProjectNode or UnnestNode or TimeWindowNode or SortNode { Limit: "" } => true,
         InnerJoinNode join => join.Relations.Count(Changes) == 1,
         JoinNode join => join.IsRowWiseOnLeft && !Changes(join.Right),
         ApplyNode apply => !Changes(apply.Subquery),
@@ -92,27 +92,15 @@ internal sealed class StreamShape(ExpressionCompiler compiler, IReadOnlyList<str
         HashSet<PlanColumn> Of(IEnumerable<Assignment> items) => [.. items.Where(item => IsKey(item.Value)).Select(item => item.Column)];
     }
 
-    /// <summary>Makes an unpruned plan emit a column of the operators below it, too.</summary>
-    /// <param name="node">The plan; stateless down to those operators.</param>
-    /// <param name="source">Such an operator, perhaps extended, and the column; null for other operators.</param>
-    /// <returns>Null if a stateful operator is in the way.</returns>
-    public (PlanNode Plan, PlanColumn Column)? Expose(PlanNode node, Func<PlanNode, (PlanNode, PlanColumn)?> source)
-    {
-        if (source(node) is { } found) return found;
-        var exposed = node.Inputs.Where(Changes).Select(input => Expose(input, source)).ToList();
-        if (!IsStateless(node) || exposed.Count == 0 || exposed.Contains(null)) return null;
-        var (input, column) = exposed[0]!.Value;
-        if (node is not SetNode set)
-        {
-            node = node.MapInputs(own => Changes(own) ? input : own);
-            return (node is ProjectNode project && !project.Columns.Contains(column)
-                ? project with { Items = [.. project.Items, Assignment.Keep(column)] } : node, column);
-        }
+    /// <summary>Makes a stateless, unpruned plan emit hidden columns of its sources too.</summary>
+    public PlanNode Expose(PlanNode plan, params IReadOnlyList<PlanColumn> columns) => new PerWindow(compiler, columns)
+        .Carry(plan, node => node is ScanNode scan && Changes(scan) ? scan with { Read = [.. scan.Read, .. columns] } : null)!;
 
-        var sides = set.Sides.Zip(exposed, (side, own) => new ProjectNode(own!.Value.Plan,
-            [.. side.Columns.Select(Assignment.Keep), new(compiler.CopyOf(column), SqlExpr.Of(own.Value.Column))]));
-        var common = compiler.CopyOf(column);
-        return (new SetNode(set.Operator, [.. sides], [.. set.Output, common]), common);
+    /// <summary>A scan of a table of the engine, whose columns have these types and are named by their positions.</summary>
+    public ScanNode ScanOf(string table, IEnumerable<PlanColumn> like)
+    {
+        var columns = like.Select((column, i) => compiler.NewColumn(SplitNames.Column(i), column.Type)).ToList();
+        return new ScanNode(new TableSchema(table, columns.ConvertAll(column => new ColumnSchema(column.Title, column.Type))), columns, []);
     }
 
     private static HashSet<PlanColumn>? Connected(List<HashSet<PlanColumn>> inputs, IReadOnlyList<SqlExpr> conditions)

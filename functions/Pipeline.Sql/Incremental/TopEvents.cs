@@ -18,15 +18,6 @@ internal sealed record TopEvents(ScanNode Scan, IReadOnlyList<SqlExpr> Condition
         return RankLimit.Of(node, compiler) is { } limit ? Below(limit.Window.Input, limit.Condition(limit.Call.Value), []) : null;
     }
 
-    /// <summary>A query for the states that are needed, over <see cref="TableState.Rows"/>.</summary>
-    public string Sql(TableState state, int source)
-    {
-        string Print(SqlExpr value) => value.Print(column => state.Tables[source].ValueOf(column.Title));
-
-        return $"SELECT * FROM {TableState.Rows}{SqlWriter.Where(Conditions.Select(c => $"({Print(c)})").Prepend(state.IsOf(source)))} "
-            + $"QUALIFY {Print(Rank)}";
-    }
-
     private static TopEvents? Below(PlanNode node, SqlExpr rank, IReadOnlyList<SqlExpr> conditions)
     {
         if (node is ScanNode scan) return new TopEvents(scan, [.. scan.Conditions, .. conditions], rank);

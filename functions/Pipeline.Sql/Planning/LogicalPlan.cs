@@ -11,11 +11,11 @@ internal sealed class LogicalPlan
     private Distributor? _distributor;
 
     /// <exception cref="CannotSplitException">The query uses something that the planner does not model.</exception>
-    public LogicalPlan(ExpressionCompiler compiler, IReadOnlyList<TableSchema> tables, JsonObject query, bool pushesHaving = true)
+    public LogicalPlan(ExpressionCompiler compiler, IReadOnlyList<TableSchema> tables, JsonObject query)
     {
         _compiler = compiler;
         (var root, _shared) = PlanBuilder.Build(compiler, tables, query);
-        _root = PredicatePushdown.Run(root, _shared, pushesHaving);
+        _root = PredicatePushdown.Run(root, _shared, pushesHaving: true);
     }
 
     /// <summary>The operator that emits the result.</summary>

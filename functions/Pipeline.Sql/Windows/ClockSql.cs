@@ -34,6 +34,9 @@ internal static class ClockSql
     public static string Pane(WindowCall call, string time) => call.Function switch
     {
         _ when call.Parts.Count > 0 => Panes(call.Parts, time),
+        WindowCall.Always => "CAST(0 AS BIGINT)",
+        "sliding" => time,
+        "session" => Floor(time, call.Size, 0),
         "hop" => Floor(time, Gcd(call.Slide, call.Size), call.Offset),
         "cumulate" => Step(call, time),
         _ => Start(call, time),

@@ -8,8 +8,23 @@ internal static class PerWindowRows
 {
     private const string Rows = SplitNames.Prefix + "rows";
 
-    /// <summary>Adds the window to the partitions of every window function of a SELECT, in place; true if there is any.</summary>
-    public static bool Partition(JsonObject select, JsonObject start, JsonObject end)
+    /// <summary>Why the LIMIT or DISTINCT of a SELECT cannot apply to each window, and where; null if it can.</summary>
+    public static (string Message, JsonObject Node)? FindProblem(JsonObject select)
+    {
+        foreach (var modifier in select.Objects("modifiers"))
+        {
+            if (modifier.Type() == "LIMIT_PERCENT_MODIFIER" || Number(modifier.Object("limit"), 0) is null
+                || Number(modifier.Object("offset"), 0) is null)
+                return ("LIMIT and OFFSET apply per window and must be integers", modifier);
+            if (modifier.Objects("distinct_on_targets").FirstOrDefault() is { } target)
+                return ("DISTINCT ON cannot be applied per window. Use QUALIFY row_number() OVER (PARTITION BY … ORDER BY …) = 1", target);
+        }
+
+        return null;
+    }
+
+    /// <summary>Adds the window to the partitions of every window function of a SELECT, in place.</summary>
+    public static void Partition(JsonObject select, JsonObject start, JsonObject end)
     {
         var functions = RowWise.OwnExpressions(select).Where(n => n.IsExpression("WINDOW")).ToList();
         foreach (var function in functions)
@@ -17,8 +32,6 @@ internal static class PerWindowRows
             var partitions = function["partitions"] as JsonArray ?? [];
             function["partitions"] = new JsonArray([start.Copy(), end.Copy(), .. partitions.Select(p => p!.DeepClone())]);
         }
-
-        return functions.Count > 0;
     }
 
     /// <summary>Puts the positions of items where ORDER BY has their names.</summary>
@@ -75,11 +88,11 @@ internal static class PerWindowRows
         {
             var (count, offset) = (Number(limit.Object("limit"), long.MaxValue) ?? 0, Number(limit.Object("offset"), 0) ?? 0);
             var last = count > long.MaxValue - offset ? long.MaxValue : offset + count;
-            cut = string.Create(CultureInfo.InvariantCulture, $" QUALIFY row_number() OVER (PARTITION BY {WindowMarkers.Start}, {WindowMarkers.End} ORDER BY {rank}) BETWEEN {offset + 1} AND {last}");
+            cut = string.Create(CultureInfo.InvariantCulture, $" QUALIFY row_number() OVER (PARTITION BY {WindowedPlan.Start}, {WindowedPlan.End} ORDER BY {rank}) BETWEEN {offset + 1} AND {last}");
         }
 
-        string[] all = [WindowMarkers.Start, WindowMarkers.End, .. names, .. keys.Select((_, i) => SplitNames.Key(i))];
-        return ($"SELECT {string.Join(", ", all.Take(2 + columns))} FROM (", $") AS {Rows}({string.Join(", ", all)}){cut} ORDER BY {WindowMarkers.End}, {WindowMarkers.Start}, {rank}");
+        string[] all = [WindowedPlan.Start, WindowedPlan.End, .. names, .. keys.Select((_, i) => SplitNames.Key(i))];
+        return ($"SELECT {string.Join(", ", all.Take(2 + columns))} FROM (", $") AS {Rows}({string.Join(", ", all)}){cut} ORDER BY {WindowedPlan.End}, {WindowedPlan.Start}, {rank}");
     }
 
     /// <summary>A whole number that is written as one; <paramref name="absent"/> where nothing is written; null for anything else.</summary>

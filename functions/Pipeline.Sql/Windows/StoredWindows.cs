@@ -12,8 +12,9 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
 
     private readonly WindowReader _reader = new(binder, sql, stream: null, "time");
 
-    /// <summary>Writes a window, given how many keys stand beside it.</summary>
-    public Func<WindowCall, int, StoredWindow> WindowOf { get; init; } = StoredWindow.Of;
+    /// <summary>True for an unqualified <c>window_start</c> or <c>window_end</c>.</summary>
+    public static bool IsWindowName(JsonObject node) =>
+        node.Texts("column_names") is [var name] && (Same(name, "window_start") || Same(name, "window_end"));
 
     /// <summary>Whether a query has any window.</summary>
     public static bool In(JsonObject query) => query.Everything().Any(WindowReader.IsCall);
@@ -45,9 +46,9 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
     public async Task NameWindowAsync(JsonObject select, JsonObject start, JsonObject end, CancellationToken cancellationToken)
     {
         await NameItemsAsync(select, cancellationToken);
-        foreach (var name in s_ofGroups.SelectMany(p => Tree.ObjectsIn(select[p])).SelectMany(OfGroups).Where(n => n.IsExpression("COLUMN_REF") && StreamChecks.IsWindowName(n)).ToList())
+        foreach (var name in s_ofGroups.SelectMany(p => Tree.ObjectsIn(select[p])).SelectMany(OfGroups).Where(n => n.IsExpression("COLUMN_REF") && IsWindowName(n)).ToList())
         {
-            var isStart = StreamChecks.Marker(name.Texts("column_names")[0]) == WindowMarkers.Start;
+            var isStart = Same(name.Texts("column_names")[0], "window_start");
             name.Become((isStart ? start : end).Copy().WithAlias(name.Text("alias")));
         }
     }
@@ -60,13 +61,13 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
         {
             // A number may stand for the start or the end of this window.
             var item = SelectItem(select, group);
-            if (item is null || !item.IsExpression("COLUMN_REF") || !StreamChecks.IsWindowName(item))
+            if (item is null || !item.IsExpression("COLUMN_REF") || !IsWindowName(item))
             {
                 parts.Add(SplitNames.Key(parts.Count - 1), item ?? group);
             }
         }
 
-        var window = WindowOf(call, parts.Count - 1);
+        var window = StoredWindow.Of(call, parts.Count - 1);
         var expressions = await ExpressionsAsync([window.Start, window.End, window.Condition], node, parts, cancellationToken);
         var (start, end) = (expressions[0], expressions[1]);
         if (window.Windows is { } windows)
@@ -122,7 +123,8 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
         return times;
     }
 
-    private static void Group(JsonObject select, JsonObject window, int index, JsonObject start, JsonObject? end)
+    /// <summary>Groups a SELECT by the bounds of its window, in place of the call.</summary>
+    public static void Group(JsonObject select, JsonObject window, int index, JsonObject start, JsonObject? end)
     {
         window.Become(start.Copy());
         if (end is null)
@@ -154,7 +156,8 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
     /// <summary>Makes LIMIT and DISTINCT apply to the rows of each window.</summary>
     private async Task CutAsync(JsonObject select, JsonObject place, JsonObject start, JsonObject end, CancellationToken cancellationToken)
     {
-        new StreamChecks(sql, new TableSchema("", []), "").CheckModifiers(select);
+        if (PerWindowRows.FindProblem(select) is var (message, node))
+            throw new SqlException(SqlErrorKind.Forbidden, message + ".", SqlPosition.Of(node, sql));
         PerWindowRows.OrderByPositions(select);
         var names = select.Objects("select_list").Select(i => i.Text("alias") is { Length: > 0 } alias ? alias : i.Texts("column_names")[^1]).ToList();
         var (before, after) = PerWindowRows.Around(select, start, end, names.Count);
@@ -168,7 +171,7 @@ internal sealed class StoredWindows(QueryBinder binder, string sql)
     /// <summary>A column of the result without an alias is named after its expression, which is about to change.</summary>
     private async Task NameItemsAsync(JsonObject select, CancellationToken cancellationToken)
     {
-        var unnamed = select.Objects("select_list").Where(i => i.Text("alias").Length == 0 && (!i.IsExpression("COLUMN_REF") || StreamChecks.IsWindowName(i)) && !i.Everything().Any(n => n.IsExpression("STAR"))).ToList();
+        var unnamed = select.Objects("select_list").Where(i => i.Text("alias").Length == 0 && (!i.IsExpression("COLUMN_REF") || IsWindowName(i)) && !i.Everything().Any(n => n.IsExpression("STAR"))).ToList();
         foreach (var (item, text) in unnamed.Zip(await binder.Parser.PrintExpressionsAsync(unnamed, cancellationToken)))
         {
             item["alias"] = text;

@@ -20,6 +20,10 @@ internal sealed record WindowCall(string Function, string TimeColumn, long Size,
     /// <summary>Whether cumulating windows grow by whole steps up to their size.</summary>
     public bool HasEvenSteps => Calendar is null && Size % Slide == 0;
 
+    /// <summary>A string that is equal for calls with the same windows.</summary>
+    public string Signature => string.Join(
+        ' ', Parts.DefaultIfEmpty(this).Select(w => (w.Function, w.Size, w.Slide, w.Offset, w.Calendar?.Zone, w.Calendar?.Step)));
+
     /// <summary>The length of the longest window.</summary>
     public long Longest => Calendar?.Longest ?? Size;
 

@@ -92,7 +92,7 @@ internal static class ChangingSources
                 + "window has no keys. To count by key, use a column for each: count(*) FILTER (kind = 'x')."));
         }
 
-        if (spec.Deduplicate is not null && query.Plan.JoinedSql.Count > 0)
+        if (spec.Deduplicate is not null && query.Sources.Count > 1 && !query.HasHistory)
             faults.Add(new(
                 "/deduplicate", "With several sources, use QUALIFY row_number() OVER (PARTITION BY … ORDER BY …) = 1 instead."));
         if (spec.Sources.Any(source => source.Format.IsDebezium && IsRetracting(source))
@@ -101,7 +101,7 @@ internal static class ChangingSources
                 new("/state/whenFull", "A later change could retract a row that was rejected. Use \"pause\", or set a 'primaryKey'."));
     }
 
-    private static bool IsRetracting(StreamSpec source) => source.Rules is { Changelog: not ChangelogKind.None, PrimaryKey: [] };
+    private static bool IsRetracting(StreamSpec source) => source.Rules.Retracts;
 
     private static StreamSpec Retracting(StreamSpec spec, ChangelogKind kind, bool isWrapped)
     {

@@ -1,7 +1,7 @@
 namespace Pipeline.Streams;
 
 /// <summary>Decides what a partition emits of running totals or a changing table, and which earlier rows an output replaces.</summary>
-internal sealed class TotalsOutput(PartitionSession session, StateStore states)
+internal sealed class TotalsOutput(PartitionSession session, StateStore states, TimeProvider time)
 {
     private ActiveStream Stream => session.Stream;
 
@@ -16,9 +16,20 @@ internal sealed class TotalsOutput(PartitionSession session, StateStore states)
         ? last.SpecVersion is { } version ? version != Stream.Definition.SpecVersion : !(last.CommittedAt >= Stream.Definition.UpdatedAt)
         : session.State.IsSeeded);
 
+    /// <inheritdoc cref="PartitionSession.FollowReferencesAsync"/>
+    public async Task FollowAsync(CancellationToken cancellationToken)
+    {
+        if (session.Task.Incremental is not { } engine)
+            return;
+        await session.RefreshReferencesAsync(cancellationToken);
+        if (engine.AdvanceClock(Micros.Of(time.GetUtcNow())))
+            session.Totals.Owe();
+    }
+
     /// <summary>Tells the engine what the next output must be.</summary>
     public void Prepare()
     {
+        session.Task.Incremental?.AdvanceClock(Micros.Of(time.GetUtcNow()));
         if (IsOutdated)
             session.Task.Repeat();
         // The engine knows what was emitted only from its own first output on.

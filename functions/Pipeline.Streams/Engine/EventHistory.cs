@@ -120,7 +120,8 @@ internal sealed class EventHistory : IDisposable
     /// <param name="position">The <see cref="Position"/> that was kept with them.</param>
     public void Restore(string? files, StreamPosition position)
     {
-        (_horizon, _settled) = (Math.Max(position.Watermark, -Farthest), position.Revision);
+        _horizon = Math.Max(position.Join?.Horizon ?? position.Watermark, -Farthest);
+        _settled = position.Join?.Batch ?? position.Revision;
         for (var i = 0; i < _plan.Tables.Count && files is not null; i++)
         {
             var columns = Columns(i).ToList();

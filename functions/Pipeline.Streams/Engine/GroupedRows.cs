@@ -4,12 +4,11 @@ namespace Pipeline.Streams;
 
 /// <summary>Groups rows by windows as if they were events.</summary>
 /// <param name="session">Where they are.</param>
-/// <param name="rows">The table through which they go; the query knows it as that of the events.</param>
+/// <param name="rows">The table through which they go.</param>
 /// <param name="state">The groups.</param>
 internal sealed class GroupedRows(DuckDbSession session, EventTable rows, WindowState state) : IRowTarget
 {
-    /// <summary>The name of the table.</summary>
-    public const string Table = SplitNames.Prefix + "joined";
+    private const string Table = JoinedWindowPlan.Table;
 
     /// <inheritdoc/>
     public (long Place, long Rows) Mark => (state.Batch, 0);

@@ -6,18 +6,19 @@ namespace Pipeline.Streams;
 /// Runs an <see cref="IncrementalPlan"/> over the states of running totals. Its inputs and intermediate results are not checkpointed: a
 /// new task builds them once, and compares the outcome with the result that was emitted.
 /// </summary>
-internal sealed class IncrementalQuery(DuckDbSession session, StreamPlan plan, WindowState state, StreamTaskOptions options)
+internal sealed class IncrementalQuery(DuckDbSession session, MaintainedPlan plan, WindowState state, StreamTaskOptions options)
 {
     // Below this, neither the space of deleted rows nor the size of a change is a reason to build everything again.
     private const long FewRows = 50_000;
 
-    private readonly IncrementalPlan _plan = plan.Incremental!;
-    private readonly WindowedPlan _totals = plan.Windowed!;
+    private readonly IncrementalPlan _plan = plan.Incremental;
+    private readonly WindowedPlan _totals = plan.State;
     private (long Revision, long Merges)? _built;
     private long _rows;
     private long _replaced;
     private (long Total, long Last) _applied;
     private bool _mustEmit;
+    private long _updatedAt;
 
     /// <summary>The result as it was last emitted.</summary>
     public ResultTable Result { get; } = new(session, plan.Result);
@@ -32,7 +33,9 @@ internal sealed class IncrementalQuery(DuckDbSession session, StreamPlan plan, W
     public bool? HasIncompleteRows { get; private set; }
 
     /// <summary>The rows of the last output.</summary>
-    public string LatestSql => IsPart ? ResultTable.PartSql : _plan.IsOrdered ? _plan.ResultSql : $"{ResultTable.AllSql} ORDER BY ALL";
+    public string LatestSql => IsPart ? ResultTable.PartSql : WholeSql;
+
+    private string WholeSql => _plan.IsOrdered ? AtClock(_plan.ResultSql) : $"{ResultTable.AllSql} ORDER BY ALL";
 
     /// <summary>The rows that it replaces.</summary>
     public string FormerSql => Result.Before(IsPart ? ResultTable.PartSql : ResultTable.AllSql);
@@ -41,7 +44,22 @@ internal sealed class IncrementalQuery(DuckDbSession session, StreamPlan plan, W
     public bool HasFewChanges => state.Added > _applied.Total && (state.Added - _applied.Total) * 100 < _applied.Last;
 
     /// <summary>Has everything computed again, as after a change of a reference table.</summary>
-    public void Invalidate() => _built = null;
+    public void Invalidate()
+    {
+        _built = null;
+        if (state.Rows > 0) state.Correct();
+    }
+
+    /// <summary>Sets the value of now(), and returns whether that may change the result.</summary>
+    public bool AdvanceClock(long now)
+    {
+        if (_plan.ClockChanges.Count == 0) return false;
+        state.Clock = Math.Max(state.Clock, now);
+        var isChanged = _built is null ? state.Rows + Result.Rows > 0
+            : _plan.ClockChanges.Any(sql => session.Count($"({AtClock(sql)} LIMIT 1)") > 0);
+        if (isChanged) state.Correct();
+        return isChanged;
+    }
 
     /// <summary>Has the next update emit the result even if it has not changed.</summary>
     public void Repeat() => _mustEmit = true;
@@ -55,7 +73,8 @@ internal sealed class IncrementalQuery(DuckDbSession session, StreamPlan plan, W
         // A partition that never had a row must not emit the one row of an aggregate.
         if (!emits && (!isDue || (state.Rows == 0 && Result.Rows == 0 && _built is null)))
             return WindowResults.None;
-        var changes = TryUpdate(cancellationToken) ? Result.Apply(_plan.ChangesSql!, cancellationToken) : Build(cancellationToken);
+        var changes = TryUpdate(cancellationToken) ? Result.Apply(AtClock(_plan.ChangesSql), cancellationToken) : Build(cancellationToken);
+        _updatedAt = state.Clock;
         _applied = (state.Added, _built is null ? state.Rows : state.Added - _applied.Total);
         (_built, _mustEmit) = ((state.Revision, state.Merges), false);
         if (changes == 0 && !emits)
@@ -70,21 +89,23 @@ internal sealed class IncrementalQuery(DuckDbSession session, StreamPlan plan, W
     private static string SameKeys(CurrentRows input, Func<(string Row, string State), string> column) => string.Join(" AND ",
         input.Keys.Select(key => $"r.{column(key)} {(input.HasNullKeys ? "IS NOT DISTINCT FROM" : "=")} k.{key.State}"));
 
+    private string AtClock(string sql) => TemporalFilter.Fill(sql, _updatedAt, state.Clock);
+
     private long Build(CancellationToken cancellationToken)
     {
         (_rows, _replaced) = (0, 0);
         foreach (var input in _plan.Inputs)
             _rows += session.Create(input.Table, RowsOf(input, state.TotalsSql), cancellationToken);
         foreach (var statement in _plan.Build)
-            session.Run(statement, cancellationToken);
+            session.Run(AtClock(statement), cancellationToken);
         FindIncompleteRows(input => input.Table);
-        return Result.Replace(_plan.ResultSql, cancellationToken);
+        return Result.Replace(AtClock(_plan.ResultSql), cancellationToken);
     }
 
     private bool TryUpdate(CancellationToken cancellationToken)
     {
         // A merge drops the events that have left a top N.
-        if (_built is not var (revision, merges) || _plan.ChangesSql is null || _plan.Inputs.Any(input => input.Keys.Count == 0)
+        if (_built is not var (revision, merges) || _plan.Inputs.Any(input => input.Keys.Count == 0)
             || (merges != state.Merges && _totals.Table?.Needed.Count > 0) || _replaced > Math.Max(FewRows, _rows))
             return false;
         var changed = _plan.Inputs.Select(input => session.Create(Changed(input), ChangedSql(input, revision), cancellationToken)).ToList();
@@ -93,7 +114,7 @@ internal sealed class IncrementalQuery(DuckDbSession session, StreamPlan plan, W
         foreach (var (input, keys) in _plan.Inputs.Zip(changed))
             Update(input, keys, cancellationToken);
         foreach (var step in _plan.Update.Where(step => step.UnlessEmpty is not { } table || session.Count(table) > 0))
-            session.Run(step.Sql, cancellationToken);
+            session.Run(AtClock(step.Sql), cancellationToken);
         FindIncompleteRows(input => HasIncompleteRows == true ? input.Table : $"(FROM {input.Changes} WHERE {IncrementalPlan.Weight} > 0)");
         return true;
     }

@@ -20,14 +20,14 @@ internal sealed class RowOutput : IRowTarget, IDisposable
     private int _number;
 
     /// <param name="session">Where the events are.</param>
-    /// <param name="plan">The query.</param>
+    /// <param name="result">The columns of the rows.</param>
+    /// <param name="queries">For each source, the query over its scan; none if the rows come from other statements.</param>
     /// <param name="folder">Where rows wait.</param>
-    public RowOutput(DuckDbSession session, StreamPlan plan, string folder)
+    public RowOutput(DuckDbSession session, IReadOnlyList<ColumnSchema> result, IReadOnlyList<string> queries, string folder)
     {
-        (_session, _result, _stored, _folder) = (session, plan.Result, ParquetCarrier.StoredColumns(plan.Result), folder);
+        (_session, _result, _stored, _folder) = (session, result, ParquetCarrier.StoredColumns(result), folder);
         _next = Path.Combine(folder, "rows.parquet");
-        _copies = plan.History is not null ? []
-            : [.. plan.JoinedSql.Prepend(plan.PartialSql).Select(sql => session.PrepareResult(sql, plan.Result, _next))];
+        _copies = [.. queries.Select(sql => session.PrepareResult(sql, result, _next))];
     }
 
     /// <inheritdoc/>

@@ -1,17 +1,17 @@
+using System.Text.RegularExpressions;
 using Pipeline.Sql;
 
 namespace Pipeline.Streams;
 
 /// <summary>A task's state as files: the states of windows, and the keys by which events that come again are known.</summary>
-/// <param name="session">Where both are.</param>
-/// <param name="state">The states; null if the query has no windows.</param>
+/// <param name="context">Where both are.</param>
 /// <param name="deduplicator">The keys; null if events are not deduplicated.</param>
+/// <param name="state">The states; null if the query has no windows.</param>
 /// <param name="history">The events that are remembered; null if the query looks at none.</param>
 /// <param name="result">The emitted result; null if it is not maintained incrementally.</param>
-/// <param name="deltaFile">Where <see cref="WindowState.WriteDelta"/> writes.</param>
-internal sealed class StateFiles(
-    DuckDbSession session, WindowState? state, EventDeduplicator? deduplicator, EventHistory? history, ResultTable? result,
-        string deltaFile)
+internal sealed partial class StateFiles(
+    OperatorContext context, EventDeduplicator? deduplicator, WindowState? state = null, EventHistory? history = null,
+    ResultTable? result = null)
 {
     /// <summary>Whether a snapshot is as cheap as a delta, and takes the place of many.</summary>
     public bool IsMostlyForgotten => IsPlain && result is null && state?.IsMostlyForgotten == true;
@@ -40,7 +40,7 @@ internal sealed class StateFiles(
         }
         else
         {
-            deduplicator?.Flush(session.Connection);
+            deduplicator?.Flush(context.Session.Connection);
             rows = Write(state?.DeltaSql, history?.DeltaSql, result?.DeltaSql, path, cancellationToken);
         }
 
@@ -58,7 +58,7 @@ internal sealed class StateFiles(
             return rows;
         }
 
-        deduplicator?.FlushAll(session.Connection);
+        deduplicator?.FlushAll(context.Session.Connection);
         state?.Deliver();
         state?.Merge();
         return Write(state?.SnapshotSql, history?.SnapshotSql, result?.SnapshotSql, path, cancellationToken);
@@ -67,12 +67,13 @@ internal sealed class StateFiles(
     /// <summary>Reads files back, in the order in which they were written.</summary>
     public void Restore(IReadOnlyList<string> files, StreamPosition position)
     {
+        if (files.Count > 0) CheckLayout(files[0]);
         if (deduplicator is not null && files.Count > 0)
         {
             var keys = $"SELECT {EventDeduplicator.Key}, {EventDeduplicator.Time} FROM "
                 + $"(FROM read_parquet({SqlText.Literals(files)}, hive_partitioning = false, union_by_name = true) "
                 + $"UNION ALL BY NAME {SqlText.EmptySelect(EventDeduplicator.Columns)}) WHERE {EventDeduplicator.Time} IS NOT NULL";
-            session.Read(keys, reader =>
+            context.Session.Read(keys, reader =>
             {
                 while (reader.Read()) deduplicator.Restore(reader.IsDBNull(0) ? null : Bytes(reader.GetStream(0)), reader.GetInt64(1));
                 return 0;
@@ -88,8 +89,21 @@ internal sealed class StateFiles(
         }
     }
 
+    // Columns are read by name, so the states of another plan would be taken for this one's, or be skipped.
+    private void CheckLayout(string file)
+    {
+        var stored = context.Session.Read($"FROM read_parquet({SqlText.Literal(file)}, hive_partitioning = false) LIMIT 0",
+            reader => Enumerable.Range(0, reader.FieldCount).Select(reader.GetName).Where(name => StateColumn().IsMatch(name)).ToHashSet());
+        if (!stored.SetEquals((state?.Columns ?? []).Select(column => column.Name).Where(name => StateColumn().IsMatch(name))))
+            throw new InvalidDataException("The checkpoint was written for another plan of the query. Rewind the stream to 'earliest'.");
+    }
+
+    [GeneratedRegex($"^{SplitNames.Prefix}[gds][0-9]+$")]
+    private static partial Regex StateColumn();
+
     private long Keep(long rows, string path)
     {
+        var deltaFile = context.FileOf("delta");
         if (rows == 0) File.Delete(deltaFile);
         else if (path != deltaFile) File.Move(deltaFile, path, overwrite: true);
         return rows;
@@ -129,7 +143,7 @@ internal sealed class StateFiles(
             return 0;
         }
 
-        using var copy = session.PrepareExact(string.Join(" UNION ALL BY NAME ", selects), columns, path);
+        using var copy = context.Session.PrepareExact(string.Join(" UNION ALL BY NAME ", selects), columns, path);
         var rows = copy.Run(cancellationToken);
         if (rows == 0)
         {
@@ -141,7 +155,7 @@ internal sealed class StateFiles(
         result?.Deliver();
         if (deduplicator is not null)
         {
-            session.Execute($"TRUNCATE {EventDeduplicator.Table}");
+            context.Session.Execute($"TRUNCATE {EventDeduplicator.Table}");
         }
 
         return rows;

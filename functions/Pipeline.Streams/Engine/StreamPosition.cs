@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Streams;
 
 /// <summary>How far a task's windows have been given out for good. Keep it with the state, and give it back when the state is restored.</summary>
@@ -17,4 +19,12 @@ public sealed record StreamPosition(long Watermark, long Revision, long Horizon)
 
     /// <summary>Where empty windows are emitted: the start of the first pane with an event; null before that.</summary>
     public long? FirstPane { get; init; }
+
+    /// <summary>Of windows over a temporal join: how far events have been joined.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal JoinPosition? Join { get; init; }
 }
+
+/// <summary>Events up to a time, of the batches up to a number, have been joined.</summary>
+internal sealed record JoinPosition(long Horizon, long Batch);

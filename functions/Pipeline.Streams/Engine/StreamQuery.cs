@@ -10,9 +10,9 @@ public sealed class StreamQuery
     {
         Sql = sql;
         Sources = sources;
-        References = [.. references.Where(r => plan.References.Contains(r.Name))];
+        References = [.. references.Where(r => plan.Lineage.References.Contains(r.Name))];
         Plan = plan;
-        Window = plan.Windowed is { } windowed ? ToWindow(windowed.Window) : null;
+        Window = State is { } windowed ? ToWindow(windowed.Window) : null;
     }
 
     /// <summary>The query as it was written.</summary>
@@ -34,7 +34,7 @@ public sealed class StreamQuery
     public StreamWindow? Window { get; }
 
     /// <summary>The column whose times make the watermark: that of the window, else the stream's event time.</summary>
-    public string TimeColumn => HasHistory ? Source.TimeColumn : Plan.Windowed?.Window.TimeColumn ?? Source.TimeColumn;
+    public string TimeColumn => HasHistory ? Source.TimeColumn : State?.Window.TimeColumn ?? Source.TimeColumn;
 
     /// <summary>The column whose times make the watermark of one of the <see cref="Sources"/>.</summary>
     public string TimeColumnOf(int source) => source == 0 || IsTable ? TimeColumn : Sources[source].TimeColumn;
@@ -43,16 +43,16 @@ public sealed class StreamQuery
     public IReadOnlyList<ColumnSchema> Result => Plan.Result;
 
     /// <summary>What the query groups by beside the window: columns of the stream by their names, other expressions as text.</summary>
-    public IReadOnlyList<string> GroupKeys => Plan.Windowed?.GroupKeys ?? [];
+    public IReadOnlyList<string> GroupKeys => State?.GroupKeys ?? [];
 
     /// <summary>True if it gives totals over all events, again and again.</summary>
     public bool IsTotal => Window?.Kind == StreamWindowKind.Always;
 
     /// <summary>True if it looks at other events beside each one: those near it in time, or those before it.</summary>
-    public bool HasHistory => Plan.History is not null;
+    public bool HasHistory => History is not null;
 
     /// <summary>True if rows wait until no event can come any more that would change them, as those of <c>lag</c> and of outer joins do.</summary>
-    internal bool HasWaitingRows => Plan.History is { OnTime.Count: > 0 };
+    internal bool HasWaitingRows => History is { OnTime.Count: > 0 };
 
     /// <summary>For people: the window, the keys and how each aggregate is kept, one line each.</summary>
     public IReadOnlyList<string> Description =>
@@ -60,22 +60,28 @@ public sealed class StreamQuery
         .. Window is { } window && !IsTable ? [Describe(window)] : Array.Empty<string>(),
         .. Source.Rules.HasDeletes && !IsTable && !HasHistory
             ? ["retracts a row's contribution when it is updated or deleted"] : Array.Empty<string>(),
-        .. GroupKeys.Count > 0 && !IsTable && Plan.Windowed?.HoldsEvents != true
+        .. GroupKeys.Count > 0 && !IsTable && State?.HoldsEvents != true
             ? [$"groups by {string.Join(", ", GroupKeys)}"] : Array.Empty<string>(),
         .. Plan.Description,
-        .. Plan.Windowed?.Ttl is { } ttl ? [$"removes a key {Text(ttl)} after its last event"] : Array.Empty<string>(),
+        .. State?.Ttl is { } ttl ? [$"removes a key {Text(ttl)} after its last event"] : Array.Empty<string>(),
         .. Source.Rules.EmptyWindows ? ["emits windows without events"] : Array.Empty<string>(),
     ];
 
     internal StreamPlan Plan { get; }
 
+    /// <summary>The layout of its states; null if it emits plain rows.</summary>
+    internal WindowedPlan? State => (Plan as StatePlan)?.State;
+
+    /// <summary>The events that it buffers; null if there are none.</summary>
+    internal HistoryPlan? History => (Plan as BufferedPlan)?.History ?? (Plan as JoinedWindowPlan)?.History;
+
     /// <summary>The columns and expressions that decide a group's partition of the shuffle.</summary>
-    internal IReadOnlyList<string> ShuffleKeys => [.. Plan.Windowed?.Partitioning.Select(key => key.Name) ?? []];
+    internal IReadOnlyList<string> ShuffleKeys => [.. State?.Partitioning.Select(key => key.Name) ?? []];
 
     /// <summary>Whether it is shuffled even where the partitions of its hub hold whole groups.</summary>
     private bool IsAlwaysShuffled { get; init; }
 
-    private bool IsTable => Plan.Windowed?.Table is not null;
+    private bool IsTable => State?.Table is not null;
 
     /// <summary>Checks a query and makes it ready.</summary>
     /// <param name="sql">One SELECT in DuckDB's dialect with at most one of <c>tumble(t, size)</c>, <c>hop(t, slide, size)</c>, <c>cumulate(t, step, size)</c>,
@@ -107,49 +113,54 @@ public sealed class StreamQuery
     {
         if (!IsTotal)
             return this;
-        var windowed = Plan.Windowed!;
+        var windowed = State!;
         var keys = (windowed.LooksAcrossGroups ? [] : windowed.Partitioning)
             .Select(key => key with { Results = [.. sinkKeys.Aggregate(key.Results.AsEnumerable(), Enumerable.Intersect)] })
             .Where(key => sinkKeys.Count == 0 || key.Results.Count > 0);
-        // The events of a join are hashed by their bytes, which rows cannot follow.
-        var history = isSeeded && Plan.History is { } join
-            ? join with { Tables = [.. join.Tables.Select(t => t with { Keys = [] })] } : null;
-        var plan = Plan with
+        var plan = Plan switch
         {
-            Windowed = HasHistory && !isSeeded ? windowed : windowed.PartitionedBy(history is null ? keys : []),
-            History = history ?? Plan.History,
+            // The events of a join are hashed by their bytes, which rows cannot follow.
+            JoinedWindowPlan join when isSeeded => join with
+            {
+                State = windowed.PartitionedBy([]),
+                History = join.History with { Tables = [.. join.History.Tables.Select(table => table with { Keys = [] })] },
+            },
+            JoinedWindowPlan => Plan,
+            _ => (StatePlan)Plan with { State = windowed.PartitionedBy(keys) },
         };
         return new StreamQuery(Sql, Sources, References, plan) { IsAlwaysShuffled = isSeeded };
     }
 
     /// <summary>The same with all states in one partition.</summary>
-    internal StreamQuery InOnePartition() => new(Sql, Sources, References, Plan with { Windowed = Plan.Windowed!.PartitionedBy([]) });
+    internal StreamQuery InOnePartition() => new(Sql, Sources, References, (StatePlan)Plan with { State = State!.PartitionedBy([]) });
 
     /// <summary>Whether its states mean the same as those of another query, wherever they are.</summary>
     internal bool HasStatesOf(StreamQuery other) =>
-        Plan.Windowed is { } own && other.Plan.Windowed is { } before && Plan.PartialSql == other.Plan.PartialSql
-        && Plan.JoinedSql.SequenceEqual(other.Plan.JoinedSql) && own.StateColumns.SequenceEqual(before.StateColumns)
+        State is { } own && other.State is { } before && ((StatePlan)Plan).Partials.SequenceEqual(((StatePlan)other.Plan).Partials)
+        && own.StateColumns.SequenceEqual(before.StateColumns)
         && own.Merges.SequenceEqual(before.Merges) && own.IsOrdered == before.IsOrdered
         && (before.Table?.Needed ?? []).All(needed => own.Table?.Needed.GetValueOrDefault(needed.Key) == needed.Value)
-        && (Plan.History?.OnArrival ?? []).SequenceEqual(other.Plan.History?.OnArrival ?? []);
+        && (History?.OnArrival ?? []).SequenceEqual(other.History?.OnArrival ?? [])
+        && (History?.OnTime ?? []).SequenceEqual(other.History?.OnTime ?? [])
+        && (!HasHistory || GoesOnWithEventsOf(other));
 
     /// <summary>Whether the events that another query remembers are enough for this one.</summary>
     /// <param name="other">The other query.</param>
     public bool RemembersNoMoreThan(StreamQuery other) =>
-        GoesOnWithEventsOf(other) && Plan.History!.Tables.Zip(other.Plan.History!.Tables).All(t => t.First.Keep <= t.Second.Keep && (t.First.KeptSql is null || t.First.KeptSql == t.Second.KeptSql));
+        GoesOnWithEventsOf(other) && History!.Tables.Zip(other.History!.Tables).All(t => t.First.Keep <= t.Second.Keep && (t.First.KeptSql is null || t.First.KeptSql == t.Second.KeptSql));
 
     /// <summary>Whether this query can go on with the events that another one remembers: they are in the same places, and wait for the same moments.</summary>
     internal bool GoesOnWithEventsOf(StreamQuery other) =>
-        Plan.History is { } history && other.Plan.History is { } before && (history.Waits, history.OnTime.Count, history.Tables.Count) == (before.Waits, before.OnTime.Count, before.Tables.Count)
+        History is { } history && other.History is { } before && (history.Waits, history.OnTime.Count, history.Tables.Count) == (before.Waits, before.OnTime.Count, before.Tables.Count)
         && history.Tables.Zip(before.Tables).All(t => t.First.Keys.SequenceEqual(t.Second.Keys) && (!HasWaitingRows || t.First.Reach == t.Second.Reach));
 
     /// <summary>An event is late once the watermark, less the allowed lateness, is so many microseconds behind it; null where windows decide, or nothing does.</summary>
     /// <param name="source">Which of the <see cref="Sources"/> it is of.</param>
-    public long? Reach(int source) => Plan.History?.Tables[source].Reach;
+    public long? Reach(int source) => History?.Tables[source].Reach;
 
     /// <summary>The columns by which events are brought together for a query that looks at others; empty where all must come together.</summary>
     /// <param name="source">Which of the <see cref="Sources"/> they are of.</param>
-    public IReadOnlyList<string> HistoryKeys(int source) => Plan.History?.Tables[source].Keys ?? [];
+    public IReadOnlyList<string> HistoryKeys(int source) => History?.Tables[source].Keys ?? [];
 
     /// <summary>Whether events that the query looks at together may come through several partitions.</summary>
     /// <param name="partitionKey">The columns whose values senders used as the partition key.</param>
@@ -162,15 +173,15 @@ public sealed class StreamQuery
     public bool SharesStateWith(StreamQuery other, IReadOnlyList<string> partitionKey) =>
         Window is { } window && other.Window is { } before && window.IsLike(before) && TimeColumn == other.TimeColumn && Shuffle(partitionKey) == other.Shuffle(partitionKey)
         && (Shuffle(partitionKey) != ShuffleBy.Keys
-            || Plan.Windowed!.Partitioning.Select(key => key.State)
-                .SequenceEqual(other.Plan.Windowed!.Partitioning.Select(key => key.State)))
-        && HasStatesOf(other) && (Plan.Incremental is null) == (other.Plan.Incremental is null);
+            || State!.Partitioning.Select(key => key.State)
+                .SequenceEqual(other.State!.Partitioning.Select(key => key.State)))
+        && HasStatesOf(other) && Plan.GetType() == other.Plan.GetType();
 
     /// <summary>How the states of a windowed query must be brought together before windows close.</summary>
     /// <param name="partitionKey">The columns whose values senders used as the partition key; events of equal values come through one partition.</param>
     public ShuffleBy Shuffle(IReadOnlyList<string> partitionKey)
     {
-        if (Plan.Windowed is not { } windowed)
+        if (State is not { } windowed)
         {
             return ShuffleBy.Nothing;
         }
@@ -180,7 +191,7 @@ public sealed class StreamQuery
             return windowed is { Window.Function: "tumble", EmptyStateSql: null } ? ShuffleBy.Window : ShuffleBy.Everything;
         }
 
-        return Plan.JoinedSql.Count == 0 && !IsAlwaysShuffled
+        return (Sources.Count == 1 || HasHistory) && !IsAlwaysShuffled
             && partitionKey.Count > 0 && partitionKey.All(p => ShuffleKeys.Contains(p, StringComparer.OrdinalIgnoreCase))
             ? ShuffleBy.Nothing
             : ShuffleBy.Keys;

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Pipeline.Sql;
 
 namespace Pipeline.Streams;
@@ -20,30 +19,27 @@ public sealed class StreamTask : IDisposable
     private readonly List<EventScan> _scans = [];
     private static readonly TimeSpan s_memoryKept = TimeSpan.FromSeconds(1);
 
-    private readonly StreamTaskOptions _options;
-    private readonly WindowState? _state;
-    private readonly WindowCloser? _closer;
+    private readonly OperatorContext _context;
+    private readonly StreamOperator _operator;
     private readonly EventDeduplicator? _deduplicator;
     private readonly StateFiles _files;
-    private readonly RowOutput? _rows;
-    private readonly EventHistory? _history;
-    private readonly PreparedSql? _writeClosed;
-    private ShuffleWriter? _shuffle;
     private readonly List<int> _timeColumns;
     private (long Bytes, long At)? _memory;
 
     private StreamTask(StreamQuery query, StreamTaskOptions options, DuckDbSession session)
     {
-        (Query, _options, _session) = (query, options, session);
+        Query = query;
+        _session = session;
+        _context = new OperatorContext(session, query, options);
         var columns = query.Source.AllColumns;
         _timeColumns = [.. query.Sources.Select((source, i) => IndexOf(source.AllColumns, query.TimeColumnOf(i)))];
         session.PlanWithoutStatistics();
-        foreach (var source in query.Sources) _scans.Add(EventScan.Register(session, ScanOf(_scans.Count), source.AllColumns));
-        var grouped = query.Plan.History?.Grouped;
-        if (grouped is not null) session.Execute($"CREATE TABLE {GroupedRows.Table} AS {SqlText.EmptySelect(grouped.Schema.Columns)}");
-        session.Execute($"CREATE VIEW {SqlText.Name(StreamSource.Table)} AS SELECT * FROM {(grouped is null ? $"{ScanOf(0)}()" : GroupedRows.Table)}");
-        for (var source = 1; source <= query.Plan.JoinedSql.Count; source++)
-            session.Execute($"CREATE VIEW {SqlText.Name(query.Sources[source].Name)} AS SELECT * FROM {ScanOf(source)}()");
+        foreach (var (source, scan) in query.Sources.Zip(_context.Scans))
+        {
+            _scans.Add(EventScan.Register(session, scan, source.AllColumns));
+            session.Execute($"CREATE VIEW {SqlText.Name(source.Name)} AS SELECT * FROM {scan}()");
+        }
+
         foreach (var reference in query.References)
         {
             session.LoadTable(reference, []);
@@ -57,48 +53,32 @@ public sealed class StreamTask : IDisposable
         }
 
         session.Confine([.. options.OtherFolders.Prepend(options.Folder).Select(f => Path.TrimEndingDirectorySeparator(Path.GetFullPath(f)) + Path.DirectorySeparatorChar)]);
-        _state = query.Window is null ? null : new WindowState(session, query.Plan, query.Window, FileOf("delta"));
-        if (_state is not null && query.Plan.Incremental is not null)
-        {
-            Incremental = options.IsPartial ? null : new IncrementalQuery(session, query.Plan, _state, options);
-        }
-        else if (_state is not null && query.Window is { } window)
-        {
-            _closer = new WindowCloser(session, query.Plan, window, _state, options.Since);
-            _writeClosed = session.PrepareResult(_closer.RowsSql, query.Result, FileOf("closed"));
-            _history = grouped is null ? null : new EventHistory(session, query.Plan.History!, new GroupedRows(session, grouped, _state), [.. query.Sources.Select((_, i) => ScanOf(i))]);
-        }
-        else
-        {
-            _rows = new RowOutput(session, query.Plan, options.Folder);
-            _history = query.Plan.History is { } history ? new EventHistory(session, history, _rows, [.. query.Sources.Select((_, i) => ScanOf(i))]) : null;
-        }
-
-        _files = new StateFiles(session, _state, _deduplicator, _history, Incremental?.Result, FileOf("delta"));
+        _operator = StreamOperator.Create(_context);
+        _files = _operator.OpenFiles(_deduplicator);
     }
 
     /// <summary>What it runs.</summary>
     public StreamQuery Query { get; }
 
     /// <summary>How far windows have been given out for good. Keep it with the state.</summary>
-    public StreamPosition Position => _state?.Position ?? _history?.Position ?? StreamPosition.Start;
+    public StreamPosition Position => _operator.Position;
 
     /// <summary>The watermark by which windows were closed last, in microseconds since 1970-01-01 UTC; <see cref="long.MinValue"/> for none.</summary>
-    public long ClosedTo => _state?.Closed.Watermark ?? long.MinValue;
+    public long ClosedTo => Windows?.Closed.Watermark ?? long.MinValue;
 
     /// <summary>What maintains the result; null if it is computed from the states of its windows alone.</summary>
-    internal IncrementalQuery? Incremental { get; }
+    internal IncrementalQuery? Incremental => (_operator as MaintainedOperator)?.Query;
 
     /// <summary>The partition of their hub that the next events are from.</summary>
     internal int Partition { get; set; }
 
     /// <summary>How many events it remembers to look at them from others.</summary>
-    internal long Remembered => _history?.Count ?? 0;
+    internal long Remembered => _operator.BufferedEvents;
 
     /// <summary>How much it remembers.</summary>
     /// <param name="maxKeys">How many keys there may be: counting is exact where there are more.</param>
     public StreamStateSize Measure(long maxKeys) => new(
-        _state?.CountKeys(maxKeys) ?? _history?.Count ?? 0,
+        _operator.CountKeys(maxKeys),
         _deduplicator?.Count ?? 0,
         Memory());
 
@@ -133,7 +113,6 @@ public sealed class StreamTask : IDisposable
         {
             _session.LoadTable(files is [{ PartitionValues: null, HasPartitionFolders: false }] ? schema.OfCopy() : schema, files);
             Incremental?.Invalidate();
-            if (Incremental is not null && _state!.Rows > 0) _state.Correct();
         }
 
         return Task.CompletedTask;
@@ -166,11 +145,11 @@ public sealed class StreamTask : IDisposable
     /// <summary>Lets time go on for a query that looks at other events: rows that waited are pending then.</summary>
     /// <param name="horizon">The watermark less the allowed lateness.</param>
     /// <param name="cancellationToken">Interrupts the work; the task must be thrown away then.</param>
-    public void Advance(long horizon, CancellationToken cancellationToken) => _history?.Advance(horizon, cancellationToken);
+    public void Advance(long horizon, CancellationToken cancellationToken) => _operator.Advance(horizon, cancellationToken);
 
     /// <summary>Makes all rows pending that wait for time to go on.</summary>
     /// <param name="cancellationToken">Interrupts the work; the task must be thrown away then.</param>
-    public void Finish(CancellationToken cancellationToken) => _history?.Finish(cancellationToken);
+    public void Finish(CancellationToken cancellationToken) => _operator.Finish(cancellationToken);
 
     /// <summary>Takes in partial results from another task's <see cref="TakeShuffleAsync"/>.</summary>
     /// <param name="parquet">The rows.</param>
@@ -179,13 +158,13 @@ public sealed class StreamTask : IDisposable
     /// <returns>Rows that were left out because their windows are forgotten: their partition was taken for idle.</returns>
     public async Task<long> ApplyPartialsAsync(ReadOnlyMemory<byte> parquet, int source, CancellationToken cancellationToken)
     {
-        var file = FileOf("partials");
+        var file = _context.FileOf("partials");
         await using (var stream = new FileStream(file, FileMode.Create, FileAccess.Write))
         {
             await stream.WriteAsync(parquet, cancellationToken);
         }
 
-        return Windowed().AppendFile(file, source);
+        return As<StateOperator>().State.AppendFile(file, source);
     }
 
     /// <summary>Takes the partial results out, cut into parts for the partitions of a shuffle. What is left of the state is for deduplication.</summary>
@@ -196,20 +175,11 @@ public sealed class StreamTask : IDisposable
     public async Task<IReadOnlyList<ShufflePart>> TakeShuffleAsync(int partitions, ShuffleBy by, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(partitions, 1);
-        var state = Windowed();
-        if (state.Rows == 0)
-        {
-            return [];
-        }
-
-        _shuffle ??= new ShuffleWriter(_session, Query.Plan.Windowed!, FileOf("shuffle"));
-        var parts = await _shuffle.WriteAsync(partitions, by, cancellationToken);
-        state.Clear();
-        return parts;
+        return await As<StateOperator>().TakeShuffleAsync(partitions, by, cancellationToken);
     }
 
     /// <summary>Where deltas and snapshots can be written over one another: a new file each time costs more than a few rows.</summary>
-    internal string RowsFile => FileOf("delta");
+    internal string RowsFile => _context.FileOf("delta");
 
     /// <summary>Writes what was taken in since the last delta or snapshot.</summary>
     /// <param name="path">The file, within the task's folders.</param>
@@ -263,21 +233,15 @@ public sealed class StreamTask : IDisposable
     public Task<WindowResults> CloseAsync(long watermark, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        Windowed();
-        return Task.FromResult(Incremental?.Close(watermark, cancellationToken) ?? _closer!.Close(Before(watermark), cancellationToken));
+        return Task.FromResult(As<ResultOperator>().Close(watermark, cancellationToken));
     }
 
     /// <summary>Has running totals emitted at the next close, even if they have not changed.</summary>
-    internal void Repeat()
-    {
-        Windowed().Correct();
-        Incremental?.Repeat();
-    }
+    internal void Repeat() => As<ResultOperator>().Repeat();
 
     /// <summary>Writes the rows that the last output replaces. Of windows, these are the rows that corrections removed, if any.</summary>
-    internal bool WriteFormer(WindowResults closed, string path, CancellationToken cancellationToken) => Incremental is { } result
-        ? WriteResult(result.FormerSql, path, cancellationToken) >= 0
-        : _closer!.Retract(closed, cancellationToken) > 0 && WriteResult($"FROM {WindowCloser.Retracted}", path, cancellationToken) > 0;
+    internal bool WriteFormer(WindowResults closed, string path, CancellationToken cancellationToken) =>
+        As<ResultOperator>().WriteFormer(closed, path, cancellationToken);
 
     /// <summary>Writes rows of the windows that were closed last into Parquet for people and other programs.</summary>
     /// <param name="path">The file, within the task's folders.</param>
@@ -285,73 +249,54 @@ public sealed class StreamTask : IDisposable
     /// <param name="count">How many.</param>
     /// <param name="cancellationToken">Interrupts the work.</param>
     /// <returns>The rows.</returns>
-    public Task<long> WriteClosedAsync(string path, long firstRow, long count, CancellationToken cancellationToken)
-    {
-        Windowed();
-        if (Incremental is { } result)
-        {
-            var range = $"LIMIT {SqlText.Number(count)} OFFSET {SqlText.Number(firstRow)}";
-            return Task.FromResult(WriteResult($"FROM ({result.LatestSql}) {range}", path, cancellationToken));
-        }
-
-        var rows = _writeClosed!.Run(cancellationToken, firstRow, firstRow + count);
-        File.Move(FileOf("closed"), path, overwrite: true);
-        return Task.FromResult(rows);
-    }
+    public Task<long> WriteClosedAsync(string path, long firstRow, long count, CancellationToken cancellationToken) =>
+        Task.FromResult(As<ResultOperator>().WriteClosed(path, firstRow, count, cancellationToken));
 
     /// <summary>Takes the pending rows of a row-wise query, in the order of the events, into Parquet for people and other programs.</summary>
     /// <param name="path">The file, within the task's folders.</param>
     /// <param name="cancellationToken">Interrupts the work.</param>
     /// <returns>The rows; with none there is no file.</returns>
-    public Task<long> WriteRowsAsync(string path, CancellationToken cancellationToken) => RowWise().TakeAsync(path, cancellationToken);
+    public Task<long> WriteRowsAsync(string path, CancellationToken cancellationToken) =>
+        As<RowOperator>().Rows.TakeAsync(path, cancellationToken);
 
     /// <summary>
     /// Says that what was closed has been given out for good. <see cref="Position"/> moves, and windows that can no longer be corrected may be
     /// forgotten; memory is given back when states are merged next.
     /// </summary>
     /// <param name="horizon">The watermark less the allowed lateness; beyond what has been closed nothing is forgotten.</param>
-    public void Confirm(long horizon)
-    {
-        _history?.Advance(horizon, CancellationToken.None);
-        _state?.Confirm(Query.Window!.Kind == StreamWindowKind.Always ? long.MinValue : Query.Window.ClosingAt(Before(horizon)));
-    }
+    public void Confirm(long horizon) => _operator.Confirm(horizon);
 
     /// <inheritdoc cref="WindowState.Expire"/>
-    internal void Expire(long watermark, long settled) => _state?.Expire(watermark, settled);
+    internal void Expire(long watermark, long settled) => Windows?.Expire(watermark, settled);
 
     /// <summary>Marks a place to come back to with <see cref="RejectNewKeys"/>.</summary>
-    public long Mark => _state?.Batch ?? 0;
+    public long Mark => Windows?.Batch ?? 0;
 
     /// <summary>Takes out again what was taken in since a mark for keys that were not known then.</summary>
     /// <param name="mark">A <see cref="Mark"/>.</param>
     /// <returns>How many groups were taken out.</returns>
-    public long RejectNewKeys(long mark) => _state?.RejectNewKeys(mark) ?? 0;
+    public long RejectNewKeys(long mark) => Windows?.RejectNewKeys(mark) ?? 0;
 
     /// <summary>The watermark that completes the oldest windows, so many that a share of the state can go; null where there is no state.</summary>
     /// <param name="share">The share, 0 to 1.</param>
-    public long? CompletionOf(double share) => _state?.CompletionOf(Math.Clamp(share, 0, 1)) is { } watermark ? Query.Window!.ClosingFrom(watermark) + Delay : null;
+    public long? CompletionOf(double share) => Windows?.CompletionOf(Math.Clamp(share, 0, 1)) is { } watermark ? Query.Window!.ClosingFrom(watermark) + Delay : null;
 
     /// <summary>The watermark that gives out all windows, also corrections of those that were closed ahead of the events; null where there is no state.</summary>
     internal long? CompletionOfAll() => CompletionOf(1) is { } last ? Math.Max(last, ClosedTo + Delay) : null;
 
     /// <summary>The start of the earliest window that may still be given out or corrected, in microseconds since 1970-01-01 UTC; null where none is known.</summary>
-    public long? OldestOpen() => _state?.OldestOpen();
+    public long? OldestOpen() => Windows?.OldestOpen();
 
     /// <summary>Merges the state where it has more rows than a limit, so that memory follows the keys and not the events. Everything must
     /// have been written with <see cref="WriteDeltaAsync"/>.</summary>
     /// <param name="limit">The limit.</param>
     /// <param name="forgets">Whether windows were closed for good, so that there is something to forget.</param>
-    public void Compact(long limit, bool forgets) => _state?.MergeOver(limit, forgets);
+    public void Compact(long limit, bool forgets) => Windows?.MergeOver(limit, forgets);
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        _state?.Dispose();
-        _closer?.Dispose();
-        _history?.Dispose();
-        _rows?.Dispose();
-        _writeClosed?.Dispose();
-        _shuffle?.Dispose();
+        _operator.Dispose();
         _session.Dispose();
         _scans.ForEach(scan => scan.Dispose());
     }
@@ -367,34 +312,9 @@ public sealed class StreamTask : IDisposable
         _scans[source].Use(run.Batch, run.Selection, from, to);
         try
         {
-            if (_history is { } history)
-            {
-                history.Append(source, cancellationToken);
-                return;
-            }
-
-            if (_state is not { } state)
-            {
-                _rows!.Append(source, cancellationToken);
-                return;
-            }
-
-            var earliest = run.Earliest(_timeColumns[source], from, to);
-            var rows = state.Append(HubPartition.Number(source, Partition), earliest, run.Horizon, cancellationToken);
-            // Only other events keep a session open for one that is older than the gap.
-            var homeless = Query.Window!.LastCompleteAt(earliest) <= run.Horizon && !_options.IsPartial ? state.RejectHomeless() : 0;
-            if (homeless == rows && rows > 0)
-            {
-                late.AddRange(run.Indexes(from, to));
-                return;
-            }
-
-            if (homeless == 0 || to - from == 1)
-            {
-                return;
-            }
-
-            state.TakeBack();
+            var outcome = _operator.Append(new ScannedEvents(run, from, to, source, Partition, _timeColumns[source]), cancellationToken);
+            if (outcome == AppendOutcome.AllLate) late.AddRange(run.Indexes(from, to));
+            if (outcome != AppendOutcome.SomeLate) return;
         }
         catch (SqlExecutionException e) when (!e.MayHeal)
         {
@@ -410,12 +330,6 @@ public sealed class StreamTask : IDisposable
         Apply(run, source, middle, to, refused, late, cancellationToken);
     }
 
-    private long WriteResult(string sql, string path, CancellationToken cancellationToken)
-    {
-        using var copy = _session.PrepareResult(sql, Query.Result, path);
-        return copy.Run(cancellationToken);
-    }
-
     // It is shown to people: a look at each commit would cost as much as writing a few windows.
     private long Memory()
     {
@@ -425,18 +339,14 @@ public sealed class StreamTask : IDisposable
         return bytes;
     }
 
-    // How long rows may come after the time that they are grouped by.
-    private long Delay => _state is null ? 0 : Query.Plan.History?.Delay ?? 0;
+    // The members about windows have nothing to do for a query without any.
+    private WindowState? Windows => (_operator as StateOperator)?.State;
 
-    private long Before(long watermark) => watermark < long.MinValue / 2 ? watermark : watermark - Delay;
+    private long Delay => As<StateOperator>().Delay;
 
-    private RowOutput RowWise() => _rows ?? throw new InvalidOperationException("The query has windows: close them with CloseAsync.");
-
-    private WindowState Windowed() => _state ?? throw new InvalidOperationException("The query has no windows: read its rows with WriteRowsAsync.");
-
-    private static string ScanOf(int source) => string.Create(CultureInfo.InvariantCulture, $"{SplitNames.Prefix}scan{source}");
-
-    private string FileOf(string name) => Path.Combine(_options.Folder, string.Create(CultureInfo.InvariantCulture, $"{name}.parquet"));
+    private T As<T>() where T : StreamOperator => _operator as T ?? throw new InvalidOperationException(Query.IsWindowed
+        ? "The query has windows: close them with CloseAsync."
+        : "The query has no windows: read its rows with WriteRowsAsync.");
 
     private static int IndexOf(IReadOnlyList<EventColumnSchema> columns, string name)
     {

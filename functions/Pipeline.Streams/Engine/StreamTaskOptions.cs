@@ -24,6 +24,9 @@ public sealed record StreamTaskOptions
     /// <inheritdoc cref="StreamOptions.MaxWholeResult"/>
     internal long MaxWholeResult { get; init; } = long.MaxValue;
 
+    /// <summary>The first value of now() in the query, in microseconds.</summary>
+    internal long Clock { get; init; }
+
     /// <summary>Which events to drop because they came before; null for none.</summary>
     public DeduplicateSpec? Deduplicate { get; init; }
 }

@@ -34,10 +34,10 @@ internal sealed class WindowCloser : IDisposable
     private readonly PreparedSql _clearUnits;
     private bool _isEmpty = true;
 
-    public WindowCloser(DuckDbSession session, StreamPlan plan, StreamWindow window, WindowState state, long since)
+    public WindowCloser(DuckDbSession session, StatePlan plan, StreamWindow window, WindowState state, long since)
     {
         (_session, _state, _window, _since) = (session, state, window, since);
-        var windowed = plan.Windowed!;
+        var windowed = plan.State;
         (_block, _finalSql) = (windowed.Block, windowed.FinalSql);
         _empty = windowed.EmptyStateSql is null ? null : new EmptyWindows(session, windowed, window, state, since);
         _names = string.Join(", ", plan.Result.Select((_, i) => SplitNames.Column(i)));
@@ -46,7 +46,7 @@ internal sealed class WindowCloser : IDisposable
         Create(Closed, [new(Row, "BIGINT"), unit[0], unit[1], .. plan.Result.Select((c, i) => new ColumnSchema(SplitNames.Column(i), c.Type))]);
         Create(Units, [.. unit, new(Rows, "BIGINT")]);
         _due = session.Prepare(InsertBlock(state.Sql.Due));
-        _final = session.Prepare($"INSERT INTO {Closed} SELECT row_number() OVER () - 1, epoch_us({WindowMarkers.Start}), epoch_us({WindowMarkers.End}), {_names} FROM ({windowed.FinalSql})");
+        _final = session.Prepare($"INSERT INTO {Closed} SELECT row_number() OVER () - 1, epoch_us({WindowedPlan.Start}), epoch_us({WindowedPlan.End}), {_names} FROM ({windowed.FinalSql})");
         _units = session.Prepare(
             $"INSERT INTO {Units} SELECT b.*, coalesce(c.{Rows}, 0) FROM (SELECT {WindowSql.Start}, {WindowSql.End}, max({WindowSql.Revision}) FROM {_block} GROUP BY ALL) b "
             + $"LEFT JOIN (SELECT {WindowSql.Start}, {WindowSql.End}, count(*) AS {Rows} FROM {Closed} GROUP BY ALL) c USING ({WindowSql.Start}, {WindowSql.End})");

@@ -55,17 +55,16 @@ internal sealed class WindowState : IDisposable
     /// <param name="plan">The query.</param>
     /// <param name="window">Its window.</param>
     /// <param name="deltaFile">Where deltas are written.</param>
-    public WindowState(DuckDbSession session, StreamPlan plan, StreamWindow window, string deltaFile)
+    public WindowState(DuckDbSession session, StatePlan plan, StreamWindow window, string deltaFile)
     {
-        (_session, _plan, _window) = (session, plan.Windowed!, window);
+        (_session, _plan, _window) = (session, plan.State, window);
         _sql = new WindowSql(_plan, window);
         _expiry = new StateExpiry(_plan);
         _quarter = window.Size / 4;
         Columns = FileColumns(_plan);
         _columns = string.Join(", ", Columns.Select(c => c.Name));
         session.Execute($"CREATE TABLE {WindowSql.State} AS {SqlText.EmptySelect(Columns)}");
-        _appends = [.. plan.JoinedSql.Prepend(plan.PartialSql)
-            .Select(sql => session.Prepare(Append($"({sql})", "0", StatementValues.Fourth)))];
+        _appends = [.. plan.Partials.Select(sql => session.Prepare(Append($"({sql})", "0", StatementValues.Fourth)))];
         _clear = session.Prepare($"TRUNCATE {WindowSql.State}");
         _forget = session.Prepare($"DELETE FROM {WindowSql.State} WHERE {_sql.LastCompleteAt} <= {StatementValues.First}");
         _countKeys = session.Prepare($"SELECT count(*) FROM (SELECT DISTINCT {string.Join(", ", _plan.Keys.Append(_plan.Pane))} FROM {_sql.Open})");
@@ -110,6 +109,9 @@ internal sealed class WindowState : IDisposable
 
     /// <summary>The number of the batch that was appended last.</summary>
     public long Batch { get; private set; }
+
+    /// <summary>The value of now() in the query, in microseconds.</summary>
+    public long Clock { get; set; }
 
     /// <summary>How often the rows were merged.</summary>
     public long Merges { get; private set; }
@@ -292,7 +294,8 @@ internal sealed class WindowState : IDisposable
         var old = _sql.Alive($"(SELECT * FROM {WindowSql.State} WHERE {WindowSql.Batch} <= {delivered})", Position.Horizon);
         var recent = $"SELECT {_columns} FROM {WindowSql.State} WHERE {WindowSql.Batch} > {delivered}";
         var merged = MergeSql(_expiry.Retained(old, Position));
-        _session.Execute($"CREATE TABLE {Merged} AS {_plan.Table?.WithoutUnused(merged) ?? merged} UNION ALL {recent}");
+        if (_plan.Table is { } table) merged = TemporalFilter.Fill(table.WithoutUnused(merged), Clock, Clock);
+        _session.Execute($"CREATE TABLE {Merged} AS {merged} UNION ALL {recent}");
         _session.Execute($"DROP TABLE {WindowSql.State}; ALTER TABLE {Merged} RENAME TO {WindowSql.State}");
         (Rows, _sql.HasLate) = _session.Read($"SELECT count(*), {AnyLate} FROM {WindowSql.State}", reader => reader.Read() ? (reader.GetInt64(0), reader.GetBoolean(1)) : default);
         (_mergedRows, _forgotten, _mergedAt, Merges) = (Rows, 0, Position.Settled, Merges + 1);

@@ -26,7 +26,7 @@ internal sealed class GenerationRows(ActiveStream stream, WorkerServices service
     /// <summary>A query for all its states, also those on their way through the shuffle; null if there are none.</summary>
     public async Task<string?> StatesAsync(CancellationToken cancellationToken)
     {
-        IReadOnlyList<ColumnSchema> columns = [.. stream.Query.Plan.Windowed!.StateColumns, new(WindowSql.Horizon, "BIGINT")];
+        IReadOnlyList<ColumnSchema> columns = [.. stream.Query.State!.StateColumns, new(WindowSql.Horizon, "BIGINT")];
         var queries = new List<string>();
         if (await services.States.CopyAsync(Emitters.SelectMany(state => state.RowFiles()), folder, cancellationToken) is [_, ..] files)
         {

@@ -103,7 +103,7 @@ internal sealed class StaleRowGuard(StreamChanges changes, ReferenceTables refer
             || emitted.SelectMany(result => result.Windows ?? []).Any(window => isSession ? window.End > since : window.Start >= since);
     }
 
-    private static KeyOrigin OriginOf(CompiledStream stream, IStreamSink sink) => stream.Query.Plan.Lineage!.OriginOf(sink.Key!);
+    private static KeyOrigin OriginOf(CompiledStream stream, IStreamSink sink) => stream.Query.Plan.Lineage.OriginOf(sink.Key!);
 
     private async Task CheckReplayAsync(StreamDefinition stream, CompiledStream compiled, string pointer, CancellationToken ct)
     {

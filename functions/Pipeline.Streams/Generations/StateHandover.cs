@@ -15,7 +15,7 @@ internal sealed class StateHandover(ActiveStream old, ActiveStream next, WorkerS
 {
     private const string Target = SplitNames.Prefix + "target";
 
-    private WindowedPlan Plan => next.Query.Plan.Windowed!;
+    private WindowedPlan Plan => next.Query.State!;
 
     private ShuffleBy By => next.Query.Shuffle(next.Spec.PartitionKey);
 
@@ -88,7 +88,7 @@ internal sealed class StateHandover(ActiveStream old, ActiveStream next, WorkerS
         var engine = $"{WindowSql.Source}, {WindowSql.Batch}, CAST(0 AS BIGINT) AS {WindowSql.Revision}, {WindowSql.Horizon}";
         if (Plan.Table is not { } table)
             return $"SELECT {string.Join(", ", Plan.StateColumns.Select(column => column.Name))}, {engine} FROM ({stored})";
-        var (before, queries) = (old.Query.Plan.Windowed!.Table!, new List<string>());
+        var (before, queries) = (old.Query.State!.Table!, new List<string>());
         foreach (var source in sources)
         {
             var values = ValuesOf(before, table, source);

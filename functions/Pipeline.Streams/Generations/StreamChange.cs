@@ -13,6 +13,9 @@ internal sealed record StreamChange(string Says, StreamStart? From = null, bool 
     /// <summary>The sources whose stored rows the new generation takes over.</summary>
     public IReadOnlyList<int> Retained { get; init; } = [];
 
+    /// <summary>Whether the tables of temporal joins are read again.</summary>
+    public bool RereadsTables { get; init; }
+
     /// <inheritdoc cref="StreamDefinition.Origin"/>
     public StreamStart? Origin { get; init; }
 }
@@ -38,6 +41,27 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
     /// <param name="cancellationToken">Gives up.</param>
     public async Task<StreamChange> DecideAsync(
         StreamDefinition old, ActiveStream? active, JsonElement document, CompiledStream changed, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var change = await ChooseAsync(old, active, document, changed, now, cancellationToken);
+        var tables = changed.Spec.Sources.Index().Where(source => source.Item.Rules.HasDeletes).Select(source => source.Index).ToList();
+        if (change.From is not { } start || changed.Query is not { HasHistory: true, IsTotal: false } || tables.Count == 0
+            || !Same("from", old.Spec, document))
+            return change;
+
+        // The versions of a temporal join's tables are no part of a handover.
+        Dictionary<int, long>? OfEvents(IReadOnlyDictionary<int, long>? positions) =>
+            positions?.Where(position => !tables.Contains(HubPartition.Of(position.Key).Source)).ToDictionary();
+        return change with
+        {
+            Says = $"{change.Says.Replace(Lacks, "", StringComparison.Ordinal)} It reads its tables again from their start.",
+            From = start with { After = OfEvents(start.After), Since = OfEvents(start.Since) },
+            RereadsTables = true,
+        };
+    }
+
+    private async Task<StreamChange> ChooseAsync(
+        StreamDefinition old, ActiveStream? active, JsonElement document, CompiledStream changed, DateTimeOffset now,
+        CancellationToken cancellationToken)
     {
         if (active?.Query.IsTotal == true && changed.Query.IsTotal
             && await OfTotalsAsync(active, document, changed, now, cancellationToken) is { } ofTotals)
@@ -72,7 +96,8 @@ internal sealed class StreamChanges(StateStore states, IPartitionLog log)
 
     /// <summary>Whether a stream that looks at other events goes on with those that it remembers.</summary>
     public static bool KeepsHistory(ActiveStream? active, JsonElement document, CompiledStream changed) =>
-        active?.Query is { HasHistory: true, IsWindowed: false } && changed.Query.GoesOnWithEventsOf(active.Query) && active.Compiled.Result.SequenceEqual(changed.Result)
+        active?.Query is { HasHistory: true, IsWindowed: false } && !changed.Query.IsWindowed
+        && changed.Query.GoesOnWithEventsOf(active.Query) && active.Compiled.Result.SequenceEqual(changed.Result)
         && Same("from", active.Definition.Spec, document) && Array.TrueForAll(s_events, field => Same(field, active.Definition.Spec, document)) && KeepsColumns(active.Definition.Spec, document);
 
     /// <summary>Whether two specs give a query the same events, in the same windows.</summary>

@@ -122,7 +122,8 @@ internal sealed class StreamGenerations(
         var rows = new GenerationRows(old, services, folder);
         await rows.LoadAsync(cancellationToken);
         var seeded = next with { CatchUpTo = new Dictionary<int, long>() };
-        await using var made = await compiler.CompileAsync(next.Name, next.Spec, next.Model, cancellationToken, seeded, checksOutputs: false);
+        await using var made =
+            await compiler.CompileAsync(next.Name, next.Spec, next.Model, cancellationToken, seeded, checksOutputs: false);
         var compiled = made with { GathersEvents = next.GathersEvents };
         if (compiled.Query.IsTotal && (retained.Count > 0 || StateHandover.InheritsResult(old.Compiled, compiled)))
         {

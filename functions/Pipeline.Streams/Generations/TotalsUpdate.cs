@@ -9,19 +9,19 @@ internal sealed class TotalsUpdate(ActiveStream old, JsonElement document, Compi
 {
     private static readonly string[] s_meaning = ["format", "properties", "eventTime", "primaryKey", "pseudonyms", "deduplicate"];
 
-    private readonly StreamPlan _before = old.Query.Plan;
-    private readonly StreamPlan _after = changed.Query.Plan;
+    private readonly WindowedPlan _before = old.Query.State!;
+    private readonly WindowedPlan _after = changed.Query.State!;
 
     /// <summary>The sources whose stored rows are complete for the new query, so that they continue where they are.</summary>
-    public IEnumerable<int> Continuing => Sources.Where(source => HasSameEvents(source) && (_after.Windowed!.Table is { } table
-        ? HasSameRows(source) && table.Tables[source].Events.Columns.All(_before.Windowed!.Table!.Tables[source].Events.Columns.Contains)
-            && _before.Windowed.Table.Needed.GetValueOrDefault(source) is var needed
+    public IEnumerable<int> Continuing => Sources.Where(source => HasSameEvents(source) && (_after.Table is { } table
+        ? HasSameRows(source) && table.Tables[source].Events.Columns.All(_before.Table!.Tables[source].Events.Columns.Contains)
+            && _before.Table.Needed.GetValueOrDefault(source) is var needed
             && (needed is null || needed == table.Needed.GetValueOrDefault(source))
         : changed.Query.HasStatesOf(old.Query) && Same(old.Definition.Spec, document, "tables")));
 
     /// <summary>The sources whose stored rows survive a replay, which adds what they lack.</summary>
     public IEnumerable<int> Replayable =>
-        Sources.Where(source => HasSameRows(source) && _after.Windowed!.Table!.Tables[source].Identity == RowIdentity.PrimaryKey);
+        Sources.Where(source => HasSameRows(source) && _after.Table!.Tables[source].Identity == RowIdentity.PrimaryKey);
 
     // Events on their way through the shuffle are not states yet, and the events of a join are no part of a handover.
     private IEnumerable<int> Sources => Enumerable.Range(0, old.Compiled.GathersEvents || old.Query.HasHistory || changed.Query.HasHistory
@@ -31,7 +31,7 @@ internal sealed class TotalsUpdate(ActiveStream old, JsonElement document, Compi
     /// The sources of a stream whose stored rows know their place in the log, so that a rewind retains what it does not read.
     /// </summary>
     public static IEnumerable<int> Rewindable(ActiveStream stream) =>
-        (stream.Compiled.GathersEvents ? [] : stream.Query.Plan.Windowed?.Table?.Tables ?? []).Index()
+        (stream.Compiled.GathersEvents ? [] : stream.Query.State?.Table?.Tables ?? []).Index()
             .Where(table => table.Item.Identity != RowIdentity.Values).Select(table => table.Index);
 
     /// <summary>Rejects a rewind that would erase rows which it cannot compute again.</summary>
@@ -83,7 +83,7 @@ internal sealed class TotalsUpdate(ActiveStream old, JsonElement document, Compi
     }
 
     private bool HasSameRows(int source) =>
-        _before.Windowed!.Table?.Tables[source] is { } before && _after.Windowed!.Table?.Tables[source] is { } after
+        _before.Table?.Tables[source] is { } before && _after.Table?.Tables[source] is { } after
         && (before.Events.Name, before.Identity) == (after.Events.Name, after.Identity)
         && before.Key.Select(key => key.Column).SequenceEqual(after.Key.Select(key => key.Column))
         && Same(SourceOf(old.Definition.Spec, source), SourceOf(document, source), "pseudonyms")

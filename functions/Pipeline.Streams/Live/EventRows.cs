@@ -36,7 +36,7 @@ internal static class EventRows
     public static async Task<(IReadOnlyList<ResultColumn> Columns, IReadOnlyList<JsonElement> Rows)> QueryAsync(StreamSpec spec, string sql, EventBatch events, CancellationToken cancellationToken)
     {
         var query = await StreamQuery.CompileAsync(sql, new StreamSource(spec.Hub, EventDecoder.SchemaOf(spec), spec.EventTime), [], cancellationToken);
-        if (query.Plan is not { Windowed: null, History: null })
+        if (query.Plan is not RowPlan)
             throw new SqlException(SqlErrorKind.Forbidden, "stream(…) returns each event as it arrives. To use windows or other events, apply the query as a stream, or run it over stored events.");
         var folder = TaskFolder.Create();
         try
@@ -65,7 +65,7 @@ internal static class EventRows
             session.Execute($"CREATE VIEW {StreamSource.Table} AS SELECT *{time} FROM {Scan}() AS {StreamSource.Table}");
             session.Confine(path);
             scan.Use(events, null, 0, events.Count);
-            await session.WriteResultAsync(query.Plan.PartialSql, query.Result, path, "snappy", [], cancellationToken);
+            await session.WriteResultAsync(((RowPlan)query.Plan).Queries[0], query.Result, path, "snappy", [], cancellationToken);
         }
         finally
         {

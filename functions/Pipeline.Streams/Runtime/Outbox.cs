@@ -148,7 +148,7 @@ internal sealed class Outbox(
     {
         var output = await OutputAsync(entry, ct);
         return scratch is null || entry.Base is null ? output : await WindowRetractions.PrependAsync(
-            receiver.Sink.Key!, output with { TimeColumns = stream.Query.Plan.Lineage!.TimeColumns },
+            receiver.Sink.Key!, output with { TimeColumns = stream.Query.Plan.Lineage.TimeColumns },
             await services.States.FetchAsync(entry.Base.Blob, scratch, ct), scratch, ct);
     }
 

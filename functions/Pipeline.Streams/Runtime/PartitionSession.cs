@@ -40,7 +40,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         Totals = new TotalsPace(services.Time);
         Times = place.Stage == StreamStage.Input && Spec.TimeExpression is not null ? new EventTimes(Spec) : null;
         _outbox = new Outbox(stream, place, services, folder, state, StreamReplay.Of(stream.Definition, replayedSince));
-        _totals = new TotalsOutput(this, services.States);
+        _totals = new TotalsOutput(this, services.States, services.Time);
         task.Partition = Partition;
     }
 
@@ -113,6 +113,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
                 IsPartial = place.Stage == StreamStage.Input && stream.Compiled.IsShuffled,
                 Deduplicate = place.Stage == (stream.Compiled.GathersEvents ? StreamStage.Shuffle : StreamStage.Input) ? stream.Spec.Deduplicate : null,
                 SinkKeys = stream.Compiled.SinkKeys,
+                Clock = Micros.Of(services.Time.GetUtcNow()),
                 MaxWholeResult = stream.Compiled.SinkKeys.Any(key => key.Any(column => column >= stream.Query.Result.Count))
                     ? long.MaxValue
                     : services.Options.MaxWholeResult,
@@ -137,9 +138,8 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
             Totals.Owe();
     }
 
-    /// <summary>The same between events, for a result that follows its reference tables.</summary>
-    public Task FollowReferencesAsync(CancellationToken cancellationToken) =>
-        Task.Incremental is null ? System.Threading.Tasks.Task.CompletedTask : RefreshReferencesAsync(cancellationToken);
+    /// <summary>Has a maintained result follow what changes without an event: reference tables and the clock.</summary>
+    public Task FollowReferencesAsync(CancellationToken cancellationToken) => _totals.FollowAsync(cancellationToken);
 
     /// <summary>Refuses further events where the state is full and the policy is to wait.</summary>
     /// <exception cref="StreamFullException">The state is full.</exception>
@@ -179,6 +179,8 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     {
         if (Stream.Query.IsTotal && !Totals.TryGive(Task.Incremental?.HasFewChanges == true))
             return false;
+        if (Stream.Query.HasWaitingRows)
+            Task.Advance(settled - Micros.Of(Stream.Spec.Late.Allowed), cancellationToken);
         _totals.Prepare();
         Task.Expire(TotalsPace.ExpiryTime(this, watermark, eventTime, settled), settled);
         var isFull = OldestToClose() is not null;

@@ -64,6 +64,8 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         await CatchUpAsync(session.State.LastSequence + 1, long.MaxValue, cancellationToken);
         await session.FollowReferencesAsync(cancellationToken);
         session.Totals.Hurry();
+        if (session.Stream.Query is { HasWaitingRows: true, IsWindowed: true })
+            session.Task.Finish(cancellationToken);
         if (session.Stream.Query is { HasHistory: true, IsWindowed: false })
         {
             await session.AddLastRowsAsync(e => e with { EventTime = Latest() ?? 0, Enqueued = Micros.Of(session.State.LastArrival) }, cancellationToken);
@@ -138,7 +140,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         // Totals wait for nobody.
         var watermark = session.Stream.Query.IsTotal ? TotalsTime() : Watermark();
         if (!session.Stream.Query.IsWindowed)
-            await session.AddRowsAsync(watermark is { } reached ? Horizon(reached) : null, e => e with { EventTime = Latest() ?? 0, Enqueued = Micros.Of(arrival) }, cancellationToken);
+            await session.AddRowsAsync(watermark is { } reached ? Settled(reached) : null, e => e with { EventTime = Latest() ?? 0, Enqueued = Micros.Of(arrival) }, cancellationToken);
         else if (session.OldestToClose() is { } oldest && (watermark is null || oldest > watermark))
             await session.CloseWindowsAsync(oldest, Latest() ?? oldest, oldest, cancellationToken);
         else if (watermark is { } closing)
@@ -172,7 +174,7 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     {
         var source = HubPartition.Of(partition).Source;
         var receiver = _receivers[source];
-        var late = receiver.Read(events, session.Task.Position.Horizon);
+        var late = receiver.Read(events, session.Task.Position.Join?.Horizon ?? session.Task.Position.Horizon);
         session.Task.Partition = HubPartition.Of(partition).Partition;
         var outcome = await session.Task.ApplyAsync(receiver.Batch, cancellationToken, source);
         _poison.AddRange(outcome.Refused.Select(refused => PoisonEvent.Of(partition, receiver[refused.Index], refused)));
@@ -224,8 +226,15 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
     }
 
     // Totals are emitted ahead of the slowest sender, but the events of their joins must still wait for it.
-    private long Settled(long watermark) =>
-        !session.Stream.Query.IsTotal ? SettledAt(watermark) : Watermark() is { } slowest ? SettledAt(slowest) : Never;
+    private long Settled(long watermark)
+    {
+        if ((session.Stream.Query.IsTotal ? Watermark() : watermark) is not { } slowest)
+            return Never;
+        // Events that wait to be joined do so for senders that are expected, too: their rows are never corrected.
+        if (session.Stream.Query.HasWaitingRows)
+            return ExpectsIdle && HasRoomForEvents ? Never : slowest;
+        return SettledAt(slowest);
+    }
 
     // A sender that is idle goes on where it stood: until then, windows that closed without it are kept to be corrected. So are all while
     // it is expected.
@@ -233,10 +242,6 @@ internal sealed class ShuffleProcessor(PartitionSession session, WorkerServices 
         !HasRoomForEvents ? watermark
         : ExpectsIdle ? Never
         : Math.Min(Math.Min(watermark, OfSlowestHub()), _sources.Values.Where(s => s.Watermark > watermark - Micros.Of(Kept)).Min(s => s.Watermark) ?? watermark);
-
-    // Rows without windows are never corrected: those that wait do so for senders that are expected, too. Pairs come at once, so their events can
-    // be kept like windows.
-    private long Horizon(long watermark) => !session.Stream.Query.HasWaitingRows ? Settled(watermark) : ExpectsIdle && HasRoomForEvents ? Never : watermark;
 
     // A joined hub may get its events much later, as where one file is sent after the other.
     private long OfSlowestHub() => _sources.GroupBy(s => HubPartition.Of(s.Key).Source).Min(hub => hub.Max(s => s.Value.Watermark) ?? Never);

@@ -10,7 +10,7 @@ internal static class WindowRetractions
     /// Whether a sink may take them. Under a key that several windows share, a delete could remove the row of a later window.
     /// </summary>
     public static bool AreFor(IStreamSink sink, StreamQuery query) => sink.Key is { } key
-        && (key is [] || key.Intersect(query.Plan.Lineage!.TimeColumns, StringComparer.OrdinalIgnoreCase).Any());
+        && (key is [] || key.Intersect(query.Plan.Lineage.TimeColumns, StringComparer.OrdinalIgnoreCase).Any());
 
     /// <summary>An output that starts with the deletes, and then has the rows of its windows.</summary>
     /// <param name="key">The sink's key; empty if only its target knows it, where a later row replaces the delete of its key.</param>

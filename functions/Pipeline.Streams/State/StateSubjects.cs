@@ -1,3 +1,4 @@
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Streams;
@@ -56,12 +57,12 @@ internal sealed class StateSubjects(StateStore states, StreamCatalog streams)
         var keys = new List<SubjectKey>();
         foreach (var key in subject.Keys)
         {
-            var stored = query.GroupKeys.Zip(query.Plan.Windowed?.Keys ?? [])
-                .Concat((query.Plan.Windowed?.Table?.Tables ?? []).SelectMany(table => table.Values).Select(v => (v.Column.Name, v.State)))
-                .Concat(query.Plan.Incremental is null ? [] : query.Result.Select((column, i) => (column.Name, ResultTable.FileName(i))));
+            var stored = query.GroupKeys.Zip(query.State?.Keys ?? [])
+                .Concat((query.State?.Table?.Tables ?? []).SelectMany(table => table.Values).Select(v => (v.Column.Name, v.State)))
+                .Concat(query.Plan is not MaintainedPlan ? [] : query.Result.Select((column, i) => (column.Name, ResultTable.FileName(i))));
             keys.AddRange(stored.Where(c => c.Item1.Equals(key.Column, StringComparison.OrdinalIgnoreCase))
                 .Select(c => key with { Column = c.Item2 }));
-            keys.AddRange(Enumerable.Range(0, query.Plan.History?.Tables.Count ?? 0).Select(table => key with { Column = EventHistory.FileName(table, key.Column) }));
+            keys.AddRange(Enumerable.Range(0, query.History?.Tables.Count ?? 0).Select(table => key with { Column = EventHistory.FileName(table, key.Column) }));
         }
 
         return new DataSubject(keys);

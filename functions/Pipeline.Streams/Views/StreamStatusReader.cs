@@ -1,3 +1,5 @@
+using Pipeline.Sql;
+
 namespace Pipeline.Streams;
 
 /// <summary>Reads a stream's progress and alarms from its checkpoints and its hubs. A lag that cannot be measured is null.</summary>
@@ -71,7 +73,10 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
                 + (stream.Compiled.GathersEvents ? "Rewind it to 'earliest'." : "It is repartitioned as soon as it runs.");
         }
 
-        return null;
+        var rewind = stream.Query.IsTotal && stream.Spec.Format.IsDebezium ? ", or rewind to 'earliest'" : "";
+        return stream.Query.Plan is not StatePlan { RetractsThroughReferences: true } ? null
+            : "If a reference table changes, this stream's result keeps rows that are deleted or updated afterwards. Use the format "
+                + $"debezium with a 'primaryKey'{rewind}.";
     }
 
     // Messages of the shuffle are no events, but what is late or dropped there was one.

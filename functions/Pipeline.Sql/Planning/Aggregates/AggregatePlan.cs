@@ -14,8 +14,10 @@ internal sealed class AggregatePlan
     /// <param name="calls">The bound calls.</param>
     /// <param name="types">Their types.</param>
     /// <param name="allowsFinerGroups">Whether partials may be grouped by more than the groups.</param>
+    /// <param name="adjust">Changes the two-phase form of a call.</param>
     public AggregatePlan(
-        ExpressionCompiler compiler, IReadOnlyList<AggregateCall> calls, IReadOnlyList<string> types, bool allowsFinerGroups)
+        ExpressionCompiler compiler, IReadOnlyList<AggregateCall> calls, IReadOnlyList<string> types, bool allowsFinerGroups,
+        Func<AggregateCall, AggregateState, AggregateState>? adjust = null)
     {
         var allTypes = new Queue<string>(compiler.Types([.. calls.SelectMany(call => call.Arguments).Select(compiler.Compile)]));
         var argumentTypes = calls.Select(call => call.Arguments.Select(_ => allTypes.Dequeue()).ToList()).ToList();
@@ -24,6 +26,7 @@ internal sealed class AggregatePlan
         _calls = _finer.NeedsCounts ? [.. calls, new AggregateCall(compiler.Parse(["count(*)"])[0])] : calls;
         _states = [.. _calls.Select((call, i) =>
             _finer.Covers(call) ? null : AggregateStates.For(call, argumentTypes.ElementAtOrDefault(i) ?? []))];
+        if (adjust is not null) _states = [.. _states.Zip(_calls, (state, call) => state is null ? null : adjust(call, state))];
         var templates = _states.SelectMany((state, i) => (state?.Partials ?? []).Select(sql => (Sql: sql, Call: _calls[i]))).ToList();
         Partials = [.. compiler.Parse(templates.Select(t => t.Sql)).Zip(templates, (tree, t) => FillIn(tree, t.Call, withFilter: true))];
         WholeCalls = [.. _calls.Index().Where(call => _finer.Covers(call.Item)).Select(call => (call.Index, _finer.OverKeys(call.Item)))];
@@ -101,6 +104,42 @@ internal sealed class AggregatePlan
         }
 
         return [.. _compiler.Parse(templates).Select((e, i) => _states[i] is null ? null : FillIn(e, _calls[i], withFilter: false))];
+    }
+
+    /// <summary>Writes the query for the columns of an aggregation, given the relation that has its states.</summary>
+    /// <param name="aggregate">The aggregation.</param>
+    /// <param name="stateTypes">The types of the <see cref="Partials"/>.</param>
+    /// <param name="sets">What the merge groups by, as positions among the keys of the states.</param>
+    /// <param name="groupings">The calls of GROUPING() that the states have as further keys.</param>
+    public Func<string, string> MergeSql(
+        AggregateNode aggregate, IReadOnlyList<string> stateTypes, IReadOnlyList<IReadOnlyList<int>> sets, List<Assignment> groupings)
+    {
+        List<string> groups = [.. aggregate.Groups.Concat(groupings).Select((_, i) => SplitNames.Group(i))];
+        var merged = groups.Concat(Merges(stateTypes))
+            .Concat(WholeCalls.Select(whole => $"{_compiler.Print(whole.Expression)} AS {SplitNames.Whole(whole.Call)}")).ToList();
+        var items = aggregate.Groups.Select((group, i) => $"{groups[i]} AS {group.Column}").ToList();
+        var finals = new Queue<(int Index, JsonObject? Tree)>(Finals().Index());
+        foreach (var call in aggregate.Calls)
+        {
+            var value = !GroupBinder.IsGrouping(call.Value) ? finals.Dequeue() is var (index, final) && final is not null
+                    ? _compiler.Print(final) : SplitNames.Whole(index)
+                : groupings.Count > 0 ? groups[aggregate.Groups.Count + groupings.IndexOf(call)]
+                : Grouping(call.Value);
+            items.Add($"{value} AS {call.Column}");
+        }
+
+        var grouped = SqlWriter.GroupBy(sets, i => groups[i]);
+        return source => $"SELECT {SqlWriter.List(items)} FROM (SELECT {string.Join(", ", merged)}"
+            + $" FROM {Source(source, groups)}{grouped}) AS {SplitNames.Groups}";
+
+        string Grouping(SqlExpr call)
+        {
+            var arguments = _compiler.Parse([call.Text])[0].Objects("children").Select(_compiler.Compile)
+                .Select(argument => aggregate.Groups.ToList().FindIndex(group => group.Value == argument)).ToList();
+            if (arguments.Contains(-1)) throw new CannotSplitException("an argument of GROUPING() is not a grouping key");
+            merged.Add($"GROUPING({string.Join(", ", arguments.Select(i => groups[i]))}) AS {SplitNames.Grouping(merged.Count)}");
+            return SplitNames.Grouping(merged.Count - 1);
+        }
     }
 
     private static JsonObject FillIn(JsonObject template, AggregateCall call, bool withFilter)

@@ -71,7 +71,7 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
         node.IsExpression("SUBQUERY") ? PlanOf(node).OuterColumns()
         : node.Texts("column_names") is [var name, ..] && Compiler.ColumnOf(TreeBuilder.Column(name)) is { } column ? [column] : []);
 
-    private static IEnumerable<JsonObject> Conjuncts(JsonObject condition) =>
+    public static IEnumerable<JsonObject> Conjuncts(JsonObject condition) =>
         condition.Type() == SqlExpr.And ? condition.Objects("children").SelectMany(Conjuncts) : [condition];
 
     private int OnlyInput(InnerJoinNode join, JsonObject conjunct)

@@ -79,6 +79,37 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
     public IReadOnlyList<JsonObject> Parse(IEnumerable<string> expressions) => string.Join(", ", expressions) is { Length: > 0 } list
         ? [.. ParseQuery($"SELECT {list}").Objects("select_list").Select(item => item.Copy())] : [];
 
+    public AggregateCall AggregateOf(Assignment call) => new(Parse([call.Value.Text])[0]);
+
+    /// <summary>The pairs of values of which a condition says that the first is not greater than the second.</summary>
+    public List<(SqlExpr Lower, SqlExpr Upper)> Inequalities(SqlExpr condition)
+    {
+        var tree = Parse([condition.Text])[0];
+        (SqlExpr, SqlExpr) Pair(string lower, string upper) => (Compile(tree.Object(lower)!), Compile(tree.Object(upper)!));
+        return tree.Type() switch
+        {
+            "COMPARE_LESSTHAN" or "COMPARE_LESSTHANOREQUALTO" => [Pair("left", "right")],
+            "COMPARE_GREATERTHAN" or "COMPARE_GREATERTHANOREQUALTO" => [Pair("right", "left")],
+            "COMPARE_BETWEEN" => [Pair("lower", "input"), Pair("input", "upper")],
+            SqlExpr.Equal => [Pair("left", "right"), Pair("right", "left")],
+            _ => [],
+        };
+    }
+
+    /// <summary>The microseconds of a constant interval; null if it is none, is negative or has months.</summary>
+    public async Task<long?> LengthAsync(JsonObject interval) =>
+        await binder.IntervalAsync(Print(interval), cancellationToken) is ( >= 0 and var length, 0) ? length : null;
+
+    /// <summary>By how many microseconds an expression over one time column is later than that column; null if it is no time.</summary>
+    public async Task<(long Min, long Max)?> ShiftAsync(SqlExpr value)
+    {
+        var tree = Parse([value.Text])[0];
+        if (tree.Text("function_name") == "time_bucket" && tree.Objects("children").ToList() is [var width, var time]
+            && ColumnOf(time) is not null)
+            return await LengthAsync(width) is { } length ? (-length, 0) : null;
+        return PlanColumn.Pattern.Count(value.Text) == 1 ? await binder.ShiftAsync(value.Print(_ => "t"), cancellationToken) : null;
+    }
+
     /// <summary>Gives each expression a new column.</summary>
     /// <param name="values">The expressions.</param>
     /// <param name="areRowWise">Whether each value follows from one row alone.</param>

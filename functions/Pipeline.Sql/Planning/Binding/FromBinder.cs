@@ -77,7 +77,8 @@ internal sealed class FromBinder(PlanBuilder builder)
         var pairs = names.Select(name => (Left: leftScope.Find(name)!, Right: rightScope.Find(name)!)).ToList();
         var conditions = pairs.Select((pair, i) => method == JoinMethod.Asof && i == pairs.Count - 1
             ? Compiler.FromText($"({pair.Left.Column} >= {pair.Right.Column})")
-            : SqlExpr.Compare(SqlExpr.Equal, SqlExpr.Of(pair.Left.Column), SqlExpr.Of(pair.Right.Column))).ToList();
+            : SqlExpr.Compare(SqlExpr.Equal, SqlExpr.Of(pair.Left.Column), SqlExpr.Of(pair.Right.Column)) with { IsFromUsing = true })
+            .ToList();
         List<NamedColumn> all = [.. leftScope.Qualified, .. rightScope.Qualified];
         var expressions = new ExpressionBinder(builder, new NameScope(all, [.. leftScope.Visible, .. rightScope.Visible], outer));
         var on = join.Object("condition") is { } condition ? expressions.Resolve(condition) : null;

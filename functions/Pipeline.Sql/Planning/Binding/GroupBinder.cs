@@ -13,7 +13,7 @@ internal sealed class GroupBinder(
     private readonly HashSet<PlanColumn> _ungrouped = [.. input.Columns];
     private readonly ExpressionList _keys = [];
     private IReadOnlyList<IReadOnlyList<int>> _sets = [[]];
-    private ExpressionList _calls = [];
+    private readonly ExpressionList _calls = [];
     private AggregateNode? _node;
 
     public void GroupBy(IEnumerable<JsonObject> keys, IReadOnlyList<IReadOnlyList<int>> sets)
@@ -38,7 +38,12 @@ internal sealed class GroupBinder(
         _sets = [[.. Enumerable.Range(0, _keys.Count)]];
     }
 
-    public void AddCalls(IEnumerable<JsonObject?> trees) => _calls = ExpressionList.Outermost(trees, IsCall);
+    /// <summary>Adds the calls in some trees that are new, and returns the number of all.</summary>
+    public int AddCalls(IEnumerable<JsonObject?> trees)
+    {
+        foreach (var call in ExpressionList.Outermost(trees, IsCall).Where(call => _calls.IndexOf(call) < 0)) _calls.Add(call);
+        return _calls.Count;
+    }
 
     public AggregateNode Build()
     {

@@ -47,7 +47,8 @@ internal sealed class ModifierBinder
         var plan = _distinct is null ? projection
             : _on.Count > 0 ? new DistinctNode(projection, _on.ConvertAll(ValueOf), order)
             : new DistinctNode(projection, columns.Count > _selected ? selected.ConvertAll(SqlExpr.Of) : [], []);
-        if (order.Count > 0 || _limit is not null) plan = new SortNode(plan, order, LimitClause(), Top());
+        if (order.Count > 0 || _limit is not null)
+            plan = new SortNode(plan, order, LimitClause(), Top()) { Offset = _limit?.Object("offset").WholeNumber() ?? 0 };
         return plan.Select(selected);
 
         SqlExpr ValueOf(Key key) => _compiler.FromText(key.Collate(columns[key.Position].Name));

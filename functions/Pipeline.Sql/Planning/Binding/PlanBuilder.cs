@@ -25,10 +25,13 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
 
     public ExpressionCompiler Compiler => compiler;
 
+    /// <summary>The windows that the SELECTs of a stream refer to.</summary>
+    public IReadOnlyList<TimeWindow> Windows { get; private init; } = [];
+
     /// <summary>The plan of a whole query, and the CTEs that it shares, each after those that it reads.</summary>
     /// <exception cref="CannotSplitException">The query uses something that the planner does not model.</exception>
     public static (PlanNode Plan, IReadOnlyList<SharedPlan> Shared) Build(
-        ExpressionCompiler compiler, IReadOnlyList<TableSchema> tables, JsonObject query)
+        ExpressionCompiler compiler, IReadOnlyList<TableSchema> tables, JsonObject query, IReadOnlyList<TimeWindow>? windows = null)
     {
         if (query.Everything().Any(Ordering.IsNeededLater))
             throw new CannotSplitException("a value would lose its collation between stages");
@@ -37,7 +40,7 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
         var ctes = CteInliner.Run(query, IsCheap);
         if (ctes.Select(cte => cte.Body).Append(query).SelectMany(Tree.Everything).Count(n => n.IsExpression("SUBQUERY")) > MaxSubqueries)
             throw CannotSplitException.TooComplex();
-        var builder = new PlanBuilder(compiler, tables, ctes);
+        var builder = new PlanBuilder(compiler, tables, ctes) { Windows = windows ?? [] };
         var plan = builder.Bind(query, null).Plan;
         return plan.OuterColumns().Count > 0 ? throw Unsupported("this correlated subquery")
             : (plan, [.. builder._shared.Values.Select(shared => shared.Plan)]);
@@ -56,7 +59,7 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
             var other => throw Unsupported(other),
         };
         _depth--;
-        return bound;
+        return bound with { Plan = bound.Plan with { Syntax = query } };
     }
 
     /// <summary>A scan of a table, or a reference to a CTE.</summary>

@@ -14,6 +14,7 @@ internal sealed class SelectBinder
     private readonly StarExpander _stars;
     private readonly List<Item> _items;
     private readonly ILookup<string, Item> _named;
+    private readonly IReadOnlyList<TimeWindow> _windows;
     private PlanNode _plan;
 
     public SelectBinder(PlanBuilder builder, JsonObject select, NameScope? outer)
@@ -21,6 +22,7 @@ internal sealed class SelectBinder
         (_compiler, _select) = (builder.Compiler, select);
         (_plan, _scope) = new FromBinder(builder).Bind(select.Object("from_table")!, outer);
         _expressions = new ExpressionBinder(builder, _scope);
+        _windows = builder.Windows;
         _stars = new StarExpander(_compiler, _scope);
         _items = [.. select.Objects("select_list").SelectMany(_stars.Expand).Select(item => new Item(item.Tree, item.Name))];
         _named = _items.Where(item => item.Name is not null).ToLookup(item => item.Name!, StringComparer.OrdinalIgnoreCase);
@@ -36,6 +38,12 @@ internal sealed class SelectBinder
         if (_select.Object("where_clause") is { } where)
         {
             foreach (var (condition, _) in _stars.Expand(where)) _plan = _expressions.Filter(_plan, _expressions.Resolve(condition));
+        }
+
+        if (_select.Object(TimeWindow.Clause) is { } window)
+        {
+            var time = _expressions.Lower(_expressions.Resolve(window.Object("time")!), ref _plan);
+            _plan = new TimeWindowNode(_plan, _windows[window["number"]!.GetValue<int>()], time);
         }
 
         var qualify = _select.Object("qualify") is { } written ? _expressions.Resolve(written) : null;
@@ -95,8 +103,9 @@ internal sealed class SelectBinder
 
         // Streams store states by position, so calls keep this order: select list, HAVING, QUALIFY, sort keys.
         var selected = _items.Count(item => item.Name?.StartsWith(SplitNames.KeyPrefix, StringComparison.Ordinal) != true);
-        groups.AddCalls([.. values.Take(selected), having, qualify, .. values.Skip(selected)]);
-        _plan = groups.Build();
+        var upToHaving = groups.AddCalls([.. values.Take(selected), having]);
+        groups.AddCalls([qualify, .. values.Skip(selected)]);
+        _plan = groups.Build() with { CallsUpToHaving = upToHaving };
         for (var i = 0; i < values.Count; i++) values[i] = groups.Rewrite(values[i]);
         if (having is not null) _plan = _expressions.Filter(_plan, groups.Rewrite(having));
         return qualify is null ? null : groups.Rewrite(qualify);

@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-
 namespace Pipeline.Sql;
 
 /// <summary>Places an aggregation: in one phase where each group is in one task already, otherwise in two.</summary>
@@ -134,36 +132,12 @@ internal sealed class AggregateRule(ExpressionCompiler compiler, Exchanges excha
         List<string> names =
             [.. groups, .. plan.Keys.Select((_, i) => SplitNames.Distinct(i)), .. plan.Partials.Select((_, i) => SplitNames.State(i))];
         var states = new PartialStates(names, groups.Count + plan.Keys.Count, plan, Describe(aggregate, plan));
-        var merged = groups.Concat(plan.Merges([.. partials.Plan.Columns.Skip(states.Keys).Select(column => column.Type)]))
-            .Concat(plan.WholeCalls.Select(whole => $"{compiler.Print(whole.Expression)} AS {SplitNames.Whole(whole.Call)}")).ToList();
-        var items = aggregate.Groups.Select((group, i) => $"{groups[i]} AS {group.Column}").ToList();
-        var finals = new Queue<(int Index, JsonObject? Tree)>(plan.Finals().Index());
-        foreach (var call in aggregate.Calls)
-        {
-            var value = !GroupBinder.IsGrouping(call.Value) ? finals.Dequeue() is var (index, final) && final is not null
-                    ? compiler.Print(final) : SplitNames.Whole(index)
-                : groupings.Count > 0 ? groups[aggregate.Groups.Count + groupings.IndexOf(call)]
-                : Grouping(call.Value);
-            items.Add($"{value} AS {call.Column}");
-        }
-
-        var grouped = SqlWriter.GroupBy(sets, i => groups[i]);
         var keys = exchanges.KeysOf(hashed.Select(SqlExpr.Of));
         var node = new MergeNode(
             [.. partials.Fragments.Select(fragment => new ExchangeNode(fragment.Root, fragment.Tasks, keys) { States = states })],
             aggregate,
-            source => $"SELECT {SqlWriter.List(items)} FROM (SELECT {string.Join(", ", merged)}"
-                + $" FROM {plan.Source(source, groups)}{grouped}) AS {SplitNames.Groups}");
+            plan.MergeSql(aggregate, [.. partials.Plan.Columns.Skip(states.Keys).Select(column => column.Type)], sets, groupings));
         return keys.Count == 0 ? new Placement(node) : exchanges.Partitioned(node, keys);
-
-        string Grouping(SqlExpr call)
-        {
-            var arguments = compiler.Parse([call.Text])[0].Objects("children").Select(compiler.Compile)
-                .Select(argument => aggregate.Groups.ToList().FindIndex(group => group.Value == argument)).ToList();
-            if (arguments.Contains(-1)) throw new CannotSplitException("an argument of GROUPING() is not a grouping key");
-            merged.Add($"GROUPING({string.Join(", ", arguments.Select(i => groups[i]))}) AS {SplitNames.Grouping(merged.Count)}");
-            return SplitNames.Grouping(merged.Count - 1);
-        }
     }
 
     private static List<string> Describe(AggregateNode aggregate, AggregatePlan plan)

@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace Pipeline.Sql;
 
 /// <summary>An operator of a plan. Plans are immutable: a rule returns a new one. Compare nodes by reference.</summary>
@@ -5,6 +7,9 @@ internal abstract record PlanNode
 {
     /// <summary>The columns that it emits.</summary>
     public abstract IReadOnlyList<PlanColumn> Columns { get; }
+
+    /// <summary>In the last operator of a SELECT or set operation as it was bound: that query, for reading only.</summary>
+    public JsonObject? Syntax { get; init; }
 
     public virtual IReadOnlyList<PlanNode> Inputs => [];
 
@@ -44,6 +49,13 @@ internal abstract record PlanNode
     /// <summary>Emits exactly these of its columns, in this order.</summary>
     public PlanNode Select(IReadOnlyList<PlanColumn> columns) =>
         Columns.SequenceEqual(columns) ? this : new ProjectNode(this, [.. columns.Select(Assignment.Keep)]);
+
+    /// <summary>Emits further columns after its own.</summary>
+    public PlanNode Extend(params IReadOnlyList<Assignment> items) => new ProjectNode(this, [.. Columns.Select(Assignment.Keep), .. items]);
+
+    /// <summary>Where it emits any of some columns.</summary>
+    public List<int> PositionsOf(IReadOnlyCollection<PlanColumn> columns) =>
+        [.. Columns.Index().Where(column => columns.Contains(column.Item)).Select(column => column.Index)];
 
     /// <summary>Emits its columns, by position, as others.</summary>
     public PlanNode Rename(IReadOnlyList<PlanColumn> columns) =>

@@ -35,6 +35,9 @@ internal sealed record OpaqueNode(
 {
     public IReadOnlyList<(PlanNode Plan, IReadOnlyList<string> Names)> Sources { get => SqlNesting.Descend(field); init; } = Sources;
 
+    /// <summary>If it stands for a whole query: why that has no other plan.</summary>
+    public string? Reason { get; init; }
+
     /// <summary>One row without columns.</summary>
     public static OpaqueNode OneRow => new(new SqlExpr("SELECT 1", []), [], []);
 

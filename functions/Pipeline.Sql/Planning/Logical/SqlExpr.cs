@@ -31,6 +31,9 @@ internal sealed record SqlExpr(string Text, IReadOnlyList<PlanColumn> Columns)
     /// <summary>Whether it may give another value each time.</summary>
     public bool IsVolatile { get; init; }
 
+    /// <summary>Whether it is an equality that USING or NATURAL stands for.</summary>
+    public bool IsFromUsing { get; init; }
+
     /// <summary>The column that it is; null for any other expression.</summary>
     public PlanColumn? AsColumn => Columns is [var only] && only.Name == Text ? only : null;
 
@@ -118,4 +121,6 @@ internal sealed record Assignment(PlanColumn Column, SqlExpr Value)
 internal sealed record SortKey(SqlExpr Value, bool IsDescending, bool NullsFirst)
 {
     public string Direction => $"{(IsDescending ? "DESC" : "ASC")} NULLS {(NullsFirst ? "FIRST" : "LAST")}";
+
+    public static SortKey By(PlanColumn column, bool isDescending = false) => new(SqlExpr.Of(column), isDescending, NullsFirst: false);
 }

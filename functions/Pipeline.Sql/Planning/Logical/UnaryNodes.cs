@@ -38,6 +38,9 @@ internal sealed record AggregateNode(
     /// <summary>Whether it emits states of the rows of one task, which a later stage merges.</summary>
     public bool IsPartial { get; init; }
 
+    /// <summary>How many of the calls were bound for the select list and HAVING; the others are for QUALIFY and ORDER BY.</summary>
+    public int CallsUpToHaving { get; init; }
+
     /// <summary>The keys that every grouping set has.</summary>
     public IReadOnlyList<Assignment> CommonGroups => [.. Sets.Aggregate<IEnumerable<int>>(Enumerable.Intersect).Select(i => Groups[i])];
 
@@ -81,6 +84,9 @@ internal sealed record SortNode(PlanNode Input, IReadOnlyList<SortKey> Keys, str
 {
     /// <summary>Whether a later stage repeats it over the rows of all tasks.</summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>How many rows it skips, if that is known beforehand.</summary>
+    public long Offset { get; init; }
 
     public override IEnumerable<SqlExpr> Expressions => Keys.Select(key => key.Value);
 }

@@ -30,9 +30,6 @@ public sealed record ScanBlock(
     /// <summary>Whether merged partials are smaller than what they were merged from. If not, merging only costs time.</summary>
     public bool MergeShrinks { get; init; } = Kind != ScanBlockKind.Rows;
 
-    /// <summary>Whether the last column says how often the final step repeats a row.</summary>
-    internal bool CountsValues { get; init; }
-
     /// <summary>Whether its output is only an input of other stages, even where that of other blocks is the result.</summary>
     [JsonInclude]
     internal bool IsIntermediate { get; init; }

@@ -129,7 +129,6 @@ internal sealed class StageBuilder(Distributor distributor)
         return new ScanBlock(name, kind, sql, merge, columns, source, stage.Inputs, [.. stage.Describe(), .. description])
         {
             MergeShrinks = kind != ScanBlockKind.Rows && exchange.Keys.Count == 0 && exchange.States?.Plan.MergeShrinks != false,
-            CountsValues = exchange.States?.Plan.CountsValues == true,
             Shuffled = shuffled,
             RuntimeFilters = stage.RuntimeFilters,
         };

@@ -73,7 +73,8 @@ internal sealed class FakeHubs(TimeProvider time, int partitions) : IPartitionLo
     }
 
     public Task<long> FirstSinceAsync(string hub, int partition, DateTimeOffset since, CancellationToken cancellationToken) =>
-        Task.FromResult((long)Log(hub, partition).TakeWhile(e => e.Enqueued < Micros.Of(since)).Count());
+        Task.FromResult(Math.Max(
+            _removed.GetValueOrDefault((hub, partition)), Log(hub, partition).TakeWhile(e => e.Enqueued < Micros.Of(since)).Count()));
 
     public async IAsyncEnumerable<IReadOnlyList<StreamEvent>> ReadAsync(string hub, int partition, long first, long last, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

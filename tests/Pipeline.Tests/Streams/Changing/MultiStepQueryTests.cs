@@ -13,6 +13,7 @@ public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
     private const string Counts = "select lot, window_start as s, window_end as e, count(*) as n from offers group by lot, ";
     private const string Tens = Counts + "tumble(t, '10 seconds')";
     private const string Hops = Counts + "hop(t, '5 seconds', '20 seconds')";
+    private const string Totals = "with c as (select lot, count(*) as n from offers group by lot)";
     private const string InTime = "from lots l, offers o where l.id = o.lot and o.t between l.t and l.t + to_seconds(l.lasts)";
 
     private static readonly Dictionary<string, string> s_columns = new()
@@ -69,6 +70,18 @@ public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
     [LongData($"select * from ({Tens}) order by n desc, s, lot limit 3", "")]
     [LongData("select a.lot, count(*), count(b.id) from offers a left join offers b on a.id = b.id + 1 and a.lot = b.lot "
         + "group by a.lot, tumble(a.t, '1 minute')", "stores every")]
+    [InlineData("select id from lots l where not exists (from offers o where o.lot = l.id and o.amount > 80 + l.kind)", "stores every")]
+    [LongData("select id from lots where owner in (select id from members where town <> 'a')", "stores every")]
+    [LongData("select id from lots where owner not in (select nullif(id, 20) from members where town <> 'a')", "reads all rows")]
+    [LongData("select id, exists (from members m where m.id = owner), (select max(amount) from offers where lot = l.id) from lots l", "")]
+    [LongData("select v from (values (1), (2), (50)) t(v) where v in (select lot from offers)", "stores every")]
+    [LongData("select id from offers, (select avg(amount) as mean from offers) where amount > mean", "stores every")]
+    [LongData($"{Totals} select lot from c where n = (select max(n) from c)", "running totals")]
+    [LongData($"{Totals} select a.lot, b.n from c a left join c b on a.lot = b.lot + 1 union all from c", "running totals")]
+    [LongData($"{Totals} select lot, n from c where lot in (select lot from c where n > 7)", "running totals")]
+    [LongData($"with w as ({Tens}) select lot, s from w a where not exists (from w b where a.s = b.s and b.n > a.n)", "as each closes")]
+    [LongData("select kind, count(*) from (select kind, o.t from lots l join offers o on l.id = o.lot "
+        + "and o.t between l.t and l.t + interval 20 seconds) group by kind, tumble(t, '30 seconds')", "tumbling")]
     public async Task Query_OverPlainEvents_IsThatOfDuckDb(string query, string plan)
     {
         var random = new Random(query.Length);

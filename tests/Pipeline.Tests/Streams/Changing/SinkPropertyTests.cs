@@ -13,7 +13,8 @@ using Xunit.Abstractions;
 namespace Pipeline.Tests.Streams.Changing;
 
 /// <summary>
-/// After any changes of two tables, updates of the query, rewinds and kills, each sink equals DuckDB's answer over the final tables.
+/// After any changes of two tables, updates of the query, rewinds, kills and expiries of the logs, each sink equals DuckDB's answer over
+/// the final tables. The second table is a source or a reference table.
 /// </summary>
 [Trait("Tier", "Full")]
 public sealed class SinkPropertyTests(TestDatabase database, ITestOutputHelper history)
@@ -25,6 +26,7 @@ public sealed class SinkPropertyTests(TestDatabase database, ITestOutputHelper h
     private readonly MockKafka _kafka = new("results");
     private StreamBed _bed = null!;
     private StreamHost? _host;
+    private bool _hasExpired;
     private Random _random = null!;
 
     public static TheoryData<int> Seeds => TestTier.Seeds(6, gate: 4);
@@ -50,18 +52,18 @@ public sealed class SinkPropertyTests(TestDatabase database, ITestOutputHelper h
     public async Task Sinks_AfterARandomHistory_EqualTheQuery(int seed)
     {
         (_random, _bed) = (new Random(seed), new StreamBed(partitions: 1 + (seed % 3), hasLeases: seed % 2 == 0));
-        var (tables, hasDataset) = (new TwoTables(_bed, _random), seed % 4 < 2);
+        var (tables, hasDataset) = (new TwoTables(_bed, _random, isReference: seed % 3 == 0), seed % 4 < 2);
         var sinks = Sinks($"rows{seed}", hasDataset);
         var query = tables.Query();
-        await ApplyAsync();
+        await tables.PublishAsync();
+        await ApplyAsync(query);
         for (var step = 1; step <= 24; step++)
         {
             for (var changes = _random.Next(step == 1 ? 40 : 0, step == 1 ? 60 : 12); changes > 0; changes--) tables.Change();
             switch (_random.Next(16))
             {
                 case 0 or 1:
-                    query = tables.Query();
-                    await ApplyAsync();
+                    await ApplyAsync(tables.Query());
                     break;
                 case 2: await RewindAsync("\"earliest\""); break;
                 case 3 when tables.HavePrimaryKeys: await RewindAsync($"\"{_bed.Time.GetUtcNow().AddSeconds(-30):O}\""); break;
@@ -69,16 +71,28 @@ public sealed class SinkPropertyTests(TestDatabase database, ITestOutputHelper h
                     history.WriteLine("truncate");
                     tables.Truncate();
                     break;
+                case 5: await ApplyAsync(query); break;
                 default: await SurviveAsync(DeliverAsync); break;
             }
 
+            if (step % 3 == 0) await tables.PublishAsync();
             if (step % 12 == 0) await AssertSinksAsync();
+            if (step != 12) continue;
+            ExpireLogs();
+            await ApplyAsync(query);
+            await RewindAsync("\"earliest\"");
         }
 
-        Task ApplyAsync()
+        Task ApplyAsync(string next)
         {
-            history.WriteLine(tables.Spec(query, sinks));
-            return SurviveAsync(() => Host.PutAsync("s", tables.Spec(query, sinks)));
+            history.WriteLine(tables.Spec(next, sinks));
+            return SurviveAsync(next == query ? PutAsync : () => UnlessLossAsync(PutAsync));
+
+            async Task PutAsync()
+            {
+                await Host.PutAsync("s", tables.Spec(next, sinks));
+                query = next;
+            }
         }
 
         async Task AssertSinksAsync()
@@ -116,7 +130,33 @@ public sealed class SinkPropertyTests(TestDatabase database, ITestOutputHelper h
     private Task RewindAsync(string to)
     {
         history.WriteLine($"rewind to {to}");
-        return SurviveAsync(() => Host.RewindAsync("s", to));
+        return SurviveAsync(() => UnlessLossAsync(() => Host.RewindAsync("s", to)));
+    }
+
+    // The stream has read all events, and the hubs delete some or all of them.
+    private void ExpireLogs()
+    {
+        history.WriteLine("expire");
+        _hasExpired = true;
+        foreach (var (hub, partition) in TwoTables.Hubs.SelectMany(hub => Enumerable.Range(0, _bed.Hubs.Partitions).Select(p => (hub, p))))
+        {
+            var count = _bed.Hubs.Log(hub, partition).Count;
+            var expired = _random.Next(count / 2, count + 1);
+            _bed.Hubs.RemoveFirst(hub, partition, expired);
+            _delivered[(hub, partition)] = Math.Max(expired, _delivered.GetValueOrDefault((hub, partition)));
+        }
+    }
+
+    private async Task UnlessLossAsync(Func<Task> change)
+    {
+        try
+        {
+            await change();
+        }
+        catch (SpecException e) when (_hasExpired && e.Faults[0].Pointer == "/allowDataLoss")
+        {
+            history.WriteLine("rejected");
+        }
     }
 
     // Some partitions of the hubs and of the shuffle lag behind.

@@ -214,6 +214,50 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
         Assert.Empty((await table.Host.StateAsync("s")).Alarms);
     }
 
+    [Theory]
+    [InlineData("select qty from (select *, row_number() over (partition by id order by proctime() desc) as n from events) where n = 1")]
+    [LongData("select qty from events qualify row_number() over (partition by id order by t desc) = 1")]
+    [LongData("select qty from events order by t desc limit 1")]
+    [InlineData("select arg_max(qty, t) from events group by id")]
+    [InlineData("select arg_max_null(qty, enqueued_time) from events group by id")]
+    [LongData("select arg_max(qty, t) from (from events union all from events)")]
+    public async Task LatestRow_OfEventsWithTheSameTime_IsTheLastInTheLog(string query)
+    {
+        await _table.PutAsync(TableBed.Columns, query);
+        foreach (var values in (int[][])[[5, 9, 1, 4], [8, 2, 6], [3]])
+        {
+            _table.Send($"[{string.Join(',', values.Select(qty => $$"""{"id":1,"qty":{{qty}},"t":"2026-01-31 10:00:00"}"""))}]");
+            Assert.Equal([$"[{values[^1]}]"], await _table.FlushAsync());
+            if (values.Length == 3) await _table.RestartAsync();
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Delete_AfterAReferenceTableChanged_LeavesTheTotals(bool isUpgraded)
+    {
+        await _table.Bed.WriteDatasetAsync("shops", "SELECT 'a' AS shop, 1 AS region");
+        await _table.PutAsync(TableBed.Debezium + """, "tables": { "shops": "shops" } """,
+            "select region as id, sum(qty) as qty from events join shops using (shop) group by region", Copy);
+        if (isUpgraded) await _table.SetLayoutAsync(1);
+        Insert(1, 5);
+        Insert(2, 100);
+        Assert.Equal(["1 105"], await CopyAsync());
+
+        _table.Bed.Time.Advance(TimeSpan.FromMinutes(1));
+        await _table.Bed.WriteDatasetAsync("shops", "SELECT 'a' AS shop, 2 AS region");
+        _table.Send("""{"op":"d","before":{"id":2,"shop":"a","qty":100}}""");
+        if (isUpgraded)
+        {
+            Assert.Equal(StreamAlarm.OutdatedPlan, Assert.Single((await _table.Host.StateAsync("s")).Alarms).Kind);
+            await _table.Host.RewindAsync("s", "\"earliest\"");
+        }
+
+        Assert.Equal(["2 5"], await CopyAsync());
+        Assert.Empty((await _table.Host.StateAsync("s")).Alarms);
+    }
+
     private void Insert(int id, int qty) => _table.Send($$$"""{"op":"c","after":{"id":{{{id}}},"shop":"a","qty":{{{qty}}}}}""");
 
     private async Task<IEnumerable<string>> CopyAsync()

@@ -6,14 +6,15 @@ namespace Pipeline.Tests.Streams.Changing;
 
 /// <summary>
 /// The tables <c>orders</c> and <c>shops</c>, whose random changes Debezium sends to two hubs, and random queries over them.
+/// With <c>isReference</c>, <c>shops</c> is a dataset instead.
 /// </summary>
-internal sealed class TwoTables(StreamBed bed, Random random)
+internal sealed class TwoTables(StreamBed bed, Random random, bool isReference)
 {
     /// <summary>The two keys that every query's result has.</summary>
     public static readonly string[][] Keys = [["place", "name"], ["code"]];
 
     private readonly Dictionary<int, string>[] _rows = [[], []];
-    private readonly bool[] _hasPrimaryKey = [random.Next(4) > 0, random.Next(4) > 0];
+    private readonly bool[] _hasPrimaryKey = [random.Next(4) > 0 && !isReference, random.Next(4) > 0];
 
     public static IReadOnlyList<string> Hubs { get; } = ["trades", "events"];
 
@@ -34,6 +35,14 @@ internal sealed class TwoTables(StreamBed bed, Random random)
         Send(table, id, $$"""{"before":{{before ?? "null"}},"after":{{after ?? "null"}},"op":"{{op}}"}""");
     }
 
+    /// <summary>Writes the dataset <c>shops</c> as the table is now, and lets so much time pass that a stream notices.</summary>
+    public async Task PublishAsync()
+    {
+        await bed.WriteDatasetAsync("shops", "SELECT (j->>'id')::BIGINT AS id, j->>'region' AS region "
+            + $"FROM (SELECT unnest('[{string.Join(',', _rows[1].Values)}]'::JSON::JSON[]) AS j)");
+        bed.Time.Advance(TimeSpan.FromSeconds(5));
+    }
+
     public void Truncate()
     {
         var table = random.Next(2);
@@ -44,6 +53,13 @@ internal sealed class TwoTables(StreamBed bed, Random random)
     /// <summary>A query whose result has the columns place, name, code and v.</summary>
     public string Query()
     {
+        // Totals that could be retracted, if the table stayed as it is.
+        if (isReference && random.Next(2) == 0)
+        {
+            return $"select 0::bigint as place, region as name, region as code, {Pick("count(*)", "sum(qty)")}::bigint as v "
+                + "from orders o join shops s on s.id = o.shop group by region";
+        }
+
         var rows = Pick(
             "select o.id, o.shop, s.region, o.qty from orders o join shops s on s.id = o.shop",
             "select o.id, o.shop, coalesce(s.region, '-') as region, o.qty from orders o left join shops s on s.id = o.shop",
@@ -75,8 +91,7 @@ internal sealed class TwoTables(StreamBed bed, Random random)
     public string Spec(string query, string sinks) => $$"""
         { "hub": "trades", "format": "debezium", "from": "earliest", {{PrimaryKey(0)}}
           "columns": { "id": "BIGINT", "shop": "BIGINT", "qty": "BIGINT", "note": "VARCHAR" },
-          "join": { "shops": { "hub": "events", "format": "debezium", {{PrimaryKey(1)}}
-                               "columns": { "id": "BIGINT", "region": "VARCHAR", "note": "VARCHAR" } } },
+          {{Shops}}
           "query": {{JsonSerializer.Serialize(query.Replace("orders", "trades", StringComparison.Ordinal))}}, "sinks": [{{sinks}}] }
         """;
 
@@ -92,6 +107,11 @@ internal sealed class TwoTables(StreamBed bed, Random random)
                 + $" FROM {name}");
         return [.. duck.Rows($"SELECT {row} FROM ({query})").Select(values => (string)values[0]!).Order(StringComparer.Ordinal)];
     }
+
+    private string Shops => isReference ? """ "tables": { "shops": "shops" }, """ : $$"""
+        "join": { "shops": { "hub": "events", "format": "debezium", {{PrimaryKey(1)}}
+                             "columns": { "id": "BIGINT", "region": "VARCHAR", "note": "VARCHAR" } } },
+        """;
 
     private string PrimaryKey(int table) => _hasPrimaryKey[table] ? """ "primaryKey": ["id"], """ : "";
 

@@ -53,6 +53,22 @@ public sealed class KeptEventsTests : IDisposable
         Assert.Equal(StreamBed.Rows(duck, sql), (await rows.TakeAsync(task)).Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    public async Task Restore_OfTheStateOfAnotherPlan_IsRejected()
+    {
+        var options = new StreamTaskOptions { Folder = _folder.Path };
+        var totals = await StreamQuery.CompileAsync("select count(*) from trades", StreamEvent.Source, [], default);
+        var previous = await StreamQuery.CompileAsync($"select lag(size) {Over} from trades", StreamEvent.Source, [], default);
+        using var writer = await StreamTask.OpenAsync(totals, options, default);
+        using var reader = await StreamTask.OpenAsync(previous, options, default);
+        var batch = new EventBatch(StreamEvent.Source.Columns);
+        new StreamEvent(0, 0, "S", 1, 1, 0).AddTo(batch);
+        await writer.ApplyAsync(batch, default);
+        await writer.WriteSnapshotAsync(_folder["state.parquet"], default);
+
+        await Assert.ThrowsAsync<InvalidDataException>(() => reader.RestoreAsync([_folder["state.parquet"]], writer.Position, default));
+    }
+
     [Theory]
     [InlineData($"select row_number() {Over} from trades", "QUALIFY row_number() OVER (…) = 1")]
     [InlineData($"select size from trades qualify row_number() {Over} > 1", "QUALIFY row_number() OVER (…) = 1")]

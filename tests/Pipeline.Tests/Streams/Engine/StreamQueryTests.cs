@@ -114,7 +114,7 @@ public class StreamQueryTests
         "A stream-stream join needs a lower and an upper time bound to limit its state: … AND b.time BETWEEN a.time AND a.time + INTERVAL '5 minutes'. (line 1, column 29)")]
     [InlineData("with recursive r as (select 1 as n union all select n + 1 from r where n < 3) select size from trades", "A recursive CTE cannot be used in a streaming query. (line 1, column 29)")]
     [InlineData("select symbol from symbols", "The query does not read the stream. Write FROM events. (line 1, column 8)")]
-    [InlineData("select symbol from symbols where symbol in (select symbol from trades)", "A subquery in an expression cannot read the stream, which is unbounded. (line 1, column 41)")]
+    [InlineData("select count(*) from (select max(time) as t from trades) where t > now()", "now() can only filter the rows", true)]
     [InlineData("select size from trades using sample 10%", "A stream cannot be sampled. Filter on a hash of a column: WHERE hash(id) % 100 = 0. (line 1, column 8)")]
     [InlineData("select size from trades order by size", "ORDER BY cannot be applied to an unbounded stream. Group by a window: ORDER BY then applies per window. (line 1, column 34)")]
     [InlineData("select size from trades limit 3", "LIMIT cannot be applied to an unbounded stream. Group by a window: LIMIT then applies per window. (line 1, column 31)")]

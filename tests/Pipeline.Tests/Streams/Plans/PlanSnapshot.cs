@@ -64,14 +64,14 @@ internal static class PlanSnapshot
     {
         var key = query.Plan.ResultKey is { } columns ? $"; key ({List(columns)})" : "";
         yield return $"result: {List(query.Result.Select(column => $"{column.Name} {column.Type}"))}{key}";
-        foreach (var table in query.Plan.History?.Tables ?? [])
+        foreach (var table in query.History?.Tables ?? [])
         {
             yield return $"buffer of {table.Events.Schema.Name}: by ({List(table.Keys)}), reach {table.Reach}, keep {table.Keep}"
                 + (table.KeptSql is null ? "" : " and some older") + (query.HasWaitingRows ? ", rows wait" : "");
         }
 
-        if (query.Plan.Windowed is not { } state) yield break;
-        var kind = query.Plan.Incremental is null ? query.Window!.Kind.ToString() : "Maintained";
+        if (query.State is not { } state) yield break;
+        var kind = query.Plan is not MaintainedPlan ? query.Window!.Kind.ToString() : "Maintained";
         var layout = List(state.StateColumns.Select(column => $"{column.Name.Replace(SplitNames.Prefix, "")} {column.Type}"));
         yield return $"{kind} by {query.TimeColumn}: {layout}{(state.IsOrdered ? "; ordered" : "")}";
         if (state.Table is null && !query.HasHistory) yield return $"digest of sample states: {Sample(query)}";
@@ -88,7 +88,7 @@ internal static class PlanSnapshot
         using var session = DuckDbSession.Open();
         var states = session.Read(
             $"WITH events AS ({Events}), names AS (SELECT 'k1' AS k, 'one' AS name) "
-            + $"SELECT coalesce(list_sort(list(s::VARCHAR))::VARCHAR, '') FROM ({query.Plan.PartialSql}) s",
+            + $"SELECT coalesce(list_sort(list(s::VARCHAR))::VARCHAR, '') FROM ({((StatePlan)query.Plan).Partials[0]}) s",
             reader => reader.Read() ? reader.GetString(0) : "");
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(states)))[..8];
     }

@@ -46,6 +46,7 @@ internal sealed class StreamApplyCommand : Verb
             if (one.Change is { } change)
                 context.Out.WriteLine(Shown.Text(change));
         });
+        JobText.Warn(context, stream.Warnings);
         if (isTrial)
             context.Note("Nothing was changed.");
         else if (app.InProcess)

@@ -14,7 +14,7 @@ namespace Pipeline.Sql;
 /// <param name="BlockColumns">The columns that it reads of each state.</param>
 /// <param name="EndColumn">Which of them is the window's end.</param>
 /// <param name="FinalSql">
-/// States, each under the window that it belongs to, to rows of the result: columns <see cref="WindowMarkers.Start"/>, <see cref="WindowMarkers.End"/> and the
+/// States, each under the window that it belongs to, to rows of the result: columns <see cref="Start"/>, <see cref="End"/> and the
 /// result's by position, in the order of the windows' ends and of the rows within a window.
 /// </param>
 internal sealed record WindowedPlan(
@@ -32,6 +32,9 @@ internal sealed record WindowedPlan(
     string EndColumn,
     string FinalSql)
 {
+    public const string Start = SplitNames.Prefix + "window_start";
+    public const string End = SplitNames.Prefix + "window_end";
+
     /// <summary>The state's column with the time of the first event, in microseconds; of sessions only.</summary>
     public const string First = SplitNames.Prefix + "first";
 

@@ -8,6 +8,15 @@ internal sealed record EventTable(TableSchema Schema, string OtherName, string T
 {
     /// <summary>What the stream's spec adds to the meaning of a query.</summary>
     public StreamRules Rules { get; init; } = StreamRules.None;
+
+    public bool HasColumn(string name) => Schema.Columns.Any(column => NameScope.Same(column.Name, name));
+
+    /// <summary>The table without the columns that mark changes and, unless they are wanted, those of an event's arrival.</summary>
+    public TableSchema Visible(bool withArrival) => Schema with
+    {
+        Columns = [.. Schema.Columns.Where(column => (withArrival || column.Name is not (StoredTable.Enqueued or StoredTable.Sequence))
+            && (!Rules.HasDeletes || column.Name is not (Retractions.Gone or Retractions.ChangedAt)))],
+    };
 }
 
 /// <summary>
@@ -26,12 +35,6 @@ internal sealed record EventTable(TableSchema Schema, string OtherName, string T
 /// <param name="Waits">Whether events wait for the horizon to pass them, as those before them may still come.</param>
 internal sealed record HistoryPlan(IReadOnlyList<RememberedEvents> Tables, IReadOnlyList<(int Table, string Sql)> OnArrival, IReadOnlyList<string> OnTime, bool Waits)
 {
-    /// <summary>The table that the rows go through where they are grouped in turn: its name is that of the stream's events. Null where they are the result.</summary>
-    public EventTable? Grouped { get; init; }
-
-    /// <summary>How long, in microseconds, a row that is grouped may come after the time of each of its events.</summary>
-    public long Delay { get; init; }
-
     /// <summary>The column with the number of the batch that an event came with.</summary>
     public const string Batch = SplitNames.Prefix + "batch";
 
@@ -61,5 +64,5 @@ internal sealed record HistoryPlan(IReadOnlyList<RememberedEvents> Tables, IRead
 /// <param name="Keys">The columns by which events that belong together can be brought to one place; empty where all must come together.</param>
 /// <param name="Reach">An event is late once the horizon is so many microseconds behind it.</param>
 /// <param name="Keep">For how many microseconds behind the horizon events are remembered.</param>
-/// <param name="KeptSql">The query of <see cref="KeptEvents"/>; null for none.</param>
+/// <param name="KeptSql">The query of <see cref="BufferedScan.RetainedSql"/>; null for none.</param>
 internal sealed record RememberedEvents(EventTable Events, IReadOnlyList<string> Keys, long Reach, long Keep, string? KeptSql = null);
