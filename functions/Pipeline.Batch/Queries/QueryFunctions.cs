@@ -117,16 +117,22 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var responder = new QueryResponder(queries, jobs, datasets.Store, spec);
         // The admission of its job decides, and records the decision.
         if (isStatement && !IsDescribe(request)) return await SubmitAsync();
-        if (await policy.EnsureAsync(use, cancellationToken)) DataFlow.Enter(use with { IsConfidential = true });
-        if (IsDescribe(request))
-            return Responses.Ok(new JobResult(await queries.DescribeAsync(spec, cancellationToken), [], 0, []));
-        var usesCache = Responses.Number(request.Query, "cache", 0, 1) != 0;
-        if (await responder.TryAnswerAsync(form, usesCache, client, cancellationToken) is not { } answer) return await SubmitAsync();
+        var audited = Task.CompletedTask;
+        if (await policy.EnsureAsync(use with { OnAuditing = write => audited = write }, cancellationToken))
+            DataFlow.Enter(use with { IsConfidential = true });
+        if (await AfterAuditAsync(TryAnswerAsync(), audited) is not { } answer) return await SubmitAsync();
         QueryTrace.Current?.Rows = answer.RowCount;
         QueryTrace.Current?.IsCached = answer.IsCached;
         if (answer.IsCached) request.HttpContext.Response.Headers[CacheHeader] = "hit";
-        return (answer with { Warnings = ReadWarnings.Join(null, [.. notices, .. answer.Warnings ?? []]) }).ToResult(
-            request.HttpContext.Response);
+        return answer.ToResult(request.HttpContext.Response);
+
+        async Task<QueryAnswer?> TryAnswerAsync()
+        {
+            if (IsDescribe(request)) return new RowsAnswer(new JobResult(await queries.DescribeAsync(spec, cancellationToken), [], 0, []));
+            var usesCache = Responses.Number(request.Query, "cache", 0, 1) != 0;
+            return await responder.TryAnswerAsync(form, usesCache, client, cancellationToken) is { } rows
+                ? rows with { Warnings = ReadWarnings.Join(null, [.. notices, .. rows.Warnings ?? []]) } : null;
+        }
 
         async Task<IActionResult> SubmitAsync()
         {
@@ -139,6 +145,16 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
             QueryAnswer.AddHeaders(request.HttpContext.Response, notices);
             return JobsFunctions.Accepted(request, client, id, kind);
         }
+    }
+
+    // Neither rows nor an error, which may quote them, leave before the record is stored.
+    private static async Task<QueryAnswer?> AfterAuditAsync(Task<QueryAnswer?> answering, Task audited)
+    {
+        await Task.WhenAll(answering, audited).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!audited.IsCompletedSuccessfully && answering.IsCompletedSuccessfully && await answering is StreamedAnswer unsent)
+            await unsent.Content.DisposeAsync();
+        await audited;
+        return await answering;
     }
 
     private async Task<byte[]> SpecAsync(QueryInput input, CancellationToken cancellationToken)

@@ -34,6 +34,12 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
             AuditScope.MarkRecorded(denial);
             throw denial;
         }
+        if (use.OnAuditing is { } onAuditing && !verdict.Concerned && Caller.Current is not null)
+        {
+            onAuditing(Task.Run(() => audit.AppendAsync(entry, CancellationToken.None), CancellationToken.None));
+            return false;
+        }
+
         // What somebody starts is recorded whatever it reads; what the app does by itself, only where a policy has a say.
         if (verdict.Concerned || Caller.Current is not null)
         {

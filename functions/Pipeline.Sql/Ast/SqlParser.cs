@@ -18,6 +18,9 @@ internal sealed class SqlParser(DuckDbSession session)
     /// <summary>The deepest tree, in levels of JSON: about two a level of SQL.</summary>
     public const int MaxDepth = 800;
 
+    // Parsing this much takes less time than handing it to another thread, and too little stack to need a fresh one.
+    private const int MaxShortLength = 300;
+
     // The stages of a plan spell out what a star stands for, and name each column several times.
     private const int MaxGeneratedBytes = 4 * MaxBytes;
     private const int MaxGeneratedTokens = 16 * MaxTokens;
@@ -92,7 +95,8 @@ internal sealed class SqlParser(DuckDbSession session)
         string json;
         try
         {
-            json = (await AskAsync($"SELECT json_serialize_sql({SqlText.Literal(sql)})", cancellationToken))[0];
+            var statement = $"SELECT json_serialize_sql({SqlText.Literal(sql)})";
+            json = sql.Length <= MaxShortLength ? AskNow(statement) : (await AskAsync(statement, cancellationToken))[0];
         }
         catch (Exception e) when (e is SqlExecutionException or SqlException)
         {
@@ -166,8 +170,9 @@ internal sealed class SqlParser(DuckDbSession session)
     private static string PrintCall(JsonObject node) => "json_deserialize_sql("
         + SqlText.Literal($$"""{"error":false,"statements":[{"node":{{node.ToJsonString(WriteOptions)}},"named_param_map":[]}]}""") + ")";
 
-    private string Ask(string sql) =>
-        PlanColumn.WithLocalNames(sql, local => (Known(local) ?? Remember(local, session.Read(local, Texts)))[0]);
+    private string Ask(string sql) => PlanColumn.WithLocalNames(sql, AskNow);
+
+    private string AskNow(string sql) => (Known(sql) ?? Remember(sql, session.ReadStrings(sql)))[0];
 
     private async Task<IReadOnlyList<string>> AskAsync(string sql, CancellationToken cancellationToken) =>
         Known(sql) ?? Remember(sql, await session.RunAsync(sql, Texts, cancellationToken));

@@ -153,7 +153,8 @@ public sealed partial class DuckDbSession
         }
 
         _connection?.Dispose();
-        if (_isReusable) DatabasePool.Return(_pooled);
-        else _pooled.Dispose();
+        if (!_isReusable) _pooled.Dispose();
+        else if (_pooled.Folder is { HasPartitions: true }) ThreadPool.UnsafeQueueUserWorkItem(DatabasePool.Return, _pooled, false);
+        else DatabasePool.Return(_pooled);
     }
 }

@@ -5,6 +5,9 @@ namespace Pipeline.Sql;
 
 public sealed partial class DuckDbSession
 {
+    /// <summary>Runs a short statement of our own on this thread. Its one column has strings, and no null.</summary>
+    internal List<string> ReadStrings(string sql) => Run(sql, () => ReadStrings(sql, CancellationToken.None), CancellationToken.None);
+
     // DuckDB binds a prepared statement over files again when it runs it. This way binds once, but holds the whole result in memory.
     private unsafe List<string> ReadStrings(string sql, CancellationToken stop)
     {

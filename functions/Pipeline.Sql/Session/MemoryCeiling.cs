@@ -25,11 +25,10 @@ internal static class MemoryCeiling
     private static readonly Lock s_lock = new();
     private static int s_running;
     private static long s_counted;
-    private static long s_ceiling;
-    private static (long Counted, long Ticks) s_measured;
+    private static (long Used, long Free, long Ticks) s_measured;
     private static Limit s_usual;
 
-    /// <summary>Holds the ceiling up until it is disposed of. Those that overlap share it; each measures anew what is free.</summary>
+    /// <summary>Holds the ceiling up until it is disposed of. Those that overlap share it.</summary>
     /// <param name="limit">The memory that the statement may use, in bytes as DuckDB counts them.</param>
     public static Held Hold(long limit)
     {
@@ -42,7 +41,8 @@ internal static class MemoryCeiling
             s_running++;
             s_counted += limit;
             Measure();
-            _ = setrlimit(DataSegment, s_usual with { Soft = (nuint)Math.Min((ulong)s_ceiling, s_usual.Soft) });
+            var ceiling = s_measured.Used + Growth(s_measured.Free, s_counted);
+            _ = setrlimit(DataSegment, s_usual with { Soft = (nuint)Math.Min((ulong)ceiling, s_usual.Soft) });
             return new Held(isHeld: true, limit);
         }
     }
@@ -50,14 +50,12 @@ internal static class MemoryCeiling
     /// <summary>How much more memory the process may take when so many bytes are free, and statements may count so many.</summary>
     internal static long Growth(long free, long counted) => Math.Max(Least, Math.Min(free / 10 * 9, Others + (Uncounted * counted)));
 
-    // A stream runs hundreds of small statements a second, between which not much changes.
+    // An app runs hundreds of small statements a second, between which not much changes.
     private static void Measure()
     {
         var ticks = Environment.TickCount64;
-        if (s_measured.Counted == s_counted && ticks - s_measured.Ticks < 100)
-            return;
-        s_ceiling = (Kilobytes("/proc/self/status", "VmData:") * 1024) + Growth(Free(), s_counted);
-        s_measured = (s_counted, ticks);
+        if (ticks - s_measured.Ticks >= 100)
+            s_measured = (Kilobytes("/proc/self/status", "VmData:") * 1024, Free(), ticks);
     }
 
     private static void Release(long limit)

@@ -17,6 +17,9 @@ internal sealed class PrivateFolder : IDisposable
 
     public string Root { get; } = ProcessFolder.Shared.CreateChild();
 
+    /// <summary>Whether it has folders for partitions, which take long to remove.</summary>
+    public bool HasPartitions { get; private set; }
+
     public string SpillPath => Path.Combine(Root, "spill");
 
     /// <summary>
@@ -33,6 +36,7 @@ internal sealed class PrivateFolder : IDisposable
         var version = Encoding.UTF8.GetBytes($"{path}\0{file.Length}\0{file.LastWriteTimeUtc.Ticks}");
         var partitions = withPartitions ? path.Split(Path.DirectorySeparatorChar)[..^1].Where(name => name.Contains('=')) : [];
         var folder = Path.Combine([Root, .. partitions]);
+        HasPartitions |= folder != Root;
         if (folder != Root) Directory.CreateDirectory(folder);
         var link = Path.Combine(folder, Convert.ToHexStringLower(SHA256.HashData(version).AsSpan(0, 16)));
         if (!_originals.TryAdd(link, path)) File.Delete(link);
@@ -84,6 +88,7 @@ internal sealed class PrivateFolder : IDisposable
     {
         _originals.Clear();
         _copiedBytes = 0;
+        HasPartitions = false;
         try
         {
             foreach (var entry in new DirectoryInfo(Root).GetFileSystemInfos())

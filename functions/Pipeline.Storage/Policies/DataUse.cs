@@ -32,6 +32,12 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
     /// <summary>Whether it sends its inputs to people who are not users of the app.</summary>
     internal bool IsPublic { get; init; }
 
+    /// <summary>
+    /// For work that only reads: receives the write of its audit record, which it must await before it reveals anything. With null, or
+    /// under a policy, the admission waits for that write.
+    /// </summary>
+    internal Action<Task>? OnAuditing { get; init; }
+
     /// <summary>Whether it is a part of a query or a job whose grants have been checked.</summary>
     internal bool IsAdmitted { get; init; }
 
