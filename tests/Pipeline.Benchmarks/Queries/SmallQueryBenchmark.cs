@@ -9,6 +9,7 @@ namespace Pipeline.Benchmarks.Queries;
 internal sealed class SmallQueryBenchmark : IBenchmark
 {
     private const int Clients = 8;
+    private const int QueriesPerClient = 12;
 
     private static readonly string[] s_ways = ["duckdb", "http", "postgres"];
     private static readonly string[] s_codes = ["ORD", "DFW", "ATL", "LAX", "PHX", "STL", "DTW"];
@@ -32,7 +33,7 @@ internal sealed class SmallQueryBenchmark : IBenchmark
     {
         using var duckDb = OpenPeer();
         var samples = new Samples();
-        var count = run.Quick ? 60 : 300;
+        var count = run.Quick ? 50 : 200;
         await using (var app = await QueriedApp.StartAsync(cache: "0", cancellationToken))
         {
             var ways = WaysOf(duckDb, app);
@@ -40,7 +41,7 @@ internal sealed class SmallQueryBenchmark : IBenchmark
             foreach (var round in (Samples[])[new(), samples])
             {
                 foreach (var (name, sql) in s_queries[..^1]) await MeasureAsync(ways, name, () => Next(sql), count, round);
-                foreach (var (way, query) in ways) round.Add($"mix_{way}_per_s", await ThroughputAsync(query, count / 5));
+                foreach (var (way, query) in ways) round.Add($"mix_{way}_per_s", await ThroughputAsync(query));
             }
         }
 
@@ -109,15 +110,15 @@ internal sealed class SmallQueryBenchmark : IBenchmark
         }
     }
 
-    private async Task<double> ThroughputAsync(Func<string, Task<int>> query, int perClient)
+    private async Task<double> ThroughputAsync(Func<string, Task<int>> query)
     {
         var start = Stopwatch.GetTimestamp();
         // DuckDB blocks its client's thread.
         await Task.WhenAll(Enumerable.Range(0, Clients).Select(client => Task.Factory.StartNew(async () =>
         {
-            for (var i = 0; i < perClient; i++) await query(Next(s_queries[(client + i) % s_queries.Length].Sql));
+            for (var i = 0; i < QueriesPerClient; i++) await query(Next(s_queries[(client + i) % s_queries.Length].Sql));
         }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap()));
-        return Clients * perClient / Stopwatch.GetElapsedTime(start).TotalSeconds;
+        return Clients * QueriesPerClient / Stopwatch.GetElapsedTime(start).TotalSeconds;
     }
 
     private string Next(Func<int, FormattableString> sql) =>
