@@ -32,10 +32,14 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
             await JobCancellation.ForgetAsync(store, run.JobId, run.StartedAt, cancellationToken);
             run = run with { StartedAt = null };
             var spec = await specs.ReadAsync(run.JobId, cancellationToken);
-            var plan = await plans.WriteAsync(run, spec.Find<BatchPlan>() ?? await planner.PlanAsync(spec.Once(BatchSpec.Read), run.JobId, cancellationToken), cancellationToken);
+            var plan = spec.Find<BatchPlan>() ?? await planner.PlanAsync(spec.Once(BatchSpec.Read), run.JobId, cancellationToken);
+            if (plan.Stages.Count > 0 && TaskSessions.IsLocal(store, plan))
+                plan = plan with { Cores = Math.Min(plan.Options.ParallelTasks, TaskSessions.Cores) };
+            plan = await plans.WriteAsync(run, plan, cancellationToken);
             var shown = PlanExplanation.Stages(plan).Select(s => new StageProgress(s.Name, s.DependsOn, 0, s.Tasks)).ToList();
             return new BatchShape(
-                [.. plan.Stages.Select((s, i) => s.Shape with { DependsOn = plan.DependenciesOf(i) })],
+                [.. plan.Stages.Select((s, i) =>
+                    s.Shape with { DependsOn = plan.DependenciesOf(i), Probes = StageBundles.ProbesOf(plan, i) })],
                 plan.Options.ParallelTasks, watch.ElapsedMilliseconds, Plan: shown.Count <= MostStagesShown ? shown : null,
                 Shuffles: plan.Stages.Count > 0 || plan.Output is not null, Races: IsRemote(run.JobId));
         }

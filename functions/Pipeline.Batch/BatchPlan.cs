@@ -49,6 +49,10 @@ public sealed record BatchPlan(
     /// <summary>How many threads a task has.</summary>
     public int Threads { get; init; } = 1;
 
+    /// <summary>How many of its tasks run at a time over local files; 0 with other storage, and in released plans.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int Cores { get; init; }
+
     /// <summary>What the query reads of the dataset that it writes; null if it does not read that dataset's latest version.</summary>
     [JsonInclude]
     internal OutputRead? OutputRead { get; init; }
@@ -179,6 +183,10 @@ public sealed record BatchPlan(
         .. Tables.Where(t => inputs.Contains(t.Name, StringComparer.OrdinalIgnoreCase)).Select(t => new TableSchema(t.Name, t.Columns)),
         .. Graph.OfType<DeriveStage>().Where(d => inputs.Contains(d.Name)).Select(d => new TableSchema(d.Name, d.Output)),
     ];
+
+    /// <summary>The names that the columns of a scan have in its files.</summary>
+    internal HashSet<string> StoredColumnsOf(TableRead read) => Tables.First(table => table.Name == read.Table).Columns
+        .IntersectBy(read.Columns, column => column.Name).Select(column => column.StoredName).ToHashSet(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The files of those of some inputs that are tables.</summary>
     internal IEnumerable<BatchFile> FilesOf(IReadOnlyList<string> inputs) =>

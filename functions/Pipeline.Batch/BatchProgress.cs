@@ -15,6 +15,7 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
     private const int ManyTimes = 3;
 
     private readonly Dictionary<string, TaskReport> _sums = [];
+    private readonly Dictionary<string, int> _savedActivities = [];
     private JobProgress _progress = new("plan");
     private TaskReport _sum = TaskReport.None;
     private List<StageProgress> _stages = [];
@@ -40,6 +41,9 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
                 _stages[at] = _stages[at] with { TasksTotal = tasks };
         }
     }
+
+    /// <summary>A stage runs its tasks in fewer activities.</summary>
+    public void Bundled(string stage, int saved) => _savedActivities[stage] = saved;
 
     /// <summary>A stage and a last task are added to the plan.</summary>
     public void Extend(string after, BatchShapeStage stage, string last)
@@ -80,6 +84,7 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
             throw Fail(error);
         var statistics = new Dictionary<string, long>
         {
+            ["activities"] = _progress.TasksTotal - _savedActivities.Values.Sum(),
             ["tasks"] = _progress.TasksTotal,
             ["rowsRead"] = _sum.RowsRead,
             ["bytesRead"] = _sum.BytesRead,
@@ -112,7 +117,9 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
 
     private TaskTiming WithReason(TaskTiming task)
     {
-        if (!_sums.TryGetValue(task.Task.Split('/')[0], out var stage) || stage.Tasks < 2)
+        var name = task.Task.Split('/')[0];
+        // A bundle is meant to read more than a probe.
+        if (!_sums.TryGetValue(name, out var stage) || stage.Tasks < 2 || _savedActivities.GetValueOrDefault(name) > 0)
             return task;
         var others = (stage.BytesRead - task.BytesRead) / (stage.Tasks - 1);
         return others > 0 && task.BytesRead / others is var times and >= ManyTimes

@@ -20,6 +20,13 @@ public sealed record BatchShapeStage(string Name, int Tasks, bool Merges, bool R
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<int>? DependsOn { get; init; }
 
+    /// <summary>How many tasks start before its <see cref="StageBundles"/> are known; 0 if it never has any.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int Probes { get; init; }
+
+    /// <summary>Whether enough tasks follow the probes to give each core a bundle.</summary>
+    internal bool MayBundle => Probes > 0 && Tasks >= 2 * Probes;
+
     /// <summary>How many levels it has; 0: as many as its states need.</summary>
     [JsonIgnore]
     public int Depth { get; private init; }

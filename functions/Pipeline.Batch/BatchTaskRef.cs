@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 
 namespace Pipeline.Batch;
@@ -17,6 +18,10 @@ public sealed record BatchTaskRef(string JobId, string Run, int Stage, int Level
     /// Whether it starts without a request for the output of an earlier attempt. That is rare, and <see cref="OvertakenTask"/> finds it.
     /// </summary>
     internal bool SkipsLookup { get; init; }
+
+    /// <summary>Whether it reports its stage's <see cref="StageBundles"/>, and decides them if no other task has.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsProbe { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => $"{StageName}/{Index}";

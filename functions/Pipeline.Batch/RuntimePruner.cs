@@ -29,8 +29,7 @@ internal sealed class RuntimePruner(BatchInputs inputs, TaskSessions sessions)
         // A file that was replaced fails the task that reads it, with a message that names it.
         if (!files.TrueForAll(file => footers.ContainsKey(file.Path))) return tasks;
 
-        var stored = table.Columns.IntersectBy(scan.Large.Columns, c => c.Name).Select(c => c.StoredName)
-            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var stored = plan.StoredColumnsOf(scan.Large);
         var groups = files.SelectMany(file => file.RowGroups.Select(group => (File: file, Group: group))).ToList();
         var matches = await ScanPruner.KeepRowGroupsAsync(
             filter, groups.ConvertAll(g => Statistics(table, filter, g.File, footers[g.File.Path], g.Group)), cancellationToken);

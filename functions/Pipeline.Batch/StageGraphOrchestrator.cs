@@ -41,12 +41,28 @@ internal sealed class StageGraphOrchestrator(
             var name = level == 0 ? stage.Name : $"{stage.Name} merge {level}";
             progress.Enter(name);
             var all = new BatchChunk(first with { Level = level, StageName = name }, tasks, shape.ParallelTasks, shape.Races);
-            await RunLevelAsync(all, report =>
+            if (level == 0 && stage.MayBundle) await RunInBundlesAsync(all, stage.Probes, Done);
+            else await RunLevelAsync(all, Done);
+
+            void Done(TaskReport report)
             {
                 if (report.Error is { } error) Failure ??= (name, error);
                 progress.Done(name, report, stage.Deals);
-            });
+            }
         }
+    }
+
+    // All probes report the same number of bundles, so the others start as soon as one has ended.
+    private async Task RunInBundlesAsync(BatchChunk all, int probes, Action<TaskReport> done)
+    {
+        var running = Enumerable.Range(0, probes)
+            .Select(i => RunLevelAsync(all with { First = all.First with { Index = i, IsProbe = true }, Count = 1 }, done)).ToList();
+        var probe = await await Task.WhenAny(running);
+        var splits = all.Count - probes;
+        var activities = probe.Bundles > 0 ? probe.Bundles : splits;
+        progress.Bundled(all.First.StageName, splits - activities);
+        running.Add(RunLevelAsync(all with { First = all.First with { Index = probes }, Count = activities }, done));
+        await Task.WhenAll(running);
     }
 
     private async Task<int?> LayOutAsync(BatchTaskRef stage)
@@ -79,7 +95,7 @@ internal sealed class StageGraphOrchestrator(
         {
             var chunk = all with
             {
-                First = first with { Index = i * Width },
+                First = first with { Index = first.Index + (i * Width) },
                 Count = Math.Min(Width, tasks - (i * Width)),
                 Parallel = Math.Max(1, parallel / atOnce),
                 Share = shared.Share,

@@ -20,6 +20,9 @@ internal static class TaskPacking
 
     private const long SmallestPartition = 8 * SmallestShare;
 
+    // What is worth a task on a core that would otherwise be idle.
+    private const long SmallestForIdleCore = 512 * 1024;
+
     /// <summary>The most partitions that rows are dealt into.</summary>
     public const int MostPartitions = 1_000;
 
@@ -38,7 +41,35 @@ internal static class TaskPacking
         IReadOnlyList<BatchFile> files, Func<BatchFile, int, (long Rows, long Bytes)> rowGroup, long? taskSize, int parallelTasks, long smallest = SmallestShare)
     {
         var total = Math.Max(1, files.Sum(f => f.Bytes));
-        var shares = EvenShares(total, parallelTasks, Math.Min(smallest, LargestShare));
+        if (taskSize is null) return PackEvenly(files, rowGroup, EvenShares(total, parallelTasks, Math.Min(smallest, LargestShare)));
+        var full = Cut(files, rowGroup, taskSize, shares: 0);
+        if (full.Count < 2 || full.Count > parallelTasks) return full;
+
+        // Tasks that all run at once take as long as the largest. A small gain is not worth cutting through more files.
+        var even = PackEvenly(files, rowGroup, full.Count);
+        return even.Max(task => task.Bytes) < 0.9 * Math.Min(taskSize.Value, full.Max(task => task.Bytes)) ? even : full;
+    }
+
+    /// <summary>Packs row groups into at most so many tasks of about the same size.</summary>
+    public static IReadOnlyList<BatchTask> PackEvenly(
+        IReadOnlyList<BatchFile> files, Func<BatchFile, int, (long Rows, long Bytes)> rowGroup, long tasks) =>
+        Cut(files, rowGroup, taskSize: null, tasks);
+
+    /// <summary>Rounds a number of tasks up to a multiple of the cores, as far as their bytes are worth it.</summary>
+    public static int FillWaves(int tasks, long bytes, int cores) =>
+        (int)Math.Clamp(bytes / SmallestForIdleCore, tasks, Divide(tasks, cores) * cores);
+
+    /// <summary>One of some even, consecutive shares of a number of items.</summary>
+    public static (int First, int Count) ShareOf(long items, int index, int shares)
+    {
+        var first = (int)(items * index / shares);
+        return (first, (int)(items * (index + 1) / shares) - first);
+    }
+
+    private static List<BatchTask> Cut(
+        IReadOnlyList<BatchFile> files, Func<BatchFile, int, (long Rows, long Bytes)> rowGroup, long? taskSize, long shares)
+    {
+        var total = Math.Max(1, files.Sum(f => f.Bytes));
         var tasks = new List<BatchTask>();
         var share = new List<BatchFile>();
         var (shareBytes, before, number) = (0L, 0L, 0L);

@@ -47,6 +47,13 @@ public sealed record TaskReport(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal IReadOnlyList<string>? Warnings { get; init; }
 
+    /// <summary>From a probe: how many bundles run the splits after the probes; 0 if each runs alone.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int Bundles { get; init; }
+
+    /// <summary>Whether this attempt read files of tables, and copied none of them to its disk.</summary>
+    internal bool IsInPlace { get; init; }
+
     /// <summary>How long the task took.</summary>
     internal long Milliseconds => FetchMs + QueryMs + WriteMs;
 
@@ -67,6 +74,7 @@ public sealed record TaskReport(
         BytesSpilled + other.BytesSpilled)
     {
         RowsOutsideRange = RowsOutsideRange + other.RowsOutsideRange,
+        Bundles = Math.Max(Bundles, other.Bundles),
         Warnings = ReadWarnings.Join(Warnings, other.Warnings),
     };
 

@@ -46,5 +46,14 @@ public sealed class JobPlans(IObjectStore store)
         return plan;
     }
 
+    /// <summary>A decision that not every run makes; null if this one has not.</summary>
+    internal async Task<T?> FindAsync<T>(JobRun run, string name, CancellationToken ct)
+        where T : class
+    {
+        var path = PathOf(run, name);
+        var exists = _cache.TryGet(path, out _) || await store.FindAsync(JobFiles.Container, path, ct) is not null;
+        return exists ? await ReadAsync<T>(run, ct, name) : null;
+    }
+
     private static string PathOf(JobRun run, string name) => $"{run.Folder}{name}.json";
 }

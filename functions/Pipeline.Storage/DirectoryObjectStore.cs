@@ -17,6 +17,9 @@ public sealed class DirectoryObjectStore : IObjectStore
     // Of the store itself; no container can have that name.
     private const string Private = ".store";
 
+    // Each read and write of a file passes to another thread.
+    private const int CopyBufferLength = 1 << 20;
+
     private readonly TimeProvider _time;
     private readonly TemporaryFiles _temporary;
     private readonly FileLocks _locks;
@@ -130,7 +133,7 @@ public sealed class DirectoryObjectStore : IObjectStore
             var stream = SecretObjects.Containers.Contains(container) ? OwnerOnly.CreateFile(temporary.Path) : CreateFile(temporary.Path);
             await using (stream.ConfigureAwait(false))
             {
-                await content.CopyToAsync(stream, ct);
+                await content.CopyToAsync(stream, CopyBufferLength, ct);
                 if (stream is FileStream onDisk) onDisk.Flush(flushToDisk: true);
             }
 

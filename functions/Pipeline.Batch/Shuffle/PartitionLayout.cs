@@ -18,14 +18,17 @@ internal static class PartitionLayout
     /// <param name="tables">The tables, with the bytes that each of their tasks has dealt into each partition.</param>
     /// <param name="partitions">How many partitions there are.</param>
     /// <param name="options">Those of the job.</param>
-    public static IReadOnlyList<IReadOnlyList<PartitionShare>> Deal(IReadOnlyList<(ShuffledTable Table, IReadOnlyList<long[]> Bytes)> tables, int partitions, BatchOptions options)
+    /// <param name="cores">How many cores the tasks should keep busy.</param>
+    public static IReadOnlyList<IReadOnlyList<PartitionShare>> Deal(
+        IReadOnlyList<(ShuffledTable Table, IReadOnlyList<long[]> Bytes)> tables, int partitions, BatchOptions options, int cores = 1)
     {
         if (options.ShufflePartitions is not null) // Whoever asks for a number means it.
             return [.. Enumerable.Range(0, partitions).Select(p => (IReadOnlyList<PartitionShare>)[new PartitionShare(p)])];
         var total = tables.Sum(t => t.Bytes.Sum(b => b.Sum()));
         var even = Math.Max(1, total / Math.Min(TaskPacking.Partitions(total, options), partitions));
         var shares = Enumerable.Range(0, partitions).SelectMany(p => Split(tables, p, even)).Where(s => s.Bytes > 0).OrderByDescending(s => s.Bytes).ToList();
-        var tasks = Enumerable.Range(0, (int)Math.Clamp((shares.Sum(s => s.Bytes) + even - 1) / even, 1, Math.Max(1, shares.Count))).Select(_ => new List<PartitionShare>()).ToList();
+        var wanted = TaskPacking.FillWaves((int)((shares.Sum(s => s.Bytes) + even - 1) / even), total, cores);
+        var tasks = Enumerable.Range(0, Math.Clamp(wanted, 1, Math.Max(1, shares.Count))).Select(_ => new List<PartitionShare>()).ToList();
         var loads = new PriorityQueue<int, (long Bytes, int Task)>(tasks.Select((_, i) => (i, (0L, i))));
         foreach (var (share, bytes) in shares)
         {

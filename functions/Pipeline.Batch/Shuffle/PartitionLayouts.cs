@@ -32,7 +32,10 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
         if (plan.Graph[stage.Stage] is not ReduceStage { Partitions: var partitions }) return plan.Stages[stage.Stage].TaskCount;
         var layout = plan.ReadsInPlace(stage.Stage)
             ? [.. plan.Stages[stage.Stage - 1].Tasks.Select(_ => Array.Empty<PartitionShare>())]
-            : PartitionLayout.Deal([.. (await ReadAsync(plan, stage, plan.ShufflesFor(stage.Stage), cancellationToken)).Select(t => (t.Table, Measure(t.Tasks, partitions)))], partitions, plan.Options);
+            : PartitionLayout.Deal(
+                [.. (await ReadAsync(plan, stage, plan.ShufflesFor(stage.Stage), cancellationToken))
+                    .Select(t => (t.Table, Measure(t.Tasks, partitions)))],
+                partitions, plan.Options, Math.Max(1, plan.Cores));
         return (await plans.WriteAsync(run, layout, cancellationToken, Name(stage.Stage))).Count;
     }
 
@@ -73,6 +76,13 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
         return plan with { Stages = [.. plan.Stages.Select((own, index) => index == stage.Stage ? Pruned(own, tasks) : own)] };
     }
 
+    /// <summary>Stores the bundles of a stage unless it has some, and returns those that hold.</summary>
+    internal Task<StageBundles> StoreAsync(BatchTaskRef stage, StageBundles bundles, CancellationToken ct) =>
+        plans.WriteAsync(stage.JobRun, bundles, ct, StageBundles.NameOf(stage.Stage));
+
+    internal Task<StageBundles?> FindBundlesAsync(JobRun run, int stage, CancellationToken ct) =>
+        plans.FindAsync<StageBundles>(run, StageBundles.NameOf(stage), ct);
+
     /// <summary>The plan with what was decided of some stages.</summary>
     /// <param name="plan">The plan as it was written.</param>
     /// <param name="run">The run.</param>
@@ -81,7 +91,8 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
     internal async Task<BatchPlan> ApplyAsync(BatchPlan plan, JobRun run, IEnumerable<int> stages, CancellationToken cancellationToken)
     {
         List<BatchStage>? laidOut = null;
-        foreach (var index in stages.Where(index => plan.Graph[index].NeedsLayout))
+        var begun = stages.ToList();
+        foreach (var index in begun.Where(index => plan.Graph[index].NeedsLayout))
         {
             var stage = plan.Stages[index];
             if (stage is ScanStage { Block.RuntimeFilters.Count: > 0 })
@@ -93,7 +104,14 @@ public sealed class PartitionLayouts(ShuffleStore shuffles, SortedResult sorted,
                 : stage;
         }
 
-        return laidOut is null ? plan : plan with { Stages = laidOut };
+        if (laidOut is not null) plan = plan with { Stages = laidOut };
+        foreach (var index in begun)
+        {
+            var mayBundle = StageBundles.ProbesOf(plan, index) > 0 && StageBundles.SplitsOf(plan, index).Count > plan.Cores;
+            if (mayBundle && await FindBundlesAsync(run, index, cancellationToken) is { } bundles) plan = bundles.ApplyTo(plan, index);
+        }
+
+        return plan;
 
         Task<T> LoadAsync<T>(string name) where T : class => plans.ReadAsync<T>(run, cancellationToken, name);
     }

@@ -72,6 +72,9 @@ public record BatchStage(string Title, ScanBlock? Scan, DerivedTable? Derived, I
     /// <summary>How many tasks it had before runtime filters pruned them; null if they have not.</summary>
     internal int? Unpruned { get; init; }
 
+    /// <summary>How many splits its tasks stand for; null unless it has <see cref="StageBundles"/>.</summary>
+    internal int? Unbundled { get; init; }
+
     /// <summary>Names its type; null in released plans.</summary>
     [JsonInclude]
     internal StageKind? Kind { get; init; }
@@ -86,7 +89,7 @@ public record BatchStage(string Title, ScanBlock? Scan, DerivedTable? Derived, I
     public bool Merges => Typed is BlockStage { Block.MergeShrinks: true };
 
     /// <summary>The number of states at each level of merging.</summary>
-    public IReadOnlyList<int> Levels() => Shape.With(TaskCount).Levels();
+    public IReadOnlyList<int> Levels() => [TaskCount, .. Shape.With(Unbundled ?? TaskCount).Levels().Skip(1)];
 
     /// <summary>What the orchestration needs to know of it.</summary>
     [JsonIgnore]

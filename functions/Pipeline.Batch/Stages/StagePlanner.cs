@@ -81,7 +81,7 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
             var writers = reader.Shuffled.Select(table => table.Read.Table).ToHashSet();
             var wanted = options.ShufflePartitions ?? Math.Clamp(
                 _stages.Where(stage => writers.Contains(stage.Name)).Sum(stage => stage.Tasks.Count) / WritersPerPartition,
-                TaskPacking.Partitions(reader.Shuffled.Sum(BytesOf), options), TaskPacking.MostPartitions);
+                PartitionsFor(reader.Shuffled.Sum(BytesOf)), TaskPacking.MostPartitions);
             var related = groups.FindAll(group => group.Stages.Overlaps(writers));
             groups.RemoveAll(related.Contains);
             groups.Add(([.. writers, .. related.SelectMany(group => group.Stages)],
@@ -97,6 +97,12 @@ internal sealed class StagePlanner(IReadOnlyList<OpenTable> tables, BatchOptions
                 Partitions = stage is ReduceStage reduce ? PartitionsOf(reduce.Block.Shuffled[0].Read.Table) : 0,
             };
         }
+    }
+
+    private int PartitionsFor(long bytes)
+    {
+        var cores = tables.Any(table => table.IsLocal) ? options.ParallelTasks : 1;
+        return Math.Min(TaskPacking.FillWaves(TaskPacking.Partitions(bytes, options), bytes, cores), TaskPacking.MostPartitions);
     }
 
     // Estimates compound their errors; few stages emit more than they read.

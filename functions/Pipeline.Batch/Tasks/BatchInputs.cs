@@ -27,7 +27,9 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
 
     /// <summary>Adds a task's share of a table's files.</summary>
     public Task AddShareAsync(TaskInput input, BatchPlan plan, TableRead read, BatchTask share, TaskPart part, CancellationToken cancellationToken) =>
-        AddTableAsync(input, plan.Tables.First(t => t.Name == read.Table) with { Read = read.Columns }, share.Files, part, cancellationToken);
+        AddTableAsync(
+            input, plan.Tables.First(t => t.Name == read.Table) with { Read = read.Columns }, share.Files, part, cancellationToken,
+            isUnfiltered: read.Filter?.Statistics is null);
 
     /// <summary>Adds the small tables that a task puts together: what some of the tasks before it have dealt out of each.</summary>
     /// <exception cref="LostShuffleException">What a task has dealt out is missing or damaged.</exception>
@@ -119,8 +121,11 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
     public async Task AddStatesAsync(TaskInput input, BatchPlan plan, BatchTaskRef task, TaskPart part, CancellationToken cancellationToken)
     {
         var stage = plan.Stages[task.Stage];
-        var first = task.Index * stage.FanIn;
-        var count = Math.Min(stage.FanIn, stage.Levels()[task.Level - 1] - first);
+        var levels = stage.Levels();
+        // Bundles leave fewer states for the planned merges.
+        var (first, count) = stage.Unbundled is null
+            ? (task.Index * stage.FanIn, Math.Min(stage.FanIn, levels[task.Level - 1] - (task.Index * stage.FanIn)))
+            : TaskPacking.ShareOf(levels[task.Level - 1], task.Index, levels[task.Level]);
         var states = Enumerable.Range(first, count).Select(i => task with { Level = task.Level - 1, Index = i });
         Add(input, stage, await FetchStatesAsync(input, states, cancellationToken), part);
     }
@@ -208,7 +213,9 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
             input.Session.AddDerived(((DeriveStage)stage).Table, files);
     }
 
-    private async Task AddTableAsync(TaskInput input, BatchTable table, IReadOnlyList<BatchFile> files, TaskPart part, CancellationToken cancellationToken)
+    private async Task AddTableAsync(
+        TaskInput input, BatchTable table, IReadOnlyList<BatchFile> files, TaskPart part, CancellationToken cancellationToken,
+        bool isUnfiltered = false)
     {
         var read = table.Columns.IntersectBy(table.Read, c => c.Name, StringComparer.OrdinalIgnoreCase).ToList();
         var stored = read.Where(c => !table.PartitionColumns.Contains(c.Name, StringComparer.OrdinalIgnoreCase)).Select(c => c.StoredName).ToList();
@@ -219,7 +226,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
             var fetched = await fetcher.FetchAsync(slice with { Part = (part.Number, part.Of) }, input.Folder, cancellationToken);
             input.Slices.Enqueue((slice, fetched));
             input.Count(files[i], fetched);
-            local[i] = fetched.ToFile(table.PartitionColumns, files[i].Partition);
+            local[i] = fetched.ToFile(table.PartitionColumns, files[i].Partition) with { IsUnfiltered = isUnfiltered };
             if (files[i].Number is { } number)
                 local[i] = local[i] with { Spans = await SpansAsync(number, files[i], fetched, read, cancellationToken) };
         }, cancellationToken);

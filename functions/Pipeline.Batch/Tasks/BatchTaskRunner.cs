@@ -11,6 +11,7 @@ public sealed class BatchTaskRunner
     private readonly PartitionedOutput _partitioned;
     private readonly PartitionLayouts _layouts;
     private readonly RuntimePruner _pruner;
+    private readonly SplitBundler _bundler;
     private readonly QueryTasks _queries;
     private readonly FinalTask _final;
 
@@ -22,6 +23,7 @@ public sealed class BatchTaskRunner
         var sessions = new TaskSessions(store, time);
         (_store, _publisher, _partitioned, _layouts) = (store, publisher, partitioned, layouts);
         _pruner = new RuntimePruner(inputs, sessions);
+        _bundler = new SplitBundler(inputs, layouts);
         _queries = new QueryTasks(new TaskWriter(store, inputs, scoring, shuffles, sessions), inputs, partitioned, sorted, divided);
         _final = new FinalTask(store, inputs, publisher, _queries);
     }
@@ -51,7 +53,7 @@ public sealed class BatchTaskRunner
         () => plan.StageOf(task) switch
         {
             { Collectors: > 0 } => _queries.CollectAsync(plan, task, cancellationToken),
-            BlockStage stage => _queries.RunBlockAsync(plan, task, stage, cancellationToken),
+            BlockStage stage => RunBlockAsync(plan, task, stage, cancellationToken),
             DeriveStage stage => _queries.DeriveAsync(plan, task, stage, cancellationToken),
             TableShuffleStage stage => _queries.ShuffleTableAsync(plan, task, stage, cancellationToken),
             SortStage => _queries.SortAsync(plan, task, cancellationToken),
@@ -74,6 +76,14 @@ public sealed class BatchTaskRunner
     /// <summary>Removes what the tasks of a job that failed have left for each other, of its result, and in its output dataset.</summary>
     public Task RemoveRemainsAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken) =>
         _final.RemoveRemainsAsync(plan, run, cancellationToken);
+
+    private async Task<TaskReport> RunBlockAsync(BatchPlan plan, BatchTaskRef task, BlockStage stage, CancellationToken ct)
+    {
+        var splits = StageBundles.SplitsIn(plan, task);
+        var options = plan.Options with { TaskTimeout = plan.Options.TaskTimeout * splits };
+        var report = await _queries.RunBlockAsync(plan with { Options = options }, task, stage, ct);
+        return report with { Tasks = splits, Bundles = task.IsProbe ? await _bundler.DecideAsync(plan, task, report, ct) : 0 };
+    }
 
     // A shuffle object that is lost is made again by whoever needs it: its task does the same as before.
     private async Task<T> WithLostAsync<T>(BatchPlan plan, Func<Task<T>> work, CancellationToken cancellationToken)

@@ -64,6 +64,7 @@ public sealed class DividedTask(BatchInputs inputs, SortedResult sorted, TimePro
     private async Task<IReadOnlyList<string>> InPartsAsync(
         TaskInput whole, BatchPlan plan, IReadOnlyList<TaskPart> parts, string sql, IReadOnlyList<ColumnSchema> columns, Func<TaskInput, TaskPart, Task> addTables, CancellationToken cancellationToken)
     {
+        var maxParts = plan.Stages.Any(stage => stage.Unbundled is not null) ? MostParts * StageBundles.MaxSplits : MostParts;
         var made = new List<string>();
         var waiting = new Stack<TaskPart>(parts.Reverse());
         while (waiting.TryPop(out var part))
@@ -81,7 +82,7 @@ public sealed class DividedTask(BatchInputs inputs, SortedResult sorted, TimePro
                 whole.CountPart(input.Report);
                 made.Add(file);
             }
-            catch (SqlMemoryException e) when (!e.MayHeal && part.Of < MostParts)
+            catch (SqlMemoryException e) when (!e.MayHeal && part.Of < maxParts)
             {
                 foreach (var half in part.Halves.Reverse())
                     waiting.Push(half);

@@ -7,6 +7,8 @@ namespace Pipeline.Batch;
 internal sealed class QueryTasks(
     TaskWriter writer, BatchInputs inputs, PartitionedOutput partitioned, SortedResult sorted, DividedTask divided)
 {
+    private const int ManyPartitions = 8;
+
     public async Task<TaskReport> RunBlockAsync(BatchPlan plan, BatchTaskRef task, BlockStage stage, CancellationToken ct)
     {
         try
@@ -90,13 +92,14 @@ internal sealed class QueryTasks(
         DuckDbSession session, IReadOnlyList<ColumnSchema> columns, int partitions, Func<int, int, string> sql, string folder,
         CancellationToken ct)
     {
+        var areSmall = partitions >= ManyPartitions;
         for (var passes = 1; ; passes *= 4)
         {
             try
             {
                 var files = new List<WrittenFile>();
                 for (var pass = 0; pass < passes; pass++)
-                    files.AddRange(await session.WritePartitionsAsync(sql(pass, passes), columns, folder, ct));
+                    files.AddRange(await session.WritePartitionsAsync(sql(pass, passes), columns, folder, ct, areSmall));
                 return files;
             }
             catch (SqlMemoryException e) when (!e.MayHeal && passes < partitions)

@@ -19,7 +19,15 @@ public sealed record TaskInput(DuckDbSession Session, TaskFolder Folder)
     internal ConcurrentQueue<(ParquetSlice Slice, LocalSlice Local)> Slices { get; } = [];
 
     /// <summary>The figures so far.</summary>
-    public TaskReport Report => new(RowsRead: Interlocked.Read(ref _rowsRead), BytesRead: Interlocked.Read(ref _bytesRead), RowsTaken: Interlocked.Read(ref _rowsTaken), IsDivided: _isDivided, BytesSpilled: Math.Max(_bytesSpilled, Session.BytesSpilled));
+    public TaskReport Report => new(
+        RowsRead: Interlocked.Read(ref _rowsRead), BytesRead: Interlocked.Read(ref _bytesRead), RowsTaken: Interlocked.Read(ref _rowsTaken),
+        IsDivided: _isDivided, BytesSpilled: Math.Max(_bytesSpilled, Session.BytesSpilled))
+    {
+        IsInPlace = !Slices.IsEmpty && Slices.All(slice => slice.Local.IsInPlace),
+    };
+
+    /// <summary>Lets the job's next task compute, once this one only waits for the disk.</summary>
+    internal Action? ReleaseCore { get; init; }
 
     internal void CountPart(TaskReport part)
     {

@@ -111,8 +111,11 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
 
         watch.Restart();
         await inputs.EnsureUnchangedAsync(input, ct);
+        var report = input.Report;
+        session.Dispose();
+        input.ReleaseCore?.Invoke();
         var written = await save(local);
-        return input.Report with
+        return report with
         {
             Rows = rows,
             Bytes = written.Length,

@@ -69,9 +69,12 @@ public sealed partial class DuckDbSession
     /// <param name="columns">Its result's columns but for the last, which is the number of a partition.</param>
     /// <param name="folder">Where the files go.</param>
     /// <param name="cancellationToken">Interrupts the query; what was written is then incomplete.</param>
-    internal Task<IReadOnlyList<WrittenFile>> WritePartitionsAsync(string sql, IReadOnlyList<ColumnSchema> columns, string folder, CancellationToken cancellationToken) =>
+    /// <param name="areSmall">Whether each file gets too few rows for a large dictionary to pay.</param>
+    internal Task<IReadOnlyList<WrittenFile>> WritePartitionsAsync(
+        string sql, IReadOnlyList<ColumnSchema> columns, string folder, CancellationToken cancellationToken, bool areSmall = false) =>
         CopyAsync(sql, [.. columns, new ColumnSchema(SplitNames.PartitionNumber, "INTEGER")], [.. columns.Select(c => ParquetCarrier.Exact(c.Type)!), "INTEGER"], folder,
-            $"{ShortLived}, PARTITION_BY ({SplitNames.PartitionNumber}), OVERWRITE_OR_IGNORE true", cancellationToken);
+            $"{ShortLived}, PARTITION_BY ({SplitNames.PartitionNumber}), OVERWRITE_OR_IGNORE true"
+            + (areSmall ? ", DICTIONARY_SIZE_LIMIT 1024" : ""), cancellationToken);
 
     /// <summary>
     /// Runs a query into Parquet for people and other programs: types that Parquet lacks are written as the nearest one that loses

@@ -305,8 +305,10 @@ public sealed partial class DuckDbSession : IDisposable
         if (range is var (first, last)) conditions.Add($"file_row_number BETWEEN {SqlText.Number(first)} AND {SqlText.Number(last)}");
         if (file.Deleted is { } deleted) conditions.Add($"file_row_number NOT IN (SELECT unnest([{string.Join(',', deleted.Select(SqlText.Number))}]::BIGINT[]))");
 
-        // DuckDB estimates by the whole file, and would build a join's hash table from the wrong side.
-        var estimate = range is var (from, to) ? $", explicit_cardinality = {SqlText.Number(to - from + 1)}" : "";
+        // DuckDB estimates by the whole file, and would build a join's hash table from the wrong side. It also expects a
+        // scan with any filter to keep a fifth of its rows, even if that filter is only the range.
+        var scale = file.IsUnfiltered ? 5 : 1;
+        var estimate = range is var (from, to) ? $", explicit_cardinality = {SqlText.Number(scale * (to - from + 1))}" : "";
         return $"read_parquet({Locate(file.Path)}, hive_partitioning = false, file_row_number = true{estimate}) "
             + $"WHERE {string.Join(" AND ", conditions)}";
     }

@@ -17,6 +17,9 @@ public sealed record ParquetFile(
     /// <summary>The numbers of rows in the file that are deleted; null for none.</summary>
     public IReadOnlyList<long>? Deleted { get; init; }
 
+    /// <summary>Whether the query is expected to keep all of <see cref="Rows"/>. It only affects estimates.</summary>
+    internal bool IsUnfiltered { get; init; }
+
     /// <summary>The origin of all its rows, in order; null if no <see cref="MetadataColumns"/> are read.</summary>
     internal IReadOnlyList<RowSpan>? Spans { get; init; }
 }

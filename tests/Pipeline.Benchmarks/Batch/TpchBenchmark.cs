@@ -27,7 +27,7 @@ internal sealed class TpchBenchmark : IBenchmark
 
         var table = new MarkdownTable(
             "query", "job, ms", "tasks", "DuckDB, ms", "ratio", "Spark, ms",
-            "split job, ms", "CPU, ms", "stages", "tasks", "MB read", "MB shuffled");
+            "split job, ms", "CPU, ms", "stages", "tasks", "activities", "MB read", "MB shuffled");
         foreach (var (result, parts) in results.Zip(split))
             table.Row(Cells(result.Query, result, spark.Cell(result.Query), parts));
         table.Row(Cells("all (goal: at most 1.5, and 3 for each)", total, spark.Total(results), QueryResult.Total(split)));
@@ -77,7 +77,10 @@ internal sealed class TpchBenchmark : IBenchmark
     {
         double[] before = [result.Milliseconds, result.Tasks, result.DuckDbMilliseconds, result.Ratio];
         double[] after =
-            [split.Milliseconds, split.CpuMilliseconds, split.Stages, split.Tasks, split.BytesRead / 1e6, split.BytesShuffled / 1e6];
+        [
+            split.Milliseconds, split.CpuMilliseconds, split.Stages, split.Tasks, split.Activities, split.BytesRead / 1e6,
+            split.BytesShuffled / 1e6,
+        ];
         return [name, .. before.Select(Figures.Readable), spark, .. after.Select(Figures.Readable)];
     }
 }

@@ -29,15 +29,16 @@ internal sealed class H2oBenchmark : IBenchmark
         var results = new List<Result>();
         foreach (var (name, sql) in suite.Queries)
         {
-            var (samples, tasks) = (new Samples(), 0L);
+            var samples = new Samples();
+            IReadOnlyDictionary<string, long> counts = null!;
             for (var round = 0; round < rounds; round++)
             {
                 samples.Add("duckdb", duckDb.Run($"COPY ({sql}) TO {DuckDbPeer.Literal(expected)} (COMPRESSION zstd)"));
                 var checksums = round == 0 ? Checksums(duckDb, expected) : null;
                 await MeasureAsync("one", new { });
-                tasks = await MeasureAsync("split", new { taskSize });
+                counts = await MeasureAsync("split", new { taskSize });
 
-                async Task<long> MeasureAsync(string kind, object options)
+                async Task<IReadOnlyDictionary<string, long>> MeasureAsync(string kind, object options)
                 {
                     var clock = Stopwatch.StartNew();
                     var spec = JsonSerializer.Serialize(new { kind = "batch", name, query = sql, options });
@@ -46,11 +47,11 @@ internal sealed class H2oBenchmark : IBenchmark
                     if (checksums is not null && !Checksums(duckDb, app.ResultFiles(id)).Zip(checksums).All(IsClose))
                         throw new BenchmarkException($"The rows of query {name} ({kind}) are not DuckDB's.");
                     await JobsApp.RestAsync(cancellationToken);
-                    return (await app.OutputAsync(id, cancellationToken)).Statistics["tasks"];
+                    return (await app.OutputAsync(id, cancellationToken)).Statistics;
                 }
             }
 
-            results.Add(new Result(name, samples["duckdb"], samples["one"], samples["split"], tasks));
+            results.Add(new Result(name, samples["duckdb"], samples["one"], samples["split"], counts["tasks"], counts["activities"]));
         }
 
         var figures = Report(results, run.Output);
@@ -63,16 +64,18 @@ internal sealed class H2oBenchmark : IBenchmark
     private static Figures Report(List<Result> results, TextWriter output)
     {
         var total = new Result(
-            "all", results.Sum(r => r.DuckDb), results.Sum(r => r.One), results.Sum(r => r.Split), results.Sum(r => r.Tasks));
-        var table = new MarkdownTable("query", "DuckDB, ms", "one task, ms", "ratio", "split, ms", "ratio", "tasks");
-        foreach (var (name, duckDb, one, split, tasks) in results.Append(total))
-            table.Row([name, .. new[] { duckDb, one, one / duckDb, split, split / duckDb, tasks }.Select(Figures.Readable)]);
+            "all", results.Sum(r => r.DuckDb), results.Sum(r => r.One), results.Sum(r => r.Split), results.Sum(r => r.Tasks),
+            results.Sum(r => r.Activities));
+        var table = new MarkdownTable("query", "DuckDB, ms", "one task, ms", "ratio", "split, ms", "ratio", "tasks", "activities");
+        foreach (var (name, duckDb, one, split, tasks, activities) in results.Append(total))
+            table.Row([name, .. new[] { duckDb, one, one / duckDb, split, split / duckDb, tasks, activities }.Select(Figures.Readable)]);
         table.WriteTo(output);
         var figures = new Figures();
         figures.Add("vs_duckdb", total.One / total.DuckDb);
         figures.Add("split_vs_duckdb", total.Split / total.DuckDb);
         figures.Add("split_worst", results.Max(result => result.Split / result.DuckDb));
         figures.Add("tasks", total.Tasks);
+        figures.Add("activities", total.Activities);
         figures.Add("duckdb_ms", total.DuckDb);
         return figures;
     }
@@ -92,5 +95,5 @@ internal sealed class H2oBenchmark : IBenchmark
     private static bool IsClose((double First, double Second) pair) =>
         Math.Abs(pair.First - pair.Second) <= Tolerance * Math.Abs(pair.Second);
 
-    private sealed record Result(string Name, double DuckDb, double One, double Split, long Tasks);
+    private sealed record Result(string Name, double DuckDb, double One, double Split, long Tasks, long Activities);
 }

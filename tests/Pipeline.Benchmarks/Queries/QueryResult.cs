@@ -8,6 +8,7 @@ namespace Pipeline.Benchmarks.Queries;
 /// <param name="CpuMilliseconds">The CPU time of this process during the job.</param>
 /// <param name="Stages">The stages, with merges and the final task.</param>
 /// <param name="Tasks">The tasks of all stages.</param>
+/// <param name="Activities">The activities that ran them: a bundle of tasks is one.</param>
 /// <param name="BytesRead">The bytes that tasks read.</param>
 /// <param name="BytesShuffled">The bytes that tasks wrote to shuffles.</param>
 /// <param name="IsEqual">Whether all jobs returned DuckDB's rows; false if LIMIT kept other tied rows.</param>
@@ -19,6 +20,7 @@ internal sealed record QueryResult(
     double CpuMilliseconds,
     long Stages,
     long Tasks,
+    long Activities,
     long BytesRead,
     long BytesShuffled,
     bool IsEqual)
@@ -33,6 +35,7 @@ internal sealed record QueryResult(
         results.Sum(result => result.CpuMilliseconds),
         results.Sum(result => result.Stages),
         results.Sum(result => result.Tasks),
+        results.Sum(result => result.Activities),
         results.Sum(result => result.BytesRead),
         results.Sum(result => result.BytesShuffled),
         results.All(result => result.IsEqual));

@@ -48,7 +48,7 @@ internal sealed class QueryRunner(PipelineClient client, Func<string, Cancellati
         var statistics = job.Output!.Statistics;
         return new QueryResult(
             query.Name, samples["job"], samples["duckdb"], samples["planning"], samples["cpu"], job.Progress!.Stages, statistics["tasks"],
-            statistics["bytesRead"], statistics.GetValueOrDefault("bytesShuffled"), isEqual);
+            statistics["activities"], statistics["bytesRead"], statistics.GetValueOrDefault("bytesShuffled"), isEqual);
     }
 
     private async Task<JobView> RunAsync(string spec, Samples samples, CancellationToken cancellationToken)

@@ -12,6 +12,7 @@ internal sealed class SuiteReport(SuiteSettings settings, IReadOnlyList<QueryOut
         ("ratio", result => result.Ratio),
         ("stages", result => result.Stages),
         ("tasks", result => result.Tasks),
+        ("activities", result => result.Activities),
         ("planning, ms", result => result.PlanningMilliseconds),
         ("MB read", result => result.BytesRead / 1e6),
         ("MB shuffled", result => result.BytesShuffled / 1e6),
@@ -59,6 +60,7 @@ internal sealed class SuiteReport(SuiteSettings settings, IReadOnlyList<QueryOut
             figures.Add("job_ms", total.Milliseconds);
             figures.Add("duckdb_ms", total.DuckDbMilliseconds);
             figures.Add("tasks", total.Tasks);
+            figures.Add("activities", total.Activities);
         }
 
         figures.Add("queries", outcomes.Count);

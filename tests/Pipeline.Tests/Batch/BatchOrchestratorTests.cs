@@ -40,6 +40,35 @@ public class BatchOrchestratorTests
         Assert.Equal(["PlanBatch", "RunFinalTask", "RunStageTask", "RunStageTask", "RunFinalTask"], _calls.Select(c => c.Name));
     }
 
+    [Theory]
+    [InlineData(10, 2, 4)]
+    [InlineData(10, 0, 10)]
+    [InlineData(1_202, 300, 302)]
+    public async Task Run_ProbesReportBundles_RunsEachOnceAndCountsTheirSplits(int splits, int bundles, int activities)
+    {
+        Plan(new BatchShape([new BatchShapeStage("t", splits, false) { Probes = 2 }], 8, 1));
+        Tasks(task => task.IsProbe || bundles == 0 ? new TaskReport { Bundles = bundles } : new TaskReport(Tasks: 4), slowly: true);
+        _context.Setup(c => c.CallSubOrchestratorAsync<TaskReport>(It.IsAny<TaskName>(), It.IsAny<object>(), It.IsAny<TaskOptions>()))
+            .Returns((TaskName _, object chunk, TaskOptions _) => BatchOrchestrator.RunChunkAsync(_context.Object, (BatchChunk)chunk));
+
+        var output = await RunAsync();
+
+        Assert.Equal(Enumerable.Range(0, activities), Called<BatchTaskRef>("RunStageTask").Select(task => task.Index).Order());
+        Assert.Equal((splits + 1L, activities + 1L), (output.Statistics["tasks"], output.Statistics["activities"]));
+        Assert.Equal(splits + 1, _shown[^1].Progress!.TasksDone);
+    }
+
+    [Fact]
+    public async Task Run_ProbeFails_StartsNoOtherTask()
+    {
+        Plan(new BatchShape([new BatchShapeStage("t", 10, false) { Probes = 2 }], 8, 1));
+        Tasks(_ => new TaskReport(Error: new JobError("The file is corrupt.")), slowly: true);
+
+        await Assert.ThrowsAsync<JobFailedException>(RunAsync);
+
+        Assert.Equal([0, 1], Called<BatchTaskRef>("RunStageTask").Select(task => task.Index));
+    }
+
     [Fact]
     public async Task Run_FewTasks_ScansThenFinishes()
     {

@@ -35,6 +35,17 @@ public class TaskPackingTests
         Assert.Equal([40_000_000, 40_000_000], Pack([[.. Enumerable.Repeat(2_000_000, 40)]], null, smallest: 40_000_000).Select(t => t.Bytes));
 
     [Fact]
+    public void Pack_AllTasksRunAtOnce_EvensThemOut() =>
+        Assert.Equal([60, 60], Pack([[20, 20, 20, 20, 20, 20]], 100).Select(t => t.Bytes));
+
+    [Theory]
+    [InlineData(1, 100_000, 1)]
+    [InlineData(1, 1_100_000, 2)]
+    [InlineData(5, 100_000_000, 8)]
+    public void FillWaves_UsesIdleCoresIfTheBytesAreWorthIt(int tasks, long bytes, int filled) =>
+        Assert.Equal(filled, TaskPacking.FillWaves(tasks, bytes, cores: 4));
+
+    [Fact]
     public void Pack_NoFiles_GivesNoTask() => Assert.Empty(Pack([], 100));
 
     [Fact]

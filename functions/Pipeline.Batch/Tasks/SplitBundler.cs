@@ -1,0 +1,34 @@
+namespace Pipeline.Batch;
+
+/// <summary>Decides on a stage's <see cref="StageBundles"/>. The first probe to store its decision wins, also over retries.</summary>
+internal sealed class SplitBundler(BatchInputs inputs, PartitionLayouts layouts)
+{
+    /// <returns>The number of bundles; 0 if each split runs alone.</returns>
+    public async Task<int> DecideAsync(BatchPlan plan, BatchTaskRef probe, TaskReport report, CancellationToken ct)
+    {
+        if (StageBundles.SplitsOf(plan, probe.Stage).Count == 0) return 0;
+        var decided = await layouts.FindBundlesAsync(probe.JobRun, probe.Stage, ct)
+            ?? await layouts.StoreAsync(probe, await PackAsync(plan, probe, report, ct), ct);
+        return decided.Bundles.Count;
+    }
+
+    private async Task<StageBundles> PackAsync(BatchPlan plan, BatchTaskRef probe, TaskReport report, CancellationToken ct)
+    {
+        var splits = StageBundles.SplitsOf(plan, probe.Stage);
+        var capacity = StageBundles.Capacity(splits[probe.Index], report, plan.Options);
+        if (capacity == 1) return StageBundles.None;
+
+        List<BatchFile> files = [.. splits.Skip(plan.Cores).SelectMany(split => split.Files)];
+        var footers = await inputs.ReadFootersAsync(files, ct);
+        // A file that was replaced fails the task that reads it, with a message that names it.
+        if (!files.TrueForAll(file => footers.ContainsKey(file.Path))) return StageBundles.None;
+
+        var stored = plan.StoredColumnsOf(plan.BlockOf(StageBundles.ScanOf(plan, probe.Stage)).Large);
+        var remaining = splits.Count - plan.Cores;
+        var waves = (int)Math.Ceiling((double)remaining / (capacity * plan.Cores));
+        var bundles = TaskPacking.PackEvenly(
+            files, (file, group) => OpenTable.Measure(footers[file.Path], group, stored), Math.Min(remaining, waves * plan.Cores));
+        // Very uneven row groups leave fewer bundles than were asked for.
+        return bundles.Count * capacity < remaining ? StageBundles.None : new StageBundles(bundles);
+    }
+}
