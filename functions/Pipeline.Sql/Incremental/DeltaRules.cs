@@ -23,10 +23,11 @@ internal sealed class DeltaRules(StreamShape shape, IReadOnlyList<CurrentRows> s
     private readonly DeltaWriter _writer = new(shape.Compiler);
     private bool _recomputes;
 
-    /// <summary>Plans the maintenance of a result.</summary>
-    public IncrementalPlan Plan(PlanNode root)
+    /// <summary>Plans the maintenance of a result. One that cannot be split is computed again after each change.</summary>
+    public IncrementalPlan Plan(PlanNode root, bool canSplit)
     {
-        var flow = shape.Changes(root) ? Of(root) : Whole(root);
+        if (!canSplit) root = new ProjectNode(root, [.. root.Columns.Select(WithoutCollation)]);
+        var flow = canSplit && shape.Changes(root) ? Of(root) : Whole(root);
         var changes = SqlNode.Writer.Write(flow.Changes!, [.. root.Columns.Select((_, i) => SplitNames.Column(i)), Weight]);
         return new IncrementalPlan(sources, _writer.Build, _writer.Update, SqlNode.Result(flow.Rows), changes)
         {
@@ -69,6 +70,10 @@ internal sealed class DeltaRules(StreamShape shape, IReadOnlyList<CurrentRows> s
     }
 
     private static bool ReadsClock(ScanNode scan) => scan.Conditions.Any(TemporalFilter.ReadsClock);
+
+    // A change from 'a' to 'A' would cancel itself.
+    private Assignment WithoutCollation(PlanColumn column) => column.Type != "VARCHAR" ? Assignment.Keep(column)
+        : new Assignment(shape.Compiler.CopyOf(column), shape.Compiler.FromText($"decode(encode({column}))"));
 
     private PlanNode Rows(ScanNode scan) => SqlNode.Scan(scan, sources[shape.SourceOf(scan)].Table, sources[shape.SourceOf(scan)].ValueOf);
 

@@ -17,7 +17,15 @@ internal sealed class BoundStream(
 
     public required IReadOnlyList<ColumnSchema> Result { get; init; }
 
+    /// <summary>The query as one operator over its tables.</summary>
+    public required Lazy<OpaqueNode> Opaque { get; init; }
+
     public PlanNode Root { get; } = root;
+
+    /// <summary>Whether conditions may be moved, and rows be stored or shuffled between any two operators.</summary>
+    public bool CanSplit => WhyNotSplit is null;
+
+    public string? WhyNotSplit { get; } = root.Descendants().FirstOrDefault(node => node.WhyNotSplit is not null)?.WhyNotSplit;
 
     public IReadOnlyList<EventTable> Sources { get; } = sources;
 

@@ -52,7 +52,7 @@ internal static class GroupKeys
                 [.. query.Rules.PrimaryKey.Select(name => scan.Read.First(column => NameScope.Same(column.Title, name)))],
             AggregateNode aggregate when aggregate.Groups.Index().All(group => IsSelected(aggregate, group.Index)) =>
                 [.. aggregate.Groups.Select(group => group.Column)],
-            ScanNode or AggregateNode or SetNode or OpaqueNode => null,
+            ScanNode or AggregateNode or SetNode or OpaqueNode { Sources: [] } => null,
             _ => KeyOf(query, node.Inputs[0]),
         };
         return key?.TrueForAll(column => node.Columns.Contains(column) && !IsLost(column)) == true ? key : null;

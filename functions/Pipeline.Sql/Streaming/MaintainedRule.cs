@@ -26,7 +26,7 @@ internal sealed class MaintainedRule(BoundStream query)
     public static bool MayStoreSources(BoundStream query)
     {
         if (query.HasDeletes) return query.Rules.Changelog != ChangelogKind.Implied;
-        if (!query.HasWindowsOfEventTime) return false;
+        if (!query.HasWindowsOfEventTime || !query.CanSplit) return false;
         var plan = StreamShape.Optimize(query.WithPlainWindows.Root);
         var stateful = query.Stateful(plan);
         var isRanked = plan.Descendants().Any(node => TopEvents.Of(node, query.Compiler) is not null);
@@ -55,7 +55,7 @@ internal sealed class MaintainedRule(BoundStream query)
         var scan = query.ScanOf(SplitNames.Prefix + "totals", first.Select.Columns);
         var shape = new StreamShape(query.Compiler, [scan.Table.Name]);
         var root = StreamShape.Replace(query.Root, node => node.Syntax == first.Select.Syntax ? scan.Rename(node.Columns) : null);
-        root = SubqueryJoins.Rewrite(root, shape);
+        if (query.CanSplit) root = SubqueryJoins.Rewrite(root, shape);
 
         // For each key, the column of the scan that has it.
         var groups = totals.LooksAcrossGroups || first.Node.Sets.Count > 1 ? [] : first.Node.Groups;
@@ -65,7 +65,8 @@ internal sealed class MaintainedRule(BoundStream query)
         var partitioning = new List<PartitionColumn>();
         foreach (var (i, column) in columns.Index())
         {
-            var isUsable = IsOfRelease11 ? _released.FollowsKey(first.Select, column is null ? null : groups[i].Column) : areSelected;
+            var isUsable = IsOfRelease11 ? _released.FollowsKey(first.Select, column is null ? null : groups[i].Column)
+                : areSelected && query.CanSplit;
             if (isUsable && ResultsOf(shape, root, [column]) is { } results)
                 partitioning.Add(totals.PartitionColumnOf(i) with { Results = results });
         }
@@ -76,13 +77,14 @@ internal sealed class MaintainedRule(BoundStream query)
         var windows = $"The state grows without bound: the query looks across windows, so none of them closes. {SetTtl}.";
         var growsWithTime = totals.Ttl is null && StoredWindows.In(query.Written.Without("group_expressions"));
         inner = inner with { State = totals.PartitionedBy(partitioning), Warnings = growsWithTime ? [windows] : inner.Warnings };
-        return Maintain(inner, new DeltaRules(shape, [input]).Plan(StreamShape.Optimize(root)));
+        return Maintain(inner, new DeltaRules(shape, [input]), query.CanSplit ? StreamShape.Optimize(root) : root);
     }
 
     public MaintainedPlan OverSources()
     {
-        if (query.Root.Descendants().Any(node => TemporalJoin.Is(query, node))) throw StreamChecks.CannotRun(TemporalJoin.Form);
-        var root = SubqueryJoins.Rewrite(new LogOrder(query).Rewrite(query.Root), query);
+        if (query.CanSplit && query.Root.Descendants().Any(node => TemporalJoin.Is(query, node)))
+            throw StreamChecks.CannotRun(TemporalJoin.Form);
+        var root = query.CanSplit ? SubqueryJoins.Rewrite(new LogOrder(query).Rewrite(query.Root), query) : query.Opaque.Value;
         var plan = StreamShape.Optimize(root);
         if (TemporalFilter.IsIn(plan) || query.References(plan).SelectMany(scan => scan.Conditions).Any(TemporalFilter.ReadsClock))
             throw StreamChecks.CannotRun(TemporalFilter.Advice);
@@ -105,7 +107,7 @@ internal sealed class MaintainedRule(BoundStream query)
         var partitioning = IsOfRelease11 && _released.UsesWholeKey() ? stored.State.Partitioning
             : Partitioning(state, query.Rules.Layout == StateLayout.Current ? root : query.Root);
         stored = stored with { State = stored.State.PartitionedBy(partitioning) with { Ttl = query.Rules.Ttl }, Warnings = warnings };
-        return Maintain(stored, new DeltaRules(query, [.. state.Tables.Select((_, source) => state.CurrentRowsOf(source))]).Plan(plan));
+        return Maintain(stored, new DeltaRules(query, [.. state.Tables.Select((_, source) => state.CurrentRowsOf(source))]), plan);
     }
 
     // The result's columns that hold a key by which the sources can be partitioned; null if they cannot.
@@ -114,8 +116,9 @@ internal sealed class MaintainedRule(BoundStream query)
             ? root.PositionsOf(key)
             : null;
 
-    private MaintainedPlan Maintain(StatePlan states, IncrementalPlan plan)
+    private MaintainedPlan Maintain(StatePlan states, DeltaRules rules, PlanNode root)
     {
+        var plan = rules.Plan(root, query.CanSplit);
         var isOrdered = query.Root.Syntax!.Objects("modifiers").Any(modifier => modifier.Type() == "ORDER_MODIFIER");
         return new MaintainedPlan(query.Result, states.Partials, states.State, plan with { IsOrdered = isOrdered })
         {
@@ -145,6 +148,7 @@ internal sealed class MaintainedRule(BoundStream query)
     // Tries one column of each source at a time.
     private IEnumerable<PartitionColumn> Partitioning(TableState state, PlanNode root)
     {
+        if (!query.CanSplit && !IsOfRelease11) yield break;
         IEnumerable<List<(ColumnSchema Column, string State)>> choices = state.Tables[0].Stable.Select(column => new[] { column }.ToList());
         foreach (var table in state.Tables.Skip(1))
         {

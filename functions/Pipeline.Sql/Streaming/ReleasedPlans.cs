@@ -79,7 +79,8 @@ internal sealed partial class ReleasedPlans(BoundStream query)
         || query.SelectOf(node).Syntax!.Objects("select_list").Any(item => item.Type() == "WINDOW_ROW_NUMBER" && item.Text("alias") != "");
 
     /// <summary>Whether they are stored although an operator reads only running totals.</summary>
-    public bool StoresRowsOverTotals(PlanNode node) => !IsCurrent && node is not UnaryNode && (node is SetNode || !query.IsStateless(node));
+    public bool StoresRowsOverTotals(PlanNode node) =>
+        !IsCurrent && node is not (UnaryNode or OpaqueNode { WhyNotSplit: not null }) && (node is SetNode || !query.IsStateless(node));
 
     /// <summary>Whether OVER knows a column in one of its clauses: it is not written as an alias.</summary>
     public bool IsKnownToOver(WindowNode node, string clause, PlanColumn column) => IsCurrent
@@ -142,7 +143,7 @@ internal sealed partial class ReleasedPlans(BoundStream query)
     /// <exception cref="SqlException">It may have used a part of the key.</exception>
     public bool UsesWholeKey()
     {
-        if (query.Root is not OpaqueNode { Reason: { } reason }) return false;
+        if (query.Root is not OpaqueNode { IsWholeQuery: true, WhyNotSplit: var reason }) return false;
         var nodes = query.Written.Everything().ToList();
         if (nodes.Count(node => NameScope.Same(node.Text("table_name"), query.Sources[0].Schema.Name)) > 1) return false;
         return nodes.Where(Tree.IsQuery).All(RowWise.Is) ? true : throw StreamChecks.CannotRun(

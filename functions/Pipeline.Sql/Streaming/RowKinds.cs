@@ -30,7 +30,8 @@ internal sealed class RowKinds(BoundStream query)
         return (node, inputs) switch
         {
             (ScanNode scan, _) => OfSource(scan),
-            (JoinNode join, [var left, _]) when TemporalJoin.Is(query, join) => new TemporalJoin(query, join).Derive(left),
+            (JoinNode join, [var left, _]) when query.CanSplit && TemporalJoin.Is(query, join) =>
+                new TemporalJoin(query, join).Derive(left),
             _ when inputs.Find(input => input is ChangingRows) is { } changing => changing,
             (_, [WindowRows windows]) => OverWindows(node, windows),
             (_, [TotalRows totals, ..]) => OverTotals(node, totals, inputs),
@@ -65,7 +66,7 @@ internal sealed class RowKinds(BoundStream query)
             + WindowCall.Example("tumble", query.Sources[0].TimeColumn),
         WindowNode => "OVER must be in the SELECT that reads the stream. Or group by a window to apply it per window",
         SetNode => "Each side of a UNION, INTERSECT or EXCEPT must read a stream",
-        OpaqueNode opaque => $"A stream cannot run this query: {opaque.Reason ?? "PIVOT and UNPIVOT need all rows"}",
+        OpaqueNode opaque => $"A stream cannot run this query: {opaque.WhyNotSplit ?? "PIVOT and UNPIVOT need all rows"}",
         _ when node.Inputs.Count(query.Changes) == 1 =>
             "Reference tables must be joined with JOIN or LEFT JOIN, with the events on the left",
         _ => "A stream-stream join needs an equality for each source, or two sources with a lower and an upper time bound",
@@ -82,6 +83,7 @@ internal sealed class RowKinds(BoundStream query)
             _ when PerWindowRows.FindProblem(first.Select.Syntax!) is { } modifier => modifier.Message,
             _ when window?.IsReadBy(node) == true => "Omit window_start and window_end from GROUP BY: the window stands for them",
             _ when first.Select.OuterColumns().Count > 0 || _released.StoresRowsFor(first) => "This aggregation needs all events",
+            _ when WhyNotSplit(first) is { } reason => $"A stream cannot run this query: {reason}",
             BufferedRows joined => ProblemOfJoin(joined, window),
             _ when query.Scans(node).Count() > 1 => "Windows over several sources must be the same tumble, hop or cumulate of event time",
             RetractedRows when Retractions.FindProblem(query, node) is { } retraction => retraction,
@@ -89,6 +91,22 @@ internal sealed class RowKinds(BoundStream query)
         };
         if (problem is not null) return query.Unbounded(node, problem);
         return window is null ? new TotalRows(first) : new WindowRows(first, window);
+    }
+
+    // A join is one statement, so only the collations of its rows are at stake.
+    private string? WhyNotSplit(Aggregation first)
+    {
+        if (query.CanSplit) return null;
+        var selects = first.Select.Descendants().Where(node => node.Syntax is not null).ToList();
+        if (first.Input is BufferedRows)
+        {
+            var checks = query.Rules.Layout == StateLayout.Current ? selects : [first.Select];
+            var expressions = checks.SelectMany(select => RowWise.OwnExpressions(select.Syntax!));
+            return expressions.Any(Ordering.IsNeededLater) ? PlanBuilder.LosesCollation : null;
+        }
+
+        return selects.SelectMany(select => select.Syntax!.Everything()).Any(Ordering.IsNeededLater) ? PlanBuilder.LosesCollation
+            : selects.Find(select => select.WhyNotSplit is not null)?.WhyNotSplit;
     }
 
     private string? ProblemOfJoin(BufferedRows joined, TimeWindowNode? window)

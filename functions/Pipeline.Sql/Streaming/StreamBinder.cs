@@ -32,12 +32,20 @@ internal sealed class StreamBinder(
         if ((await functions.RewriteAsync(typed, ct) ?? await functions.RewriteAsync(plain, ct)) is { } reason)
             throw StreamChecks.CannotRun(reason);
 
+        var types = result.Select(column => column.Type.Replace("\"NULL\"", "INTEGER", StringComparison.Ordinal)).ToList();
+        var opaque = new Lazy<OpaqueNode>(() => BuildOpaque(plain, tables, types));
         var query = Bind(typed, _windows.Count > 0 ? new(() => Bind(plain, null)) : null);
         _checks.CheckSourcesAreRead(query);
         return query;
 
         BoundStream Bind(JsonObject tree, Lazy<BoundStream>? withPlainWindows) =>
-            new(_compiler, sources, Build(tree, plain, tables, result), withPlainWindows) { Sql = sql, Written = written, Result = result };
+            new(_compiler, sources, Build(tree, tables, types, opaque), withPlainWindows)
+            {
+                Sql = sql,
+                Written = written,
+                Result = result,
+                Opaque = opaque,
+            };
     }
 
     private static IEnumerable<JsonObject> Reads(JsonObject query, string table) =>
@@ -138,25 +146,18 @@ internal sealed class StreamBinder(
     }
 
     // Each reference to a CTE gets its own copy. SQL that the logical plan does not model becomes one opaque operator over the tables.
-    private PlanNode Build(JsonObject query, JsonObject plain, List<TableSchema> tables, IReadOnlyList<ColumnSchema> result)
+    private PlanNode Build(JsonObject query, List<TableSchema> tables, List<string> types, Lazy<OpaqueNode> opaque)
     {
-        var types = result.Select(column => column.Type.Replace("\"NULL\"", "INTEGER", StringComparison.Ordinal)).ToList();
         var nodes = 0;
         try
         {
             var root = Inline(PlanBuilder.Build(_compiler, tables, query, _windows).Plan);
             return root.Columns.Select(column => column.Type).SequenceEqual(types) || !sources.Any(source => source.Rules.HasDeletes)
-                ? root : throw PlanBuilder.Unsupported("the types of this result");
+                ? root : root with { WhyNotSplit = "its stages would return other types" };
         }
         catch (CannotSplitException e)
         {
-            var read = tables.FindAll(table => Reads(plain, table.Name).Any());
-            var names = string.Join(", ", read.Select((table, i) => $"{SqlText.Name(table.Name)} AS (FROM {SplitNames.Input(i)})"));
-            var scans = read.Select(table => new PlanBuilder(_compiler, tables, []).BindTable(table.Name))
-                .Select(scan => (scan.Plan, scan.Names.Value));
-            var text = new SqlExpr($"WITH {names} SELECT * FROM ({_compiler.PrintQuery(plain)})", []);
-            var output = types.ConvertAll(type => _compiler.NewColumn("", type));
-            return new OpaqueNode(text, output, [.. scans]) { Syntax = plain, Reason = e.Message };
+            return opaque.Value with { WhyNotSplit = e.Message };
         }
 
         PlanNode Inline(PlanNode node)
@@ -164,5 +165,16 @@ internal sealed class StreamBinder(
             if (++nodes > MaxNodes) throw CannotSplitException.TooComplex();
             return node is SharedNode shared ? Inline(shared.Plan.Root).Rename(shared.Columns) : node.MapInputs(Inline) with { };
         }
+    }
+
+    private OpaqueNode BuildOpaque(JsonObject query, List<TableSchema> tables, List<string> types)
+    {
+        var read = tables.FindAll(table => Reads(query, table.Name).Any());
+        var names = string.Join(", ", read.Select((table, i) => $"{SqlText.Name(table.Name)} AS (FROM {SplitNames.Input(i)})"));
+        var scans = read.Select(table => new PlanBuilder(_compiler, tables, []).BindTable(table.Name))
+            .Select(scan => (scan.Plan, scan.Names.Value));
+        var text = new SqlExpr($"WITH {names} SELECT * FROM ({_compiler.PrintQuery(AsofNulls.AddTo(query.Copy(), binder.Parser))})", []);
+        var output = types.ConvertAll(type => _compiler.NewColumn("", type));
+        return new OpaqueNode(text, output, [.. scans]) { Syntax = query, IsWholeQuery = true };
     }
 }

@@ -35,7 +35,7 @@ internal static class StreamPlanner
         BufferedRows rows => new BufferedPlan(query.Result, rows.Plan(query.Root)) { Description = rows.Description },
         WindowRows windows => new PaneRule(query, windows.First).Plan(query.Root),
         TotalRows totals when ReferenceEquals(totals.First.Select, query.Root) => new PaneRule(query, totals.First).Plan(query.Root),
-        ChangingRows when WindowJoin.Match(query) is { } join => join.Plan(),
+        ChangingRows when query.CanSplit && WindowJoin.Match(query) is { } join => join.Plan(),
         var rows when await TotalsOfAsync(query, rows) is { } totals => new MaintainedRule(query.WithPlainWindows).OverTotals(totals.First),
         ChangingRows rows when !MaintainedRule.MayStoreSources(query) => throw rows.Reason,
         _ => new MaintainedRule(query.WithPlainWindows).OverSources(),
@@ -53,6 +53,7 @@ internal static class StreamPlanner
     // select id from orders union all select id from refunds: each source's events go through the query while the others are empty.
     private static RowPlan Stateless(BoundStream query)
     {
+        if (query.WhyNotSplit is { } reason) throw StreamChecks.CannotRun(reason);
         var plan = StreamShape.Optimize(query.Root);
         return new RowPlan(query.Result, [.. query.Sources.Select((_, source) => SqlNode.Statement(StreamShape.Replace(plan, node =>
             query.SourceOf(node) is var own and >= 0 && own != source

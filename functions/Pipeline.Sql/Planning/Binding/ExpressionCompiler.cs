@@ -11,6 +11,9 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
 
     public SqlParser Parser => binder.Parser;
 
+    /// <summary>Is told why <see cref="EnsureSame"/> has failed.</summary>
+    public Action<string> OnDifference { get; set; } = reason => throw new CannotSplitException(reason);
+
     public PlanColumn NewColumn(string title, string type, IReadOnlyList<(string, string)>? origins = null, bool isUntypedNull = false) =>
         Add(new PlanColumn(_columns.Count, title, type) { Origins = origins, IsUntypedNull = isUntypedNull });
 
@@ -66,8 +69,9 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
     public string EnsureSame(JsonObject tree, string sql)
     {
         var (written, printed) = tree.IsQuery() ? (tree, ParseQuery(sql)) : (tree.Without("alias"), Parse([sql])[0]);
-        return TreeComparer.Difference(written, printed) is not { } difference ? sql
-            : throw new CannotSplitException($"the SQL that DuckDB generates differs from this query: {difference}");
+        if (TreeComparer.Difference(written, printed) is { } difference)
+            OnDifference($"the SQL that DuckDB generates differs from this query: {difference}");
+        return sql;
     }
 
     public JsonObject ParseQuery(string sql)

@@ -33,7 +33,12 @@ internal sealed class FromBinder(PlanBuilder builder)
     // VALUES or a table function, whose arguments may name columns to its left.
     private BoundQuery BindGenerator(JsonObject from, NameScope? outer)
     {
-        if (from.Everything().Any(node => node.IsExpression("SUBQUERY"))) throw PlanBuilder.Unsupported("a subquery in a table function");
+        if (from.Everything().Any(node => node.IsExpression("SUBQUERY")))
+        {
+            builder.PreventSplit("a subquery in a table function");
+            return builder.BindOpaque(SelectAll(from.Copy()), []);
+        }
+
         var expressions = new ExpressionBinder(builder, new NameScope([], [], outer));
         return builder.BindOpaque(SelectAll(from.Replace(node => node.IsExpression() ? expressions.Resolve(node) : null)), []);
     }
@@ -42,7 +47,7 @@ internal sealed class FromBinder(PlanBuilder builder)
     {
         var (plan, scope) = Bind(from.Object("source")!, outer);
         var pivot = from.Without("source");
-        if (pivot.Everything().Any(node => node.IsQuery())) throw PlanBuilder.Unsupported("a subquery in PIVOT");
+        if (pivot.Everything().Any(node => node.IsQuery())) builder.PreventSplit("a subquery in PIVOT");
         pivot["source"] = Compiler.ParseQuery($"FROM {SplitNames.Input(0)}")["from_table"]!.DeepClone();
         var source = plan.Select([.. scope.Visible.Select(column => column.Column)]);
         return builder.BindOpaque(SelectAll(pivot), [new BoundQuery(source, [.. scope.Visible.Select(column => column.Name)])]);

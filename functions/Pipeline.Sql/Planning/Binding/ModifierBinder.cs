@@ -15,13 +15,13 @@ internal sealed class ModifierBinder
     /// <param name="compiler">That of the plan.</param>
     /// <param name="query">A SELECT or set operation.</param>
     /// <param name="selected">How many columns it selects.</param>
-    /// <param name="positionOf">Gives the position in the projection of a key that is not written as one.</param>
-    public ModifierBinder(ExpressionCompiler compiler, JsonObject query, int selected, Func<JsonObject, int> positionOf)
+    /// <param name="positionsOf">Gives the positions in the projection of a key that is not written as one.</param>
+    public ModifierBinder(ExpressionCompiler compiler, JsonObject query, int selected, Func<JsonObject, List<int>> positionsOf)
     {
         var modifiers = query.Objects("modifiers").ToList();
         (_compiler, _selected) = (compiler, selected);
         _distinct = modifiers.Find(modifier => modifier.Type() == "DISTINCT_MODIFIER");
-        _limit = modifiers.Find(modifier => modifier.Type() is "LIMIT_MODIFIER" or "LIMIT_PERCENT_MODIFIER");
+        _limit = LimitOf(query);
         _on = [.. (_distinct?.Objects("distinct_on_targets") ?? []).SelectMany(target => Keys(target, null))];
         _order = [.. modifiers.SelectMany(m => m.Objects("orders")).SelectMany(order => Keys(order.Object("expression")!, order))];
 
@@ -32,10 +32,13 @@ internal sealed class ModifierBinder
                 && value.Texts("exclude_list").Count == 0 ? Enumerable.Range(0, selected)
                 : value.WholeNumber() is { } number ? [(int)number - 1]
                 : value.IsExpression("POSITIONAL_REFERENCE") ? [value["index"]!.GetValue<int>() - 1]
-                : [positionOf(value)];
+                : positionsOf(value);
             return positions.Select(position => new Key(position, collate, order));
         }
     }
+
+    public static JsonObject? LimitOf(JsonObject query) =>
+        query.Objects("modifiers").FirstOrDefault(modifier => modifier.Type() is "LIMIT_MODIFIER" or "LIMIT_PERCENT_MODIFIER");
 
     /// <summary>Applies the modifiers to the projection, and drops its hidden columns.</summary>
     public PlanNode Apply(PlanNode projection)
@@ -57,7 +60,6 @@ internal sealed class ModifierBinder
     private string LimitClause()
     {
         if (_limit is null) return "";
-        if (!AggregateStates.IsConstant(_limit)) throw PlanBuilder.Unsupported("a subquery in LIMIT");
         var unit = _limit.Type() == "LIMIT_PERCENT_MODIFIER" ? " %" : "";
         return (_limit.Object("limit") is { } count ? $" LIMIT ({_compiler.Print(count)}){unit}" : "")
             + (_limit.Object("offset") is { } offset ? $" OFFSET {_compiler.Print(offset)}" : "");

@@ -14,6 +14,8 @@ internal sealed record BoundQuery(PlanNode Plan, Lazy<IReadOnlyList<string>> Nam
 /// <summary>Builds the logical plan of a query that DuckDB has bound without error.</summary>
 internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<TableSchema> tables, IReadOnlyList<Cte> ctes)
 {
+    public const string LosesCollation = "a value would lose its collation between stages";
+
     // The rules recurse over the plan, and each subquery in an expression makes it one level deeper.
     private const int MaxDepth = 100;
     private const int MaxSubqueries = 200;
@@ -22,44 +24,59 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
 
     private readonly Dictionary<string, (SharedPlan Plan, IReadOnlyList<string> Names)> _shared = [];
     private int _depth;
+    private string? _whyNotSplit;
 
     public ExpressionCompiler Compiler => compiler;
 
     /// <summary>The windows that the SELECTs of a stream refer to.</summary>
     public IReadOnlyList<TimeWindow> Windows { get; private init; } = [];
 
+    private bool IsForStream { get; init; }
+
     /// <summary>The plan of a whole query, and the CTEs that it shares, each after those that it reads.</summary>
     /// <exception cref="CannotSplitException">The query uses something that the planner does not model.</exception>
     public static (PlanNode Plan, IReadOnlyList<SharedPlan> Shared) Build(
         ExpressionCompiler compiler, IReadOnlyList<TableSchema> tables, JsonObject query, IReadOnlyList<TimeWindow>? windows = null)
     {
-        if (query.Everything().Any(Ordering.IsNeededLater))
-            throw new CannotSplitException("a value would lose its collation between stages");
+        var hasCollation = query.Everything().Any(Ordering.IsNeededLater);
+        if (hasCollation && windows is null) throw new CannotSplitException(LosesCollation);
         if (query.Everything().Any(node => node["sample"] is not null)) throw new CannotSplitException("it samples rows");
         query = query.Copy();
         var ctes = CteInliner.Run(query, IsCheap);
         if (ctes.Select(cte => cte.Body).Append(query).SelectMany(Tree.Everything).Count(n => n.IsExpression("SUBQUERY")) > MaxSubqueries)
             throw CannotSplitException.TooComplex();
-        var builder = new PlanBuilder(compiler, tables, ctes) { Windows = windows ?? [] };
+        var builder = new PlanBuilder(compiler, tables, ctes) { Windows = windows ?? [], IsForStream = windows is not null };
+        // The result of a stream has the types of the printed query, in which 1e3 is 1000.0.
+        if (builder.IsForStream) compiler.OnDifference = reason => builder._whyNotSplit = reason;
         var plan = builder.Bind(query, null).Plan;
+        if (hasCollation) plan = plan with { WhyNotSplit = LosesCollation };
         return plan.OuterColumns().Count > 0 ? throw Unsupported("this correlated subquery")
             : (plan, [.. builder._shared.Values.Select(shared => shared.Plan)]);
     }
 
     public static CannotSplitException Unsupported(string what) => new($"the planner does not support {what}");
 
+    /// <summary>Marks the query that is being bound. A stream needs a plan to find its state; a job runs in one task without.</summary>
+    /// <exception cref="CannotSplitException">It is not that of a stream.</exception>
+    public void PreventSplit(string what) => _whyNotSplit = IsForStream ? Unsupported(what).Message : throw Unsupported(what);
+
     public BoundQuery Bind(JsonObject query, NameScope? outer)
     {
         if (++_depth + _shared.Count > MaxDepth) throw CannotSplitException.TooComplex();
         if (HasAggregateBeforeGrouping(query)) throw GroupBinder.OuterAggregate();
+        var ofEnclosing = _whyNotSplit;
+        _whyNotSplit = null;
         var bound = query.Type() switch
         {
+            _ when ModifierBinder.LimitOf(query) is { } limit && !AggregateStates.IsConstant(limit) => BindLimit(query, limit, outer),
             "SELECT_NODE" => new SelectBinder(this, query, outer).Bind(),
             "SET_OPERATION_NODE" => BindSetOperation(query, outer),
             var other => throw Unsupported(other),
         };
         _depth--;
-        return bound with { Plan = bound.Plan with { Syntax = query } };
+        var plan = bound.Plan with { Syntax = query, WhyNotSplit = _whyNotSplit };
+        _whyNotSplit = ofEnclosing;
+        return bound with { Plan = plan };
     }
 
     /// <summary>A scan of a table, or a reference to a CTE.</summary>
@@ -87,10 +104,20 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     }
 
     /// <summary>Plans a SELECT as it is written.</summary>
-    /// <param name="query">The SELECT, which reads the inputs as <see cref="SplitNames.Input"/>.</param>
-    /// <param name="inputs">The inputs.</param>
-    public BoundQuery BindOpaque(JsonObject query, IReadOnlyList<BoundQuery> inputs)
+    /// <param name="query">The SELECT, which is changed. It reads the inputs as <see cref="SplitNames.Input"/>.</param>
+    /// <param name="inputs">The inputs. The tables that it reads by name are added.</param>
+    public BoundQuery BindOpaque(JsonObject query, List<BoundQuery> inputs)
     {
+        var own = query.Everything().SelectMany(n => n.Object("cte_map")?.Objects("map") ?? []).Select(n => n.Text("key"))
+            .Concat(inputs.Select((_, i) => SplitNames.Input(i))).ToHashSet();
+        foreach (var table in query.Everything().Where(n => n.Type() == "BASE_TABLE" && !own.Contains(n.Text("table_name"))).ToList())
+        {
+            inputs.Add(BindTable(table.Text("table_name")));
+            if (table.Text("alias").Length == 0) table["alias"] = table.Text("table_name");
+            table["table_name"] = SplitNames.Input(inputs.Count - 1);
+        }
+
+        AsofNulls.AddTo(query, compiler.Parser);
         var sql = compiler.FromText(compiler.EnsureSame(query, compiler.PrintQuery(query)));
         var node = new OpaqueNode(sql, [], [.. inputs.Select(input => (input.Plan, NameScope.Unique(input.Names.Value)))]);
         var probe = SqlWriter.WithSources(node, input => ExpressionCompiler.Stub(input.Columns));
@@ -125,16 +152,19 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
         {
             ["map"] = new JsonArray(new JsonObject { ["key"] = cte.Name, ["value"] = cte.Definition.Copy() }),
         };
-        var inputs = new List<BoundQuery>();
-        var own = query.Everything().SelectMany(n => n.Object("cte_map")?.Objects("map") ?? []).Select(n => n.Text("key")).ToHashSet();
-        foreach (var table in query.Everything().Where(n => n.Type() == "BASE_TABLE" && !own.Contains(n.Text("table_name"))).ToList())
-        {
-            inputs.Add(BindTable(table.Text("table_name")));
-            if (table.Text("alias").Length == 0) table["alias"] = table.Text("table_name");
-            table["table_name"] = SplitNames.Input(inputs.Count - 1);
-        }
+        return BindOpaque(query, []);
+    }
 
-        return BindOpaque(AsofNulls.AddTo(query, compiler.Parser), inputs);
+    private BoundQuery BindLimit(JsonObject query, JsonObject limit, NameScope? outer)
+    {
+        PreventSplit("a subquery in LIMIT");
+        var unlimited = query.Copy();
+        unlimited["modifiers"]!.AsArray().RemoveAt(limit.GetElementIndex());
+        var rows = Bind(unlimited, outer);
+        var select = compiler.ParseQuery($"FROM {SplitNames.Input(0)}");
+        select["modifiers"] = new JsonArray(limit.Copy());
+        var limited = (OpaqueNode)BindOpaque(select, [rows with { Plan = rows.Plan with { Syntax = null } }]).Plan;
+        return rows with { Plan = limited with { Output = rows.Plan.Columns } };
     }
 
     private BoundQuery BindSetOperation(JsonObject query, NameScope? outer)
@@ -156,7 +186,7 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
         if (plan is SetNode { IsUnion: true } && !keepsDuplicates) plan = new DistinctNode(plan, [], []);
         var modifiers = new ModifierBinder(compiler, query, output.Count, key => key.Texts("column_names") is [var name]
             && sides.Select(side => side.Names).Prepend(names).Select(all => IndexOf(all.Value, name)).FirstOrDefault(at => at >= 0, -1)
-                is var position and >= 0 ? position : throw Unsupported("this ORDER BY of a set operation"));
+                is var position and >= 0 ? [position] : throw Unsupported("this ORDER BY of a set operation"));
         return new BoundQuery(modifiers.Apply(plan), names);
     }
 

@@ -14,7 +14,7 @@ internal sealed class SelectBinder
     private readonly StarExpander _stars;
     private readonly List<Item> _items;
     private readonly ILookup<string, Item> _named;
-    private readonly IReadOnlyList<TimeWindow> _windows;
+    private readonly PlanBuilder _builder;
     private PlanNode _plan;
 
     public SelectBinder(PlanBuilder builder, JsonObject select, NameScope? outer)
@@ -22,8 +22,8 @@ internal sealed class SelectBinder
         (_compiler, _select) = (builder.Compiler, select);
         (_plan, _scope) = new FromBinder(builder).Bind(select.Object("from_table")!, outer);
         _expressions = new ExpressionBinder(builder, _scope);
-        _windows = builder.Windows;
-        _stars = new StarExpander(_compiler, _scope);
+        _builder = builder;
+        _stars = new StarExpander(builder, _scope);
         _items = [.. select.Objects("select_list").SelectMany(_stars.Expand).Select(item => new Item(item.Tree, item.Name))];
         _named = _items.Where(item => item.Name is not null).ToLookup(item => item.Name!, StringComparer.OrdinalIgnoreCase);
         _scope.Alias = name => ItemNamed(name) is { } item ? Resolve(item) : null;
@@ -34,7 +34,7 @@ internal sealed class SelectBinder
     public BoundQuery Bind()
     {
         var values = _items.ConvertAll(Resolve);
-        var modifiers = new ModifierBinder(_compiler, _select, _items.Count, key => PositionOf(key, values));
+        var modifiers = new ModifierBinder(_compiler, _select, _items.Count, key => PositionsOf(key, values));
         if (_select.Object("where_clause") is { } where)
         {
             foreach (var (condition, _) in _stars.Expand(where)) _plan = _expressions.Filter(_plan, _expressions.Resolve(condition));
@@ -43,7 +43,7 @@ internal sealed class SelectBinder
         if (_select.Object(TimeWindow.Clause) is { } window)
         {
             var time = _expressions.Lower(_expressions.Resolve(window.Object("time")!), ref _plan);
-            _plan = new TimeWindowNode(_plan, _windows[window["number"]!.GetValue<int>()], time);
+            _plan = new TimeWindowNode(_plan, _builder.Windows[window["number"]!.GetValue<int>()], time);
         }
 
         var qualify = _select.Object("qualify") is { } written ? _expressions.Resolve(written) : null;
@@ -64,8 +64,15 @@ internal sealed class SelectBinder
     {
         [] => null,
         var items when items.TrueForAll(item => TreeComparer.Same(Resolve(item), Resolve(items[0]))) => items[0],
-        _ => throw new CannotSplitException($"the name {name} matches more than one result column"),
+        var items => LastWithAlias(items) ?? throw new CannotSplitException($"the name {name} matches more than one result column"),
     };
+
+    private Item? LastWithAlias(List<Item> items)
+    {
+        if (items[^1].Tree.Text("alias").Length == 0 || _items.Exists(item => item.IsResolving)) return null;
+        _builder.PreventSplit("a name for several result columns");
+        return items[^1];
+    }
 
     private JsonObject Resolve(Item item)
     {
@@ -73,6 +80,12 @@ internal sealed class SelectBinder
         item.Resolved ??= _expressions.Resolve(item.Tree);
         item.IsResolving = false;
         return item.Resolved;
+    }
+
+    private List<int> PositionsOf(JsonObject key, List<JsonObject> values)
+    {
+        if (RowWise.WithoutSubqueries(key).Any(node => node.IsExpression("STAR"))) _builder.PreventSplit("* in this place");
+        return [.. _stars.Expand(key).Select(column => PositionOf(column.Tree, values))];
     }
 
     // In ORDER BY, a name by itself is a result column first. Any other key becomes a hidden one.

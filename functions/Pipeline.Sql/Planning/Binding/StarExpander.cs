@@ -3,8 +3,10 @@ using System.Text.Json.Nodes;
 namespace Pipeline.Sql;
 
 /// <summary>Expands <c>*</c> and <c>COLUMNS(…)</c>.</summary>
-internal sealed class StarExpander(ExpressionCompiler compiler, NameScope scope)
+internal sealed class StarExpander(PlanBuilder builder, NameScope scope)
 {
+    private const string Selection = "this selection of columns";
+
     /// <summary>The expressions that one stands for, each with the name of its column; the name is null where there is no star.</summary>
     public IEnumerable<(JsonObject Tree, string? Name)> Expand(JsonObject tree)
     {
@@ -20,10 +22,15 @@ internal sealed class StarExpander(ExpressionCompiler compiler, NameScope scope)
         }
 
         if (Stars(tree).FirstOrDefault() is not { } star) return [(tree, null)];
-        if (tree.Text("alias").Length > 0) throw PlanBuilder.Unsupported("an alias for several columns");
+        var alias = tree.Text("alias");
+        if (alias.Length > 0) builder.PreventSplit("an alias for several columns");
         // * LIKE 'a%' selects columns by their names.
-        if (star != tree && !star.Flag("columns")) return Matching(tree);
-        return ColumnsOf(star).Select(column => (Put(tree, column.Tree), column.Name));
+        if (star != tree && !star.Flag("columns")) return Matching(tree, alias);
+        var columns = star["expr"] is not null ? Matching(star, alias)
+            : ColumnsOf(star).Select(column => column with { Name = Name(column.Name) });
+        return columns.Select(column => (Put(tree, column.Tree), column.Name));
+
+        string? Name(string? column) => alias.Length == 0 ? column : alias.Replace(@"\0", column, StringComparison.Ordinal);
     }
 
     private static IEnumerable<JsonObject> Stars(JsonObject tree) => RowWise.WithoutSubqueries(tree).Where(n => n.IsExpression("STAR"));
@@ -33,14 +40,14 @@ internal sealed class StarExpander(ExpressionCompiler compiler, NameScope scope)
 
     private IEnumerable<(JsonObject Tree, string? Name)> ColumnsOf(JsonObject star)
     {
-        if (star["expr"] is not null) return Matching(star);
         var relation = star.Text("relation_name");
         var columns = relation.Length == 0 ? scope.Visible : scope.ColumnsOf(relation);
-        if (columns.Count == 0 && relation.Length > 0 && scope.Find(relation) is { } structure)
+        var structure = columns.Count == 0 && relation.Length > 0 ? scope.Find(relation) : null;
+        if (structure is not null)
         {
-            if (star.Below().Any() || star.Texts("exclude_list").Count > 0) throw PlanBuilder.Unsupported("options of struct.*");
-            return DuckDbType.Parse(structure.Column.Type).Children
-                .Select(field => (TreeBuilder.Column(structure.Column.Name, field.Field!), field.Field));
+            if (star.Below().Any() || star.Texts("exclude_list").Count > 0) builder.PreventSplit("options of struct.*");
+            var fields = DuckDbType.Parse(structure.Column.Type).Children;
+            columns = [.. fields.Select(field => new NamedColumn(relation, field.Field!, structure.Column))];
         }
 
         var excluded = star.Texts("exclude_list").ToHashSet(StringComparer.OrdinalIgnoreCase);
@@ -48,7 +55,8 @@ internal sealed class StarExpander(ExpressionCompiler compiler, NameScope scope)
                where !excluded.Contains(column.Name) && !star.Objects("qualified_exclude_list").Any(name => Names(name, column))
                let replaced = star.Objects("replace_list").FirstOrDefault(entry => NameScope.Same(entry.Text("key"), column.Name))
                let renamed = star.Objects("rename_list").FirstOrDefault(entry => Names(entry.Object("key")!, column))
-               select (replaced?.Object("value")!.Copy() ?? TreeBuilder.Column(column.Column.Name),
+               let value = structure is null ? TreeBuilder.Column(column.Column.Name) : TreeBuilder.Column(column.Column.Name, column.Name)
+               select (replaced?.Object("value")!.Copy() ?? value,
                    (string?)(renamed?.Text("value") ?? replaced?.Text("key") ?? column.Name));
     }
 
@@ -56,13 +64,32 @@ internal sealed class StarExpander(ExpressionCompiler compiler, NameScope scope)
         && (name.Text("table").Length == 0 || NameScope.Same(name.Text("table"), column.Relation));
 
     // DuckDB evaluates the pattern, list or lambda.
-    private IEnumerable<(JsonObject Tree, string? Name)> Matching(JsonObject selector)
+    private IEnumerable<(JsonObject Tree, string? Name)> Matching(JsonObject selector, string alias)
     {
+        var compiler = builder.Compiler;
         var names = scope.Visible.Select(column => column.Name).ToList();
         var probe = $"SELECT {compiler.Print(selector)} FROM ({SqlText.EmptySelect(names.Select(n => new ColumnSchema(n, "INTEGER")))})";
-        if (!NameScope.Unique(names).SequenceEqual(names) || Stars(selector).Any(star => star.Objects("replace_list").Any())
+        if (Stars(selector).Any(star => star.Objects("replace_list").Any())) throw PlanBuilder.Unsupported(Selection);
+        if (alias.Length > 0 || !NameScope.Unique(names).SequenceEqual(names)
             || compiler.TryDescribe(probe) is not { } matching || matching.Any(column => scope.Find(column.Name) is null))
-            throw PlanBuilder.Unsupported("this selection of columns");
+            return MatchingByType(selector, alias);
         return matching.Select(column => (TreeBuilder.Column(scope.Find(column.Name)!.Column.Name), (string?)column.Name));
+    }
+
+    // Where names repeat or change, each column is an array of another length, and so its type tells which one was selected.
+    private IEnumerable<(JsonObject Tree, string? Name)> MatchingByType(JsonObject selector, string alias)
+    {
+        builder.PreventSplit(Selection);
+        var unqualified = selector.Copy();
+        var star = Stars(unqualified).First();
+        var columns = star.Text("relation_name") is { Length: > 0 } relation ? scope.ColumnsOf(relation) : scope.Visible;
+        star["relation_name"] = "";
+        var typed = columns.Select((column, i) => new ColumnSchema(column.Name, $"INTEGER[{SqlText.Number(i + 1)}]")).ToList();
+        var byType = typed.Zip(columns).ToDictionary(pair => pair.First.Type, pair => pair.Second.Column);
+        var item = builder.Compiler.Print(unqualified) + (alias.Length > 0 ? $" AS {SqlText.Name(alias)}" : "");
+        var tables = typed.Select(column => $"({SqlText.EmptySelect([column])})");
+        var matching = builder.Compiler.TryDescribe($"SELECT {item} FROM {string.Join(", ", tables)}");
+        if (matching is null || !matching.All(column => byType.ContainsKey(column.Type))) throw PlanBuilder.Unsupported(Selection);
+        return matching.Select(column => (TreeBuilder.Column(byType[column.Type].Name), (string?)column.Name));
     }
 }

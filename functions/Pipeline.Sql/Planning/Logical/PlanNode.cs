@@ -11,6 +11,9 @@ internal abstract record PlanNode
     /// <summary>In the last operator of a SELECT or set operation as it was bound: that query, for reading only.</summary>
     public JsonObject? Syntax { get; init; }
 
+    /// <summary>Beside <see cref="Syntax"/>, in a stream: why that query must run as one statement; null if it can be split.</summary>
+    public string? WhyNotSplit { get; init; }
+
     public virtual IReadOnlyList<PlanNode> Inputs => [];
 
     /// <summary>What it evaluates over the columns of its inputs.</summary>

@@ -35,8 +35,8 @@ internal sealed record OpaqueNode(
 {
     public IReadOnlyList<(PlanNode Plan, IReadOnlyList<string> Names)> Sources { get => SqlNesting.Descend(field); init; } = Sources;
 
-    /// <summary>If it stands for a whole query: why that has no other plan.</summary>
-    public string? Reason { get; init; }
+    /// <summary>Whether it stands for a whole query that has no other plan.</summary>
+    public bool IsWholeQuery { get; init; }
 
     /// <summary>One row without columns.</summary>
     public static OpaqueNode OneRow => new(new SqlExpr("SELECT 1", []), [], []);

@@ -65,6 +65,9 @@ public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
     [LongData("select o.id from offers o join (select max(amount) as most, window_end as e from offers group by tumble(t, '10 seconds')) "
         + "on amount = most where t between e - interval 10 seconds and e", "stores every")]
     [LongData($"select lot, max(n), count(*) from ({Tens}) group by lot", "")]
+    [InlineData($"{Totals} select lot, if(n % 2 = 0, 'a', 'A') collate nocase as v from c where v = 'A'", "reads all rows")]
+    [LongData($"{Totals} select lot, n from c order by columns('^n') desc, lot limit (select 2)", "reads all rows")]
+    [LongData($"select s, n, ('L' || lot) collate nocase as v from ({Tens}) where v <> 'l1'", "")]
     [LongData($"select s, max(n) from ({Hops}) group by rollup (s)", "")]
     [LongData($"select lot, n - lag(n) over (partition by lot order by s) from ({Tens})", "")]
     [LongData($"select * from ({Tens}) order by n desc, s, lot limit 3", "")]

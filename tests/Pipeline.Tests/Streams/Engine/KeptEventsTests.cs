@@ -26,6 +26,13 @@ public sealed class KeptEventsTests : IDisposable
     [LongData($"with steps as (select symbol, size, size - lag(size) {Over} as step from trades) select sector, size from steps join symbols using (symbol) where step > 3")]
     [LongData("select a.size, b.price from trades a asof join trades b on a.symbol = b.symbol and a.time > b.time and b.price > 0 and a.size % 2 = 0")]
     [InlineData("select size from (select a.size, b.size as next from trades a left join trades b on a.symbol = b.symbol and b.time > a.time and b.time < a.time + interval 3 seconds) where next is null")]
+    [InlineData($"select symbol collate nocase as s, price * 1e3, lag(size) {Over} from trades where s <> 's1'")]
+    [LongData("select size, lag(size) over (partition by if(size % 2, symbol, lower(symbol)) collate nocase order by time) from trades")]
+    [LongData($"select my_size, p from (select columns('^(size|price)$') + 1 as \"my_\\1\", lag(size) {Over} as p from trades)")]
+    [LongData($"select s.* exclude (a) replace (7 as c), p from (select {{a: 1, b: size, c: 2}} as s, lag(size) {Over} as p from trades)")]
+    [LongData($"select size, lag(size) {Over} from trades join unnest((select list(symbol) from symbols)) r(u) on u = symbol")]
+    [LongData($"select 1 as v, size % 7 as v, lag(size) {Over} from trades where v > 3")]
+    [LongData("select columns('^size') from trades a asof join trades b on a.symbol = b.symbol and a.time > b.time")]
     [Trait("Tier", "Full")]
     public async Task Query_AfterOldEventsAreForgotten_IsThatOfDuckDb(string sql)
     {
