@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
@@ -182,6 +183,34 @@ public sealed class ClusterJobTests(ClusterJobTests.Fixture fixture, ITestOutput
 
         Assert.Equal(expected.Count, receiver.Calls.Sum(call => JsonElement.Parse(call.Body).GetProperty("rows").GetArrayLength()));
         Assert.Distinct(receiver.Calls.Select(call => call.Key));
+    }
+
+    [SkippableFact]
+    public async Task GrantsAndChanges_AtOneMember_ReachTheCachedResultsOfAnother()
+    {
+        var cluster = await fixture.GetAsync();
+        await VerbAsync(cluster.Front, "query", "create table pay as select 700 as amount");
+        var added = await PostAsync(cluster.Front.Http, "users/guest", """{ "role": "analyst" }""");
+        using var guest = new HttpClient { BaseAddress = cluster.Workers[0].Http.BaseAddress };
+        guest.DefaultRequestHeaders.Add("x-functions-key", JsonElement.Parse(added.Text).GetProperty("key").GetString());
+
+        await VerbAsync(cluster.Front, "query", "grant select on pay to guest");
+        Assert.Contains("[700]", (await cluster.UntilAsync(SumAsync, response => response.Status == HttpStatusCode.OK)).Text);
+
+        await VerbAsync(cluster.Front, "query", "insert into pay values (50)");
+        Assert.Contains("[750]", (await SumAsync()).Text);
+
+        await VerbAsync(cluster.Workers[1], "query", "revoke all on pay from guest");
+        await cluster.UntilAsync(SumAsync, response => response.Status == HttpStatusCode.Forbidden);
+
+        Task<(HttpStatusCode Status, string Text)> SumAsync() => PostAsync(guest, "query", "select sum(amount)::int from pay");
+    }
+
+    private static async Task<(HttpStatusCode Status, string Text)> PostAsync(HttpClient client, string route, string body)
+    {
+        using var content = new StringContent(body);
+        using var response = await client.PostAsync(new Uri($"api/{route}", UriKind.Relative), content);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     private static async Task<string> VerbAsync(MemberProcess member, params string[] arguments) =>
