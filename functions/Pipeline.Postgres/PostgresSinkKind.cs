@@ -1,3 +1,4 @@
+using Pipeline.Sql;
 using Pipeline.Storage;
 using Pipeline.Streams;
 
@@ -26,13 +27,16 @@ internal sealed class PostgresSinkKind(PostgresDatabases databases) : IStreamSin
         return unknown.Count == 0 ? new Sink(databases, sink) : null;
     }
 
-    private sealed class Sink(PostgresDatabases databases, DatabaseSink sink) : IStreamSink
+    private sealed class Sink(PostgresDatabases databases, DatabaseSink sink) : IExternalTableSink
     {
         public string LeavesBy => $"{sink}";
 
         public bool TakesChanges => true;
 
         public IReadOnlyList<string> Key => sink.Key;
+
+        public Task CheckTargetAsync(IReadOnlyList<ColumnSchema> columns, CancellationToken ct) =>
+            new PostgresUpsert(databases.Server(sink.Connection), sink, columns).CheckAsync(ct);
 
         // The fence is checked while the rows are locked: a host that has lost the partition cannot overwrite its successor's rows.
         public Task PublishAsync(StreamOutput output, IStreamFence fence, CancellationToken cancellationToken) =>

@@ -56,6 +56,8 @@ public sealed class StreamService
         var continued = found?.Definition is { } stored && StreamChanges.KeepsLayout(stored, active, document) ? stored : null;
         await using var made = await _compiler.CompileAsync(name, document, null, cancellationToken, continued);
         await AuditScope.FlushAsync();
+        // A statement is tried out first, and rejected then. A spec may be applied before its table exists.
+        var warnings = await SinkTargets.CheckAsync(made, areRequired: isTrial && DefinedBy.Of(document) is not null, cancellationToken);
         var newHubs = await _sources.PrepareAsync(made, isTrial, cancellationToken);
         var compiled = made.GathersEvents && !(isTrial && newHubs.Count > 0)
             && (await HubPartition.AllAsync(_log, made.Spec.Sources.Select(s => s.Hub), cancellationToken)).Count == 1
@@ -100,7 +102,9 @@ public sealed class StreamService
                 await _quarantine.ForgetReadAgainAsync(definition, _log, cancellationToken);
         }
         var says = $"{change.Says} {loss}".TrimEnd() + string.Concat(newHubs.Select(_sources.DescribeNew));
-        return (View(definition, compiled with { GathersEvents = definition.GathersEvents }) with { Change = says }, found is null);
+        var view = View(definition, compiled with { GathersEvents = definition.GathersEvents });
+        warnings.AddRange(view.Warnings ?? []);
+        return (view with { Change = says, Warnings = warnings.Count > 0 ? warnings : null }, found is null);
     }
 
     private static StreamDefinition Updated(StreamDefinition old, StreamChange change, JsonElement document)

@@ -144,7 +144,7 @@ internal sealed class StreamStatements(
         var (view, isNew) = await streams.PutAsync(stream, JsonSerializer.SerializeToUtf8Bytes(spec), isTrial: true, ct);
         report.Show($"Stream {stream}: {view.Change}", spec);
         report.Notes.AddRange(view.Plan!);
-        if (changed.HasOwnStream()) report.Notices.AddRange(view.Warnings ?? []);
+        if (changed.Kind != StreamPartKind.Source) report.Notices.AddRange(view.Warnings ?? []);
         if (!isNew && !IsSame(stored, spec))
         {
             if (changed.Kind != StreamPartKind.ViewSink) report.Notices.Add($"Stream {stream} is updated. {view.Change}");

@@ -169,6 +169,27 @@ public sealed class PostgresSinkTests(TestDatabase database) : IClassFixture<Tes
         Assert.Equal(["(1,3)", "(2,4)"], database.Run("SELECT t::text FROM latest t ORDER BY 1"));
     }
 
+    [SkippableTheory]
+    [InlineData("id", "absent", "no user table or view 'absent'")]
+    [InlineData("id", "keyless", "has no primary key")]
+    [InlineData("id, qty", "totals", "has no column 'qty'")]
+    public async Task Stream_WhoseTableCannotBeWritten_WarnsAsASpecAndIsRejectedAsAStatement(string columns, string table, string cause)
+    {
+        const string FromSql = """ "definedBy": { "name": "s" } """;
+        database.Run(Targets);
+        using var bed = new StreamBed();
+        await using var host = Host(bed);
+        var query = $"select {columns} from trades";
+
+        Assert.Null(await WarningsAsync(Stream($"{TableBed.Columns}, {FromSql}", "select id from trades", "totals")));
+        Assert.Contains(cause, Assert.Single((await WarningsAsync(Stream(TableBed.Columns, query, table)))!));
+        var error = await Assert.ThrowsAsync<SpecException>(() => WarningsAsync(Stream($"{TableBed.Columns}, {FromSql}", query, table)));
+        Assert.Contains(cause, Assert.Single(error.Faults).Detail);
+
+        async Task<IReadOnlyList<string>?> WarningsAsync(string spec) =>
+            (await host.Streams.PutAsync("s", System.Text.Encoding.UTF8.GetBytes(spec), isTrial: true, default)).View.Warnings;
+    }
+
     [SkippableFact]
     public async Task Output_OfAHostThatLostItsPartition_IsRolledBack()
     {
