@@ -50,6 +50,7 @@ public sealed class JobPlans(IObjectStore store)
     internal async Task<T?> FindAsync<T>(JobRun run, string name, CancellationToken ct)
         where T : class
     {
+        DataFlow.EnterJob(run.JobId);
         var path = PathOf(run, name);
         var exists = _cache.TryGet(path, out _) || await store.FindAsync(JobFiles.Container, path, ct) is not null;
         return exists ? await ReadAsync<T>(run, ct, name) : null;
