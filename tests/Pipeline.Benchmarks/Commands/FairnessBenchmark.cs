@@ -10,7 +10,9 @@ namespace Pipeline.Benchmarks.Commands;
 internal sealed class FairnessBenchmark : IBenchmark
 {
     private const int RowsPerTask = 2_048;
-    private const int TasksPerFile = 100;
+
+    // With 100 files, the same rows are planned as only 200 tasks.
+    private const int Files = 5;
     private const string Small = """{ "kind": "batch", "name": "small", "query": "select sum(i)::bigint from range(1000) r(i)" }""";
 
     private const string Training = """
@@ -37,7 +39,7 @@ internal sealed class FairnessBenchmark : IBenchmark
     {
         await using var app = await JobsApp.StartAsync(cancellationToken);
         await UploadAsync(app, run.Quick ? 600 : 10_000, cancellationToken);
-        var rounds = run.Quick ? 15 : 101;
+        var rounds = run.Quick ? 15 : 31;
         await TimeAsync(app, 5, cancellationToken);
         var idle = await TimeAsync(app, rounds, cancellationToken);
 
@@ -80,10 +82,10 @@ internal sealed class FairnessBenchmark : IBenchmark
         await using var duckDb = new DuckDBConnection("DataSource=:memory:");
         await duckDb.OpenAsync(ct);
         await using var copy = duckDb.CreateCommand();
-        copy.CommandText = $"copy (select hash(i) as h from range({TasksPerFile * RowsPerTask}) r(i)) "
+        copy.CommandText = $"copy (select hash(i) as h from range({tasks / Files * RowsPerTask}) r(i)) "
             + $"to '{folder.Path}/0.parquet' (row_group_size {RowsPerTask})";
         await copy.ExecuteNonQueryAsync(ct);
-        for (var file = 1; file < tasks / TasksPerFile; file++)
+        for (var file = 1; file < Files; file++)
             File.Copy($"{folder.Path}/0.parquet", $"{folder.Path}/{file}.parquet");
         await app.UploadAsync("numbers", folder.Path, ct);
         await app.UploadAsync("digits", SamplesFolder.Find("data", "digits"), ct);
