@@ -27,6 +27,7 @@ internal sealed class ElasticApp : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new(TimeSpan.FromMinutes(18));
     private readonly ConcurrentQueue<MemberProcess> _workers = new();
     private readonly List<MemberProcess> _active = [];
+    private readonly Dictionary<MemberProcess, Task> _starts = [];
     private readonly AzuriteAccount _account;
     private readonly MemberProcess _front;
     private Task _controller = Task.CompletedTask;
@@ -101,6 +102,7 @@ internal sealed class ElasticApp : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _controller.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_starts.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var member in _workers.Append(_front))
             await member.DisposeAsync();
         await _account.DisposeAsync();
@@ -114,6 +116,7 @@ internal sealed class ElasticApp : IAsyncDisposable
         var sinceAllWereWanted = Stopwatch.StartNew();
         while (await timer.WaitForNextTickAsync(Token))
         {
+            await Task.WhenAll(_starts.Values.Where(start => start.IsFaulted));
             if (StopsInstanceOf is { } activity && _active.Find(worker => worker.Output.Contains($"Activity '{activity}' of")) is { } busy)
             {
                 await StopAsync(busy);
@@ -123,7 +126,7 @@ internal sealed class ElasticApp : IAsyncDisposable
             var target = Math.Min(await scaler.TargetAsync(), MaxInstances);
             if (target >= _active.Count)
             {
-                await Task.WhenAll(Enumerable.Range(0, target - _active.Count).Select(_ => StartWorkerAsync()).ToList());
+                while (_active.Count < target) StartWorker();
                 sinceAllWereWanted.Restart();
             }
 
@@ -134,17 +137,19 @@ internal sealed class ElasticApp : IAsyncDisposable
 
     private async Task StopAsync(MemberProcess worker)
     {
+        await _starts[worker];
         await worker.Process.SignalAsync("TERM");
         _active.Remove(worker);
     }
 
-    private Task StartWorkerAsync()
+    // The controller goes on polling meanwhile: a short job can drain its queue in the time that one member takes to start.
+    private void StartWorker()
     {
         var worker = Member($"instance{_workers.Count}", "--role", "tasks", "--slots", "1");
         _workers.Enqueue(worker);
         _active.Add(worker);
         Peak = Math.Max(Peak, _active.Count);
-        return worker.StartAsync(Token);
+        _starts.Add(worker, worker.StartAsync(Token));
     }
 
     private MemberProcess Member(string name, params string[] arguments) => new(
