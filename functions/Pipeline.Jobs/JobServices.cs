@@ -19,7 +19,7 @@ public static class JobServices
             Expander = provider.GetService<ISpecExpander>(),
             Observer = provider.GetService<IJobObserver>(),
             Queue = provider.GetRequiredService<SlotLedger>() is { IsInUse: true } ledger ? ledger : provider.GetService<ITaskQueue>(),
-            Owners = new Owners(provider.GetService<UserStore>(), provider.GetService<AccessSettings>()),
+            Owners = new Owners(provider.GetService<UserStore>(), provider.GetService<AccessSettings>(), CreateDirectory(provider)),
         })
         .AddSingleton<JobSpecs>()
         .AddSingleton<ISpecKinds, JobSpecKinds>()
@@ -47,4 +47,9 @@ public static class JobServices
     internal static IServiceCollection AddWorkflows(this IServiceCollection services) => services
         .AddSingleton<IJobKind>(provider => ActivatorUtilities.CreateInstance<WorkflowJobKind>(
             provider, new Lazy<JobService>(provider.GetRequiredService<JobService>)));
+
+    private static EntraDirectory? CreateDirectory(IServiceProvider provider) =>
+        provider.GetService<AccessSettings>()?.EntraClientId is { } id
+            ? EntraDirectory.Create(id, provider.GetRequiredService<TimeProvider>())
+            : null;
 }

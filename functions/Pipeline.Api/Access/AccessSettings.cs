@@ -27,6 +27,9 @@ internal sealed record AccessSettings(IReadOnlyList<(byte[] Hash, Role Role, str
     /// <summary>Whether keys that only the app knows do not reach it, as the Functions host on Azure asks for one of its own.</summary>
     public bool HostKnowsNoUsers { get; private init; }
 
+    /// <summary>The registration by which owners are looked up in Microsoft Entra; null if they are not.</summary>
+    public Guid? EntraClientId { get; private init; }
+
     /// <exception cref="InvalidOperationException">A setting is not what it should be; the message says which, and what to do.</exception>
     public static AccessSettings Read(IConfiguration configuration)
     {
@@ -47,6 +50,7 @@ internal sealed record AccessSettings(IReadOnlyList<(byte[] Hash, Role Role, str
         return new AccessSettings(keys, DefaultOf(configuration), Flag(configuration, "WEBSITE_AUTH_ENABLED", false), Flag(configuration, "PipelineEntraRequired", !appSignsIn), appSignsIn)
         {
             HostKnowsNoUsers = !appSignsIn && IsOnAzure(configuration),
+            EntraClientId = EntraDirectory.ReadClientId(configuration),
         };
     }
 

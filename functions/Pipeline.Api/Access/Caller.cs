@@ -21,6 +21,9 @@ public sealed record Caller(Role Role, string Name)
     /// <summary>The object ids of the caller's groups in Microsoft Entra, separated by spaces; null for none.</summary>
     internal string? EntraGroups { get; init; }
 
+    /// <summary>The object id of the caller's account in Microsoft Entra; null for other callers.</summary>
+    internal Guid? EntraObjectId { get; init; }
+
     /// <summary>The volunteer's id; null for others.</summary>
     public string? VolunteerId => Role == Role.Volunteer ? Name[VolunteerPrefix.Length..] : null;
 

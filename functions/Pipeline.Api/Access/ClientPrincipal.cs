@@ -14,7 +14,9 @@ internal static class ClientPrincipal
 
     private static readonly string[] s_roleClaims = ["roles", "http://schemas.microsoft.com/ws/2008/06/identity/claims/role"];
     private static readonly string[] s_groupClaims = ["groups", "http://schemas.microsoft.com/ws/2008/06/identity/claims/groups"];
-    private static readonly string[] s_nameClaims = ["preferred_username", "http://schemas.xmlsoap.org/ws/2005/05/identity/claims/upn", "name", "appid", "azp", "http://schemas.microsoft.com/identity/claims/objectidentifier", "oid"];
+    private static readonly string[] s_idClaims = ["http://schemas.microsoft.com/identity/claims/objectidentifier", "oid"];
+    private static readonly string[] s_nameClaims =
+        ["preferred_username", "http://schemas.xmlsoap.org/ws/2005/05/identity/claims/upn", "name", "appid", "azp", .. s_idClaims];
 
     /// <summary>The user with the highest of the roles; null where the header is unreadable or gives none.</summary>
     public static Caller? Read(string header)
@@ -33,7 +35,13 @@ internal static class ClientPrincipal
             var name = s_nameClaims.SelectMany(wanted => claims.Where(claim => claim.Type == wanted)).Select(claim => claim.Value).FirstOrDefault() ?? "?";
             var ids = claims.Where(claim => s_groupClaims.Contains(claim.Type) && Guid.TryParseExact(claim.Value, "D", out _));
             var groups = string.Join(' ', ids.Select(claim => claim.Value));
-            return role is { } given ? new Caller(given, $"entra:{name}") { EntraGroups = groups.Length > 0 ? groups : null } : null;
+            if (role is not { } given)
+                return null;
+            return new Caller(given, $"entra:{name}")
+            {
+                EntraGroups = groups.Length > 0 ? groups : null,
+                EntraObjectId = Guid.TryParse(claims.Find(claim => s_idClaims.Contains(claim.Type)).Value, out var id) ? id : null,
+            };
         }
         catch (Exception e) when (e is JsonException or FormatException or KeyNotFoundException or InvalidOperationException)
         {
@@ -41,7 +49,8 @@ internal static class ClientPrincipal
         }
     }
 
-    private static Role? RoleOf(string value) => value switch
+    /// <summary>The role that an app role stands for; null for another.</summary>
+    public static Role? RoleOf(string value) => value switch
     {
         RolePrefix + nameof(Role.Reader) => Role.Reader,
         RolePrefix + nameof(Role.Analyst) => Role.Analyst,

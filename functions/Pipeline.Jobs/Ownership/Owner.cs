@@ -11,13 +11,18 @@ internal sealed record Owner(string Name, Role Role, DateTimeOffset? UserCreated
     /// <summary>The <see cref="Caller.EntraGroups"/> at submission.</summary>
     public string? EntraGroups { get; init; }
 
+    /// <summary>The <see cref="Caller.EntraObjectId"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Guid? EntraObjectId { get; init; }
+
     /// <summary>Whether the settings had a key of this name at submission.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsNamedKey { get; init; }
 
     /// <summary>The current caller; null if there is none.</summary>
-    public static Owner? OfCaller() =>
-        Caller.Current is { } caller ? new Owner(caller.Name, caller.Role) { EntraGroups = caller.EntraGroups } : null;
+    public static Owner? OfCaller() => Caller.Current is { } caller
+        ? new Owner(caller.Name, caller.Role) { EntraGroups = caller.EntraGroups, EntraObjectId = caller.EntraObjectId }
+        : null;
 
-    public Caller ToCaller() => new(Role, Name) { EntraGroups = EntraGroups };
+    public Caller ToCaller() => new(Role, Name) { EntraGroups = EntraGroups, EntraObjectId = EntraObjectId };
 }

@@ -3,12 +3,13 @@ using Pipeline.Storage;
 namespace Pipeline.Jobs;
 
 /// <summary>
-/// Runs schedules and subscriptions as their owners. A user or a named key has its current role. Other keys and Entra accounts cannot
-/// be looked up, and keep the role that they had at submission.
+/// Runs schedules and subscriptions as their owners. A user, a named key or an Entra account has its current role. An owner that cannot
+/// be looked up keeps the role that it had at submission.
 /// </summary>
 /// <param name="users">The users; null in an app without any.</param>
 /// <param name="settings">The keys of the settings; null for none.</param>
-internal sealed class Owners(UserStore? users, AccessSettings? settings = null)
+/// <param name="entra">The accounts of Microsoft Entra; null if lookups are off.</param>
+internal sealed class Owners(UserStore? users, AccessSettings? settings = null, EntraDirectory? entra = null)
 {
     /// <summary>The current caller as the owner of something that runs later; null if there is no caller.</summary>
     public async Task<Owner?> OfCallerAsync(CancellationToken ct)
@@ -22,8 +23,18 @@ internal sealed class Owners(UserStore? users, AccessSettings? settings = null)
     }
 
     /// <summary>Why an owner may no longer start jobs; null if they may, or there is no owner.</summary>
-    public async Task<string?> FindPauseReasonAsync(Owner? owner, CancellationToken ct) =>
-        owner is null ? null : PauseReasonOf(owner, await FindCallerAsync(owner, ct));
+    public async Task<string?> FindPauseReasonAsync(Owner? owner, CancellationToken ct)
+    {
+        try
+        {
+            return owner is null ? null : PauseReasonOf(owner, await FindCallerAsync(owner, ct));
+        }
+        catch (EntraLookupException)
+        {
+            // An outage pauses nothing. A run that is due fails with this error, and is retried.
+            return null;
+        }
+    }
 
     /// <summary>Submits a job as an owner; without one, as the app.</summary>
     /// <exception cref="OwnerDeniedException">The owner was removed, or has lost the role that the job needs.</exception>
@@ -67,6 +78,8 @@ internal sealed class Owners(UserStore? users, AccessSettings? settings = null)
     {
         if (owner.IsNamedKey)
             return FindNamedKey(owner);
+        if (entra is not null && owner.EntraObjectId is { } objectId)
+            return await FindAccountAsync(entra, owner, objectId, ct);
         if (!IsUser(owner))
             return owner.ToCaller();
         // Nothing pauses because of the cache: another instance may just have added or promoted the user.
@@ -76,6 +89,26 @@ internal sealed class Owners(UserStore? users, AccessSettings? settings = null)
             await FindUserAsync(owner, maxAge, ct) is { } user && user.CreatedAt == owner.UserCreatedAt
                 ? new Caller(AccessSettings.RoleOf(user.Role)!.Value, owner.Name)
                 : null;
+    }
+
+    // An account only loses rights here: a key may have lowered its role at submission, and its claims may have left out groups.
+    private static async Task<Caller?> FindAccountAsync(EntraDirectory directory, Owner owner, Guid objectId, CancellationToken ct)
+    {
+        var submitted = owner.ToCaller();
+        var groups = owner.EntraGroups?.Split(' ') ?? [];
+        return await FindAsync(EntraDirectory.CacheDuration) == submitted ? submitted : await FindAsync(TimeSpan.Zero);
+
+        async Task<Caller?> FindAsync(TimeSpan maxAge)
+        {
+            if (await directory.FindAsync(objectId, maxAge, ct) is not { } account)
+                return null;
+            var kept = string.Join(' ', groups.Where(id => account.Groups.Contains(Guid.Parse(id))));
+            return submitted with
+            {
+                Role = submitted.Has(account.Role) ? account.Role : submitted.Role,
+                EntraGroups = kept.Length > 0 ? kept : null,
+            };
+        }
     }
 
     // Several keys may have one name. The owner gains nothing by that.

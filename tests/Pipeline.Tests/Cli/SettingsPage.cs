@@ -45,6 +45,7 @@ internal static class SettingsPage
             + "function keys, so user keys and accounts without one are rejected", "`host`"),
         ("`PipelineDefaultRole`", "with `host`, the role of unlisted function keys, or `none`. With `app`, they are rejected",
             "`operator`, with a warning on Azure"),
+        ("`PipelineEntraLookupClientId`", "the client id of the app's registration, to look up schedules' owners in Entra", "none"),
         ("`PipelineEntraRequired`", "with App Service authentication, whether a key also needs an account", "`true` only with `host`"),
         ("`PipelineWebhookHosts`", "comma-separated hosts on this machine or a private network that webhooks may call; "
             + "the platform's own addresses are never allowed", ""),
