@@ -30,12 +30,14 @@ internal static class RowWise
     }
 
     /// <summary>True if the node groups, or aggregates without grouping.</summary>
-    public static bool Aggregates(JsonObject select) =>
+    public static bool Aggregates(JsonObject select) => Groups(select) || OwnExpressions(select).Any(AggregateCall.Is);
+
+    /// <summary>True if the node has GROUP BY or HAVING.</summary>
+    public static bool Groups(JsonObject select) =>
         select["group_expressions"] is JsonArray { Count: > 0 }
         || select["group_sets"] is JsonArray { Count: > 0 }
         || select["having"] is not null
-        || select.Text("aggregate_handling") == "FORCE_AGGREGATES"
-        || OwnExpressions(select).Any(AggregateCall.Is);
+        || select.Text("aggregate_handling") == "FORCE_AGGREGATES";
 
     /// <summary>True if the node has a window function or QUALIFY.</summary>
     public static bool Windows(JsonObject select) => select["qualify"] is not null || OwnExpressions(select).Any(e => e.IsExpression("WINDOW"));

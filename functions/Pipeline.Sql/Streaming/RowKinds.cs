@@ -66,7 +66,7 @@ internal sealed class RowKinds(BoundStream query)
             + WindowCall.Example("tumble", query.Sources[0].TimeColumn),
         WindowNode => "OVER must be in the SELECT that reads the stream. Or group by a window to apply it per window",
         SetNode => "Each side of a UNION, INTERSECT or EXCEPT must read a stream",
-        OpaqueNode opaque => $"A stream cannot run this query: {opaque.WhyNotSplit ?? "PIVOT and UNPIVOT need all rows"}",
+        OpaqueNode opaque => $"A stream cannot run this query: {opaque.WhyNotSplit ?? "PIVOT, UNPIVOT and SUMMARIZE need all rows"}",
         _ when node.Inputs.Count(query.Changes) == 1 =>
             "Reference tables must be joined with JOIN or LEFT JOIN, with the events on the left",
         _ => "A stream-stream join needs an equality for each source, or two sources with a lower and an upper time bound",

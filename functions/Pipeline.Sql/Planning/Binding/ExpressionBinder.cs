@@ -114,7 +114,7 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
     {
         if (parameters.Contains(names[0], StringComparer.OrdinalIgnoreCase) || PlanColumn.Pattern.IsMatch(names[0]))
             return TreeBuilder.Column([.. names]);
-        for (var level = scope; level is not null; level = level.Outer)
+        foreach (var level in scope.Levels())
         {
             if (names.Count > 1 && level.Find(names[0], names[1]) is { } qualified)
                 return TreeBuilder.Column([qualified.Column.Name, .. names.Skip(2)]);
@@ -122,9 +122,9 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
             if (names.Count > 1) continue;
             if (level.Alias(names[0]) is { } item)
             {
-                var isRowWise = !item.Everything().Any(n => AggregateCall.Is(n) || SelectBinder.IsUnnest(n)
-                    || n.Text("class") is "WINDOW" or "SUBQUERY");
-                return level == scope || isRowWise ? item.Copy() : null;
+                if (level == scope) return item.Copy();
+                var needsOperator = item.Everything().Any(n => SelectBinder.IsUnnest(n) || n.Text("class") is "WINDOW" or "SUBQUERY");
+                return needsOperator ? null : MoveAggregates(item, level);
             }
 
             if (level.ColumnsOf(names[0]) is { Count: > 0 } row)
@@ -172,8 +172,24 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
         call["children"] = arguments;
         call["filter"] = node.Object("filter") is { } filter ? Resolve(filter, parameters) : null;
         call["order_bys"] = node.Object("order_bys") is { } order ? Resolve(order, parameters) : null;
-        return call;
+        if (scope.Outer is null || !AggregateCall.Is(call)) return call;
+
+        // An aggregate belongs to the innermost query whose columns it reads.
+        var columns = ColumnsOf(call).ToHashSet();
+        var owner = scope.Levels().FirstOrDefault(level => level.Qualified.Concat(level.Visible).Any(own => columns.Contains(own.Column)));
+        return owner is null || owner == scope ? call : MoveAggregates(call, owner);
     }
+
+    // Has an enclosing query compute the aggregates of a resolved tree, and returns a copy that reads their columns.
+    private JsonObject MoveAggregates(JsonObject tree, NameScope owner) => tree.Replace(node =>
+    {
+        if (!AggregateCall.Is(node)) return null;
+        builder.PreventSplit(GroupBinder.OuterAggregate);
+        if (node.Everything().Any(part => part.IsExpression("SUBQUERY"))) throw PlanBuilder.Unsupported(GroupBinder.OuterAggregate);
+        var call = Compiler.Define([Compiler.Compile(node)], areRowWise: false)[0];
+        owner.AggregatesOfSubqueries.Add(call);
+        return TreeBuilder.Column(call.Column.Name).WithAlias(node.Text("alias"));
+    });
 
     private JsonObject ResolveLambda(JsonObject node, IReadOnlyList<string> parameters)
     {

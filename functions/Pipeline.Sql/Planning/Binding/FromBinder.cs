@@ -20,7 +20,7 @@ internal sealed class FromBinder(PlanBuilder builder)
             "TABLE_FUNCTION" => (BindGenerator(from, outer), from.Object("function")!.Text("function_name")),
             "EXPRESSION_LIST" => (BindGenerator(from, outer), ""),
             "PIVOT" => (BindPivot(from, outer), "unnamed_pivot"),
-            _ => throw new CannotSplitException("DESCRIBE and SUMMARIZE are not split"),
+            _ => (BindVerbatim(from, outer, "DESCRIBE and SUMMARIZE"), ""),
         };
         var (aliases, columns) = (from.Texts("column_name_alias"), query.Plan.Columns);
         var names = aliases.Count >= columns.Count ? aliases : [.. aliases, .. query.Names.Value.Skip(aliases.Count)];
@@ -33,14 +33,31 @@ internal sealed class FromBinder(PlanBuilder builder)
     // VALUES or a table function, whose arguments may name columns to its left.
     private BoundQuery BindGenerator(JsonObject from, NameScope? outer)
     {
-        if (from.Everything().Any(node => node.IsExpression("SUBQUERY")))
-        {
-            builder.PreventSplit("a subquery in a table function");
-            return builder.BindOpaque(SelectAll(from.Copy()), []);
-        }
-
+        if (from.Everything().Any(node => node.IsExpression("SUBQUERY"))) return BindVerbatim(from, outer, "a subquery in a table function");
         var expressions = new ExpressionBinder(builder, new NameScope([], [], outer));
         return builder.BindOpaque(SelectAll(from.Replace(node => node.IsExpression() ? expressions.Resolve(node) : null)), []);
+    }
+
+    // DuckDB resolves its names. The columns of enclosing queries that it may mean stand to its left, as tables of one row.
+    private BoundQuery BindVerbatim(JsonObject from, NameScope? outer, string what)
+    {
+        builder.PreventSplit(what);
+        var select = SelectAll(from.Copy());
+        if (outer is null) return builder.BindOpaque(select, []);
+        if (builder.TryBindOpaque(select.Copy(), []) is { } uncorrelated) return uncorrelated;
+
+        var names = from.Everything().SelectMany(node => node.Texts("column_names")).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        foreach (var level in outer.Levels())
+        {
+            var tables = level.Qualified.Where(column => names.Contains(column.Name)).GroupBy(column => column.Relation)
+                .Select(table => $"(SELECT {SqlWriter.List(table.Select(Item))}) AS {SqlText.Name(table.Key)}");
+            var inner = $"({Compiler.PrintQuery(select)}) AS {SplitNames.None}";
+            select = Compiler.ParseQuery($"SELECT {SplitNames.None}.* FROM {SqlWriter.List(tables.Append(inner))}");
+        }
+
+        return builder.BindOpaque(select, []);
+
+        static string Item(NamedColumn column) => $"{column.Column} AS {SqlText.Name(column.Name)}";
     }
 
     private BoundQuery BindPivot(JsonObject from, NameScope? outer)
@@ -98,7 +115,8 @@ internal sealed class FromBinder(PlanBuilder builder)
         };
         if (on is not null && isInner) plan = Filter(plan, expressions, on);
         if (kind is JoinKind.Semi or JoinKind.Anti) return (plan, leftScope);
-        var merged = pairs.ToDictionary(pair => pair.Left, pair => Merge(kind, pair.Left, pair.Right, ref plan));
+        var merged = pairs.ToDictionary(
+            pair => pair.Left, pair => Merge(kind, pair.Left, pair.Right, ref plan) with { IsUsingColumn = true });
         var visible = leftScope.Visible.Select(column => merged.GetValueOrDefault(column, column))
             .Concat(rightScope.Visible.Except(pairs.Select(pair => pair.Right)));
         return (plan, new NameScope(all, [.. visible], outer));

@@ -10,6 +10,8 @@ namespace Pipeline.Sql;
 internal sealed class GroupBinder(
     ExpressionCompiler compiler, ExpressionBinder expressions, PlanNode input, Func<PlanColumn, JsonObject?> aliasOf)
 {
+    public const string OuterAggregate = "an aggregate of the outer query";
+
     private readonly HashSet<PlanColumn> _ungrouped = [.. input.Columns];
     private readonly ExpressionList _keys = [];
     private IReadOnlyList<IReadOnlyList<int>> _sets = [[]];
@@ -45,10 +47,10 @@ internal sealed class GroupBinder(
         return _calls.Count;
     }
 
-    public AggregateNode Build()
+    public AggregateNode Build(IEnumerable<Assignment> ofSubqueries)
     {
         if (_calls.Any(call => expressions.ColumnsOf(call).ToList() is { Count: > 0 } used && !used.Exists(_ungrouped.Contains)))
-            throw OuterAggregate();
+            throw PlanBuilder.Unsupported(OuterAggregate);
         var plan = input;
         var keys = _keys.Select(key => expressions.Lower(key, ref plan)).ToList();
         var calls = _calls.Select(call => expressions.Lower(call, ref plan)).ToList();
@@ -58,10 +60,8 @@ internal sealed class GroupBinder(
         var aggregates = new Queue<Assignment>(compiler.Define([.. calls.Where(call => !IsGrouping(call))], areRowWise: false));
         var assigned = calls.ConvertAll(call =>
             IsGrouping(call) ? new Assignment(compiler.NewColumn(call.Title, "BIGINT", []), call) : aggregates.Dequeue());
-        return _node = new AggregateNode(plan, groups, _sets, assigned);
+        return _node = new AggregateNode(plan, groups, _sets, [.. assigned, .. ofSubqueries]);
     }
-
-    public static CannotSplitException OuterAggregate() => new("an aggregate references the outer query");
 
     public static bool IsGrouping(SqlExpr call) => call.Kind == "GROUPING_FUNCTION";
 

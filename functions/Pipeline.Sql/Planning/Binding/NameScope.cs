@@ -6,7 +6,11 @@ namespace Pipeline.Sql;
 /// <param name="Relation">The alias of its table; empty for the merged column of FULL JOIN … USING.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="Column">The column.</param>
-internal sealed record NamedColumn(string Relation, string Name, PlanColumn Column);
+internal sealed record NamedColumn(string Relation, string Name, PlanColumn Column)
+{
+    /// <summary>Whether a join has it in USING, so that its name hides other tables' columns.</summary>
+    public bool IsUsingColumn { get; init; }
+}
 
 /// <summary>The names of one SELECT. As in DuckDB, a name is a column of FROM, else an alias, else a name of the enclosing query.</summary>
 /// <param name="qualified">The columns of each relation.</param>
@@ -25,6 +29,15 @@ internal sealed class NameScope(IReadOnlyList<NamedColumn> qualified, IReadOnlyL
 
     /// <summary>Gives the bound select item of an alias, or null.</summary>
     public Func<string, JsonObject?> Alias { get; set; } = _ => null;
+
+    /// <summary>The aggregates of this SELECT that are written in its subqueries.</summary>
+    public List<Assignment> AggregatesOfSubqueries { get; } = [];
+
+    /// <summary>This scope and the enclosing ones, from the inside out.</summary>
+    public IEnumerable<NameScope> Levels()
+    {
+        for (var level = this; level is not null; level = level.Outer) yield return level;
+    }
 
     /// <summary>The scope of one relation. Names that repeat get a number, as in DuckDB.</summary>
     public static NameScope Of(string relation, IEnumerable<string> names, IReadOnlyList<PlanColumn> columns, NameScope? outer)
@@ -50,6 +63,7 @@ internal sealed class NameScope(IReadOnlyList<NamedColumn> qualified, IReadOnlyL
     {
         [] => null,
         [var only] => only,
+        var all when all.FindAll(column => column.IsUsingColumn) is [var merged] => merged,
         _ => throw new CannotSplitException($"the name {name} is ambiguous"),
     };
 }

@@ -63,9 +63,9 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     public BoundQuery Bind(JsonObject query, NameScope? outer)
     {
         if (++_depth + _shared.Count > MaxDepth) throw CannotSplitException.TooComplex();
-        if (HasAggregateBeforeGrouping(query)) throw GroupBinder.OuterAggregate();
         var ofEnclosing = _whyNotSplit;
         _whyNotSplit = null;
+        if (HasAggregateBeforeGrouping(query)) PreventSplit(GroupBinder.OuterAggregate);
         var bound = query.Type() switch
         {
             _ when ModifierBinder.LimitOf(query) is { } limit && !AggregateStates.IsConstant(limit) => BindLimit(query, limit, outer),
@@ -106,7 +106,11 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     /// <summary>Plans a SELECT as it is written.</summary>
     /// <param name="query">The SELECT, which is changed. It reads the inputs as <see cref="SplitNames.Input"/>.</param>
     /// <param name="inputs">The inputs. The tables that it reads by name are added.</param>
-    public BoundQuery BindOpaque(JsonObject query, List<BoundQuery> inputs)
+    public BoundQuery BindOpaque(JsonObject query, List<BoundQuery> inputs) =>
+        TryBindOpaque(query, inputs) ?? throw Unsupported("this kind of table reference");
+
+    /// <summary>As <see cref="BindOpaque"/>; null if the SELECT does not bind by itself.</summary>
+    public BoundQuery? TryBindOpaque(JsonObject query, List<BoundQuery> inputs)
     {
         var own = query.Everything().SelectMany(n => n.Object("cte_map")?.Objects("map") ?? []).Select(n => n.Text("key"))
             .Concat(inputs.Select((_, i) => SplitNames.Input(i))).ToHashSet();
@@ -121,8 +125,8 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
         var sql = compiler.FromText(compiler.EnsureSame(query, compiler.PrintQuery(query)));
         var node = new OpaqueNode(sql, [], [.. inputs.Select(input => (input.Plan, NameScope.Unique(input.Names.Value)))]);
         var probe = SqlWriter.WithSources(node, input => ExpressionCompiler.Stub(input.Columns));
-        var columns = compiler.TryDescribe($"SELECT q.* FROM {ExpressionCompiler.Stub(sql.Columns)}, ({probe}) AS q")
-            ?? throw Unsupported("this kind of table reference");
+        var columns = compiler.TryDescribe($"SELECT q.* FROM {ExpressionCompiler.Stub(sql.Columns)}, ({probe}) AS q");
+        if (columns is null) return null;
         List<PlanColumn> output = [.. columns.Select(column => compiler.NewColumn(column.Name, column.Type))];
         return new BoundQuery(node with { Output = output }, [.. columns.Select(column => column.Name)]);
     }

@@ -34,7 +34,13 @@ internal sealed class SelectBinder
     public BoundQuery Bind()
     {
         var values = _items.ConvertAll(Resolve);
-        var modifiers = new ModifierBinder(_compiler, _select, _items.Count, key => PositionsOf(key, values));
+        var keys = new Queue<List<int>>();
+        var modifiers = new ModifierBinder(_compiler, _select, _items.Count, key =>
+        {
+            var positions = PositionsOf(key, values);
+            keys.Enqueue(positions);
+            return positions;
+        });
         if (_select.Object("where_clause") is { } where)
         {
             foreach (var (condition, _) in _stars.Expand(where)) _plan = _expressions.Filter(_plan, _expressions.Resolve(condition));
@@ -47,31 +53,33 @@ internal sealed class SelectBinder
         }
 
         var qualify = _select.Object("qualify") is { } written ? _expressions.Resolve(written) : null;
-        if (RowWise.Aggregates(_select)) qualify = BindGroups(values, qualify);
+        if (Aggregates(values, qualify)) qualify = BindGroups(values, qualify);
         qualify = BindWindows(values, qualify);
         if (qualify is not null) _plan = _expressions.Filter(_plan, qualify);
-        var fields = BindUnnests(values);
+        if (BindUnnests(values) is not { } fields)
+            return new BoundQuery(modifiers.Apply(Project(values)), new Lazy<IReadOnlyList<string>>(() => _items.ConvertAll(NameOf)));
 
-        var projection = Project(values);
-        var names = new Lazy<IReadOnlyList<string>>(() => fields ?? [.. _items.Select(item => item.Name ?? _compiler.Print(item.Tree))]);
-        if (fields is null) return new BoundQuery(modifiers.Apply(projection), names);
-        return _select.Objects("modifiers").Any() ? throw PlanBuilder.Unsupported("ORDER BY, LIMIT or DISTINCT beside unnest of a struct")
-            : new BoundQuery(projection, names);
+        // The fields of a struct move the later columns to the right. A key that is written as a number counts them already.
+        if (_select.Objects("modifiers").Any()) _builder.PreventSplit("ORDER BY, LIMIT or DISTINCT beside unnest of a struct");
+        var names = fields.Take(_items.Count).SelectMany(own => own).ToList();
+        modifiers = new ModifierBinder(_compiler, _select, names.Count,
+            _ => keys.Dequeue().ConvertAll(position => fields.Take(position).Sum(own => own.Count)));
+        return new BoundQuery(modifiers.Apply(Project(values)), names);
     }
 
-    // An item cannot name itself.
-    private Item? ItemNamed(string name) => _named[name].Where(item => !item.IsResolving).ToList() switch
-    {
-        [] => null,
-        var items when items.TrueForAll(item => TreeComparer.Same(Resolve(item), Resolve(items[0]))) => items[0],
-        var items => LastWithAlias(items) ?? throw new CannotSplitException($"the name {name} matches more than one result column"),
-    };
+    // The resolved trees no longer have the aggregates that belong to an enclosing query.
+    private bool Aggregates(List<JsonObject> values, JsonObject? qualify) => RowWise.Groups(_select)
+        || _scope.AggregatesOfSubqueries.Count > 0 || ExpressionList.Outermost([.. values, qualify], AggregateCall.Is).Count > 0;
 
-    private Item? LastWithAlias(List<Item> items)
+    private string NameOf(Item item) => item.Name ?? _compiler.Print(item.Tree);
+
+    // An item cannot name itself. Of several aliases, DuckDB takes the last.
+    private Item? ItemNamed(string name)
     {
-        if (items[^1].Tree.Text("alias").Length == 0 || _items.Exists(item => item.IsResolving)) return null;
+        var items = _named[name].Where(item => !item.IsResolving).ToList();
+        if (items.TrueForAll(item => TreeComparer.Same(Resolve(item), Resolve(items[0])))) return items.FirstOrDefault();
         _builder.PreventSplit("a name for several result columns");
-        return items[^1];
+        return items.FindLast(item => item.Tree.Text("alias").Length > 0);
     }
 
     private JsonObject Resolve(Item item)
@@ -118,7 +126,7 @@ internal sealed class SelectBinder
         var selected = _items.Count(item => item.Name?.StartsWith(SplitNames.KeyPrefix, StringComparison.Ordinal) != true);
         var upToHaving = groups.AddCalls([.. values.Take(selected), having]);
         groups.AddCalls([qualify, .. values.Skip(selected)]);
-        _plan = groups.Build() with { CallsUpToHaving = upToHaving };
+        _plan = groups.Build(_scope.AggregatesOfSubqueries) with { CallsUpToHaving = upToHaving };
         for (var i = 0; i < values.Count; i++) values[i] = groups.Rewrite(values[i]);
         if (having is not null) _plan = _expressions.Filter(_plan, groups.Rewrite(having));
         return qualify is null ? null : groups.Rewrite(qualify);
@@ -143,8 +151,8 @@ internal sealed class SelectBinder
         return qualify is null ? null : calls.Replace(qualify, at => windows[at].Column.Name);
     }
 
-    // Gives the names of all columns if an item unnests a struct, and so stands for several.
-    private List<string>? BindUnnests(List<JsonObject> values)
+    // Gives the names of each value's columns if an item unnests a struct, and so stands for several.
+    private List<List<string>>? BindUnnests(List<JsonObject> values)
     {
         var calls = ExpressionList.Outermost(values, IsUnnest);
         if (calls.Count == 0) return null;
@@ -152,14 +160,12 @@ internal sealed class SelectBinder
         var added = compiled.ConvertAll(call => _compiler.Describe(SqlExpr.Over($"SELECT {call} AS {SplitNames.None}", call))
             .Select(column => _compiler.NewColumn(column.Name == SplitNames.None ? "" : column.Name, column.Type)).ToList());
         _plan = new UnnestNode(_plan, compiled, [.. added.SelectMany(columns => columns)]);
-        var items = values.SelectMany((value, i) => calls.IndexOf(value) is var at and >= 0 && added[at][0].Title.Length > 0
-            ? added[at].Select(field => new Item(TreeBuilder.Column(field.Name), field.Title))
+        var items = values.Select((value, i) => calls.IndexOf(value) is var at and >= 0 && added[at][0].Title.Length > 0
+            ? added[at].ConvertAll(field => new Item(TreeBuilder.Column(field.Name), field.Title))
             : [new Item(calls.Replace(value, call => added[call][0].Name), i < _items.Count ? NameOf(_items[i]) : "")]).ToList();
         values.Clear();
-        values.AddRange(items.Select(item => item.Tree));
-        return added.Exists(columns => columns[0].Title.Length > 0) ? items.ConvertAll(item => item.Name!) : null;
-
-        string NameOf(Item item) => item.Name ?? _compiler.Print(item.Tree);
+        values.AddRange(items.SelectMany(own => own).Select(item => item.Tree));
+        return added.Exists(columns => columns[0].Title.Length > 0) ? items.ConvertAll(own => own.ConvertAll(NameOf)) : null;
     }
 
     private ProjectNode Project(List<JsonObject> values)

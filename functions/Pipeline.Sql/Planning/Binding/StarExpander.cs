@@ -69,7 +69,6 @@ internal sealed class StarExpander(PlanBuilder builder, NameScope scope)
         var compiler = builder.Compiler;
         var names = scope.Visible.Select(column => column.Name).ToList();
         var probe = $"SELECT {compiler.Print(selector)} FROM ({SqlText.EmptySelect(names.Select(n => new ColumnSchema(n, "INTEGER")))})";
-        if (Stars(selector).Any(star => star.Objects("replace_list").Any())) throw PlanBuilder.Unsupported(Selection);
         if (alias.Length > 0 || !NameScope.Unique(names).SequenceEqual(names)
             || compiler.TryDescribe(probe) is not { } matching || matching.Any(column => scope.Find(column.Name) is null))
             return MatchingByType(selector, alias);

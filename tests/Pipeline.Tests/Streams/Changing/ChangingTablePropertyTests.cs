@@ -17,6 +17,9 @@ public sealed class ChangingTablePropertyTests
     [LongData(TableBed.Debezium, Extremes, null)]
     [LongData(TableBed.Debezium, "select * from events where qty > 5", null)]
     [LongData(TableBed.Debezium, "select n, count(*) from (select shop, count(*) as n from events group by shop) group by n", null)]
+    [LongData(TableBed.Debezium, "select (select max(n)) from (select count(*) as n from events group by shop)", null)]
+    [LongData(TableBed.Debezium,
+        "select unnest({a: shop, b: n}), -n as c from (select shop, count(*) as n from events group by shop) order by c, 1 limit 2", null)]
     [LongData(WithTime, Windows, BatchWindows)]
     [LongData(WithTime, "select window_end, sum(qty) from events group by hop(t, '1 minute', '2 minutes')",
         "select t + to_minutes(i), sum(qty) from events, range(1, 3) r(i) group by all")]

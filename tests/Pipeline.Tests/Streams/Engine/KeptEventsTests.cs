@@ -33,6 +33,8 @@ public sealed class KeptEventsTests : IDisposable
     [LongData($"select size, lag(size) {Over} from trades join unnest((select list(symbol) from symbols)) r(u) on u = symbol")]
     [LongData($"select 1 as v, size % 7 as v, lag(size) {Over} from trades where v > 3")]
     [LongData("select columns('^size') from trades a asof join trades b on a.symbol = b.symbol and a.time > b.time")]
+    [LongData($"select u, lag(size) {Over} from trades t, unnest((select list(symbol) from symbols where symbol = t.symbol)) r(u)")]
+    [LongData($"select size as v, -size as v, v + 1, lag(size) {Over} from trades")]
     [Trait("Tier", "Full")]
     public async Task Query_AfterOldEventsAreForgotten_IsThatOfDuckDb(string sql)
     {
