@@ -55,9 +55,9 @@ internal static class ImageCodec
             Decode16(bytes, whole, image.MaxValue);
         else if (codec.GetPixels(whole.Info, whole.GetPixels()) != SKCodecResult.Success)
             throw new InvalidDataException($"is a corrupt {codec.EncodedFormat.ToString().ToUpperInvariant()}.");
-        using var resized = isResized ? whole.Resize(whole.Info.WithSize(image.Width, image.Height), SKFilterQuality.Medium) : null;
-        var bitmap = resized ?? whole;
-        var decoded = bitmap.GetPixelSpan();
+        var decoded = isResized
+            ? new RgbaImage(whole.GetPixelSpan(), width, height).Resize(image.Width, image.Height)
+            : whole.GetPixelSpan();
         var step = isGrey ? 1 : 4;
         for (var channel = 0; channel < image.Channels; channel++)
         {
@@ -65,7 +65,7 @@ internal static class ImageCodec
             {
                 for (var x = 0; x < image.Width; x++)
                 {
-                    var pixel = decoded.Slice((y * bitmap.RowBytes) + (x * step), step);
+                    var pixel = decoded.Slice(((y * image.Width) + x) * step, step);
                     pixels.Add(image.Channels == 1 && !isGrey ? Luma(pixel) : pixel[channel]);
                 }
             }

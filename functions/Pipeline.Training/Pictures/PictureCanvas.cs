@@ -26,8 +26,9 @@ internal sealed class PictureCanvas : IDisposable
 
     public void Text(string text, float x, float y, float size = 13, SKTextAlign align = SKTextAlign.Left, SKColor? color = null)
     {
-        using var paint = new SKPaint { Typeface = Letters.Value, TextSize = size, IsAntialias = true, Color = color ?? Ink, TextAlign = align };
-        _surface.Canvas.DrawText(text, x, y, paint);
+        using var font = new SKFont(Letters.Value, size);
+        using var paint = new SKPaint { IsAntialias = true, Color = color ?? Ink };
+        _surface.Canvas.DrawText(text, x, y, align, font, paint);
     }
 
     public void Line(float x1, float y1, float x2, float y2, SKColor color, float width = 1)
@@ -39,8 +40,9 @@ internal sealed class PictureCanvas : IDisposable
     public void Polyline(IReadOnlyList<SKPoint> points, SKColor color)
     {
         using var paint = new SKPaint { Color = color, StrokeWidth = 2.5f, IsAntialias = true, Style = SKPaintStyle.Stroke, StrokeJoin = SKStrokeJoin.Round };
-        using var path = new SKPath();
-        path.AddPoly([.. points], close: false);
+        using var builder = new SKPathBuilder();
+        builder.AddPoly(points.ToArray(), close: false);
+        using var path = builder.Detach();
         _surface.Canvas.DrawPath(path, paint);
         foreach (var point in points.Count <= 40 ? points : [])
             Dot(point.X, point.Y, 3, color);
@@ -68,7 +70,7 @@ internal sealed class PictureCanvas : IDisposable
             var (red, green, blue) = image.Channels == 1 ? (values[i], values[i], values[i]) : (values[i], values[i + plane], values[i + (2 * plane)]);
             bitmap.SetPixel(i % image.Width, i / image.Width, new SKColor(red, green, blue));
         }
-        _surface.Canvas.DrawBitmap(bitmap, SKRect.Create(x, y, width, height));
+        _surface.Canvas.DrawBitmap(bitmap, SKRect.Create(x, y, width, height), new SKSamplingOptions(SKFilterMode.Nearest));
     }
 
     public byte[] ToPng()

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Security.Cryptography;
 using ICSharpCode.SharpZipLib.Checksum;
 using Pipeline.Training;
 using SkiaSharp;
@@ -31,6 +32,26 @@ public class ImageCodecTests
         ImageCodec.AddTo(pixels, bitmap.Encode(SKEncodedImageFormat.Png, 100).ToArray(), Colour);
 
         Assert.Equal([0, 10, 20, 30, 40, 50, 0, 20, 40, 60, 80, 100, 0, 30, 60, 90, 120, 150], pixels);
+    }
+
+    // The hashes are of what SkiaSharp 2.88.9 gave, on which released models were trained.
+    [Theory]
+    [InlineData(12, 9, 28, 28, "12768a03ccb6022d")]
+    [InlineData(64, 48, 32, 24, "62bb0ee9dcbfc66e")]
+    [InlineData(301, 203, 28, 28, "12b442753e5da47f")]
+    [InlineData(301, 203, 224, 224, "f9815859f52897c0")]
+    [InlineData(99, 1, 8, 40, "8baf9f0846793a84")]
+    public void AddTo_AnotherSize_GivesTheReleasedPixels(int width, int height, int newWidth, int newHeight, string hash)
+    {
+        using var bitmap = new SKBitmap(width, height, SKColorType.Rgba8888, SKAlphaType.Opaque);
+        var noise = bitmap.GetPixelSpan();
+        for (var i = 0; i < noise.Length; i++)
+            noise[i] = (byte)(i % 4 == 3 ? 255 : ((uint)i * (uint)i * 2654435761u) >> 24);
+        var pixels = new List<byte>();
+
+        ImageCodec.AddTo(pixels, bitmap.Encode(SKEncodedImageFormat.Png, 100).ToArray(), new ImageSpec("p", newWidth, newHeight, 3));
+
+        Assert.Equal(hash, Convert.ToHexStringLower(SHA256.HashData([.. pixels]))[..16]);
     }
 
     [Theory]
