@@ -18,9 +18,9 @@ public sealed class TrainingActivities(
         await LastRun.NoteAsync(store, run.JobId, run.Run, cancellationToken);
         return await GuardAsync(run, "plan", async token =>
         {
-            TorchLibrary.EnsureLoaded();
             var spec = await specs.ReadAsync(run.JobId, token);
-            return TrainingShape.Of(await plans.WriteAsync(run, spec.Find<TrainingPlan>() ?? await planner.PlanAsync(spec.Once(TrainingSpec.Read), token), token));
+            var plan = spec.Find<TrainingPlan>() ?? await planner.PlanAsync(spec.Once(TrainingSpec.Read), token);
+            return TrainingShape.Of(await plans.WriteAsync(run, Candidates.LoadLibraries(plan, Candidates.LoadLibrary), token));
         }, TrainingShape.Failed, cancellationToken);
     }
 
@@ -44,9 +44,11 @@ public sealed class TrainingActivities(
             await PlanTrialAsync(run, token);
         await workspace.WriteIndexAsync(run, token);
         var job = await workspace.OpenAsync(run, token);
+        var shape = TrainingShape.Of(job.Plan).With(job.Index);
+        if (job.Spec.Model.IsEstimator)
+            return shape;
         await state.WriteAsync(run.Checkpoint(0), (await pretrained.StartAsync(job, token)).ToBytes(), token);
         var isDistributed = job.IsSynchronous && workspace.Topology is { IsSingleProcess: false };
-        var shape = TrainingShape.Of(job.Plan).With(job.Index);
         // Workers that have to share the labelled slots must not wait for each other.
         if (shape.Requires is [_, ..] labels && workspace.Placement is { } placement)
             isDistributed &= (await placement.FindMembersAsync(labels, token))?.Sum(member => member.Slots) is not { } n

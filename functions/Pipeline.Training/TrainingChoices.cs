@@ -7,9 +7,6 @@ internal sealed record TrainingChoices(
     IReadOnlyList<FeatureSpec> Features, IReadOnlyList<string> Classes, string Loss, IReadOnlyList<string> Metrics,
     int BatchSize, int Epochs, double LearningRate, StoppingSpec? Stopping)
 {
-    // Strings with more values get an embedding.
-    private const int MaxOneHot = 32;
-
     // Optimiser steps: how many a training should have, and how many without improvement end it.
     private const int Steps = 2_000;
     private const int PatienceSteps = 200;
@@ -19,6 +16,12 @@ internal sealed record TrainingChoices(
 
     /// <summary>The number of workers; null keeps the spec's.</summary>
     public int? Workers { get; init; }
+
+    /// <summary>The complete settings of trees; null for other models.</summary>
+    public TreeSpec? Trees { get; init; }
+
+    /// <summary>What the user should know about the features; null for nothing.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
 
     /// <exception cref="TrainingException">The labels do not suit the spec.</exception>
     public static TrainingChoices Of(TrainingSpec spec, IReadOnlyList<DataReport> reports)
@@ -34,10 +37,19 @@ internal sealed record TrainingChoices(
         if (metrics.Select(m => Training.Metrics.Misfit(m, classes.Count)).FirstOrDefault(m => m is not null) is { } misfit)
             throw new TrainingException(misfit, "Fix 'metrics'.");
 
+        var encodings = new FeatureEncodings(spec, reports);
         // A fine-tuned model encodes its features as its parent does.
-        var features = spec.Data.Features.Select((feature, i) => spec.Model.From is null ? WithRange(Encode(spec, i, reports), i, reports)
+        var features = spec.Data.Features.Select((feature, i) => spec.Model.From is null ? WithRange(encodings.Choose(i), i, reports)
             : feature.Min is null ? feature : WithRange(feature, i, reports)).ToList();
         var samples = reports.Sum(r => r.Count);
+        if (spec.Model.IsEstimator)
+        {
+            var trees = spec.Model.Trees?.Complete(samples, Estimator.OutputsFor(classes.Count));
+            return new TrainingChoices(
+                features, classes, loss, metrics, spec.BatchSize, trees?.Rounds ?? LinearLearner.Steps, trees?.LearningRate ?? 0,
+                spec.Stopping ?? StoppingSpec.ForEstimator(spec.Model))
+            { Workers = 1, Trees = trees };
+        }
         var usualBatch = BatchSizeFor(samples, spec.Data with { Features = features }, spec.Slices);
         var batchSize = spec.Open.HasFlag(OpenFields.BatchSize) ? usualBatch : spec.BatchSize;
         var (epochs, stopping) = (spec.Epochs, spec.Stopping);
@@ -51,6 +63,7 @@ internal sealed record TrainingChoices(
         return new TrainingChoices(features, classes, loss, metrics, batchSize, epochs, rate, stopping)
         {
             Workers = ChoosesWorkers(spec) && samples * Width(spec.Data with { Features = features }) < MinValuesForTwoWorkers ? 1 : null,
+            Warnings = encodings.Warnings.Count > 0 ? encodings.Warnings : null,
         };
 
         double StepsPerEpoch(int batch) => Math.Ceiling((double)samples / batch / spec.Strategy.Accumulate);
@@ -60,7 +73,7 @@ internal sealed record TrainingChoices(
     public TrainingSpec Apply(TrainingSpec spec) => spec with
     {
         Data = spec.Data with { Features = Features, Label = spec.Data.Label with { Classes = Classes } },
-        Model = spec.Model with { Embeddings = Embeddings() is { Count: > 0 } embeddings ? embeddings : null },
+        Model = spec.Model with { Embeddings = Embeddings() is { Count: > 0 } embeddings ? embeddings : null, Trees = Trees },
         Optimizer = spec.Optimizer with { LearningRate = LearningRate },
         Loss = Loss,
         Metrics = Metrics,
@@ -90,27 +103,6 @@ internal sealed record TrainingChoices(
         var bounds = reports.SelectMany(report => report.Ranges![index] ?? []).Cast<double?>().Append(feature.Min).Append(feature.Max)
             .ToList();
         return feature with { Min = bounds.Min(), Max = bounds.Max() };
-    }
-
-    private static FeatureSpec Encode(TrainingSpec spec, int index, IReadOnlyList<DataReport> reports)
-    {
-        var feature = spec.Data.Features[index];
-        if (feature.Categories is null)
-            return feature.Fill is null ? feature : feature with { Fill = Scaling.Of(reports, index).Mean };
-        var counts = reports.SelectMany(r => r.Texts?[index] ?? new Dictionary<string, long>())
-            .GroupBy(t => t.Key, t => t.Value, (text, all) => (Text: text, Count: all.Sum()), StringComparer.Ordinal)
-            .OrderByDescending(t => t.Count).ThenBy(t => t.Text, StringComparer.Ordinal).ToList();
-        // Of many values, those that occur once, such as names, could only be memorised.
-        var isMany = feature.Embedding == 0 && counts.Count > MaxOneHot;
-        List<string> categories =
-        [
-            .. counts.Where((t, i) => !isMany || t.Count > 1 || i == 0).Take(feature.MostCategories)
-                .Select(t => t.Text).Order(StringComparer.Ordinal),
-        ];
-        var embedding = spec.Model.Program is not null ? null
-            : feature.Embedding != 0 ? feature.Embedding
-            : categories.Count > MaxOneHot ? (int)Math.Min(Math.Round(2 * Math.Sqrt(categories.Count)), 32) : null;
-        return feature with { Categories = categories, Embedding = embedding };
     }
 
     // The power of two nearest to 1.5 √samples, with at most 4 million input values.

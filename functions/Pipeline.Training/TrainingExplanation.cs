@@ -9,7 +9,22 @@ internal static class TrainingExplanation
     public static JobPlan Of(JobSpec spec, TrainingPlan plan, TrainingPrograms programs)
     {
         var (training, network) = (plan.Spec, plan.BuildNetwork(programs));
-        var rows = plan.Tasks.Where(t => !t.ForValidation).Sum(t => t.Rows());
+        var rows = plan.Tasks.Where(t => !t.ForValidation).Sum(t => t.Rows()) * (training.Data.Sample ?? 1);
+        PlanStage prepare = new(
+            "prepare", [], plan.Tasks.Count, plan.Tasks.Sum(t => t.Files.Sum(f => f.Bytes)), plan.Tasks.Sum(t => t.Rows()),
+            plan.Tasks.Sum(t => t.Files.Sum(f => f.RowGroups.Count)), ["converts rows to samples and distributes them across the workers"]);
+        PlanStage publish = new("publish", ["train"], 1, 0, 0, 0, [$"writes the next version of model {training.Output}"]);
+        if (network is null || training.Model.Algorithm == Algorithms.Best)
+        {
+            var what = training.Model.Algorithm switch
+            {
+                Algorithms.Trees => "Gradient-boosted trees, trained by one worker",
+                Algorithms.Linear => "A linear model, trained by one worker",
+                _ => "The best of a linear model, trees and a network, trained side by side",
+            };
+            PlanStage train = new("train", ["prepare"], plan.Trials?.Count ?? 1, 0, 0, 0, plan.Warnings ?? []);
+            return new JobPlan(spec.Kind, spec.Name, $"{what} on {rows:N0} rows.", [prepare, train, publish], [.. Tables(plan)], []);
+        }
         var upTo = TrainingChoices.ChoosesWorkers(training) ? "up to " : "";
         var strategy = training.Strategy.Type == StrategySpec.Federated && training.Strategy.ShardBy is { } column
             ? $"federated, one worker per value of {column}"
@@ -22,11 +37,10 @@ internal static class TrainingExplanation
         var exchanged = Contribution.ToBytes([new Piece(0, 1, 1, 0, new float[network.WeightCount + network.BufferCount])], training.Exchange, network.WeightCount).Length;
         PlanStage[] stages =
         [
-            new("prepare", [], plan.Tasks.Count, plan.Tasks.Sum(t => t.Files.Sum(f => f.Bytes)), plan.Tasks.Sum(t => t.Rows()), plan.Tasks.Sum(t => t.Files.Sum(f => f.RowGroups.Count)),
-                ["converts rows to samples and distributes them across the workers"]),
+            prepare,
             new("train", ["prepare"], training.Workers, 0, 0, 0, [.. Notes(plan), .. network.Description,
                 $"each worker sends {ByteSize.Format(exchanged)} per round ({training.Exchange.Encoding})"]),
-            new("publish", ["train"], 1, 0, 0, 0, [$"writes the next version of model {training.Output}"]),
+            publish,
         ];
         return new JobPlan(spec.Kind, spec.Name, summary, stages, [.. Tables(plan)], []);
     }

@@ -12,6 +12,10 @@ public sealed record TrainingInput(string Id, string Name, TrainingCursor? At = 
     /// <summary>The search that <see cref="At"/> is a candidate of; null for none.</summary>
     public TrainingSearch? Search { get; init; }
 
+    /// <summary>The best estimator, which the network in <see cref="At"/> has to beat; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal TrainingCursor? BestEstimator { get; init; }
+
     /// <inheritdoc cref="Jobs.JobInput.RunSeed"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? RunSeed { get; init; }

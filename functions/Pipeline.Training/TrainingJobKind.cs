@@ -39,8 +39,9 @@ public sealed class TrainingJobKind(TrainingPlanner planner, TrainingPrograms pr
 
     private async Task<TrainingPlan> CheckAsync(JobSpec spec, CancellationToken cancellationToken)
     {
-        if (TrainingSwitch.IsOff) throw new SpecException("/kind", TrainingSwitch.Remedy);
         var read = spec.Once(TrainingSpec.Read);
+        if (TrainingSwitch.IsOff && read.Model.Algorithm is null)
+            throw new SpecException("/kind", TrainingSwitch.Remedy);
         await Placement.CheckAsync(read.Requires ?? [], cancellationToken);
         return await planner.PlanAsync(read, cancellationToken);
     }

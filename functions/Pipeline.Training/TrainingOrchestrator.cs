@@ -24,20 +24,27 @@ public static class TrainingOrchestrator
     {
         var progress = new TrainingProgress(context);
         var slots = new JobSlots(context, input.Share, input.FirstWindow, isContinued: input.At is not null);
+        var estimators = new EstimatorOrchestrator(context, slots, progress, input.BestEstimator);
         var continues = false;
         var doing = "plan";
         try
         {
-            var (at, search) = input.At is { } reached ? (reached, input.Search) : await StartAsync(context, input, slots, progress);
+            var (at, search) = input.At is { } reached
+                ? (reached, input.Search)
+                : await StartAsync(context, input, slots, estimators, progress);
             var asked = context.WaitForExternalEvent<int>(WorkersEvent);
             for (var tasks = 0; !(search?.IsOver ?? IsOver(at));)
             {
-                // First of all: an event that has been handed over is none of those that the next history is given.
+                // The next history would not get the results of running tasks.
+                if (tasks >= TasksPerGeneration)
+                    input = input with { BestEstimator = await estimators.BestAsync() };
+                // After the last wait: an event that has been handed over is none of those that the next history is given.
                 if (asked.IsCompletedSuccessfully)
                 {
                     at = at with { Wanted = asked.Result };
                     asked = context.WaitForExternalEvent<int>(WorkersEvent);
                 }
+                estimators.ThrowIfFailed();
                 if (tasks >= TasksPerGeneration)
                 {
                     context.ContinueAsNew(input with { At = at, Search = search }, preserveUnprocessedEvents: true);
@@ -71,6 +78,7 @@ public static class TrainingOrchestrator
             }
             if (at.Failed is { } error)
                 throw progress.Fail(error);
+            at = EstimatorOrchestrator.Better(await estimators.BestAsync(), at);
             progress.Training(at);
             progress.Publishing();
             doing = "publish";
@@ -91,7 +99,7 @@ public static class TrainingOrchestrator
     private static bool IsOver(TrainingCursor at) => at.Round >= at.Shape.Rounds || at.Last is { Stop: true };
 
     private static async Task<(TrainingCursor At, TrainingSearch? Search)> StartAsync(
-        TaskOrchestrationContext context, TrainingInput input, JobSlots slots, TrainingProgress progress)
+        TaskOrchestrationContext context, TrainingInput input, JobSlots slots, EstimatorOrchestrator estimators, TrainingProgress progress)
     {
         var first = context.StartRun(input.Id, input.RunSeed, input.SubmittedAt);
         var run = new JobRun(input.Id, first.Run);
@@ -105,12 +113,17 @@ public static class TrainingOrchestrator
                 nameof(TrainingActivities.PrepareSamples), new PrepareRef(run.JobId, run.Run, i), JobOrchestration.Retries)),
             (sum, report) => sum.Add(report), sum => sum.Error is not null, progress.Prepared);
         Check(prepared, r => r.Error, progress);
-        if (shape.Trials == 0)
-            return (await FirstAsync(run), null);
         var trials = new List<TrainingCursor>();
+        if (shape.Trials == 0)
+            trials.Add(await FirstAsync(run));
         for (var i = 0; i < shape.Trials; i++)
             trials.Add(await FirstAsync(run.Trial(i)));
-        return (trials[0], TrainingSearch.Of(trials));
+        if (shape.Algorithm is null)
+            return (trials[0], shape.Trials == 0 ? null : TrainingSearch.Of(trials));
+        foreach (var trial in trials.Where(trial => trial.Shape.Algorithm is not null))
+            estimators.Start(trial);
+        var network = trials.Find(trial => trial.Shape.Algorithm is null);
+        return (network ?? (await estimators.BestAsync())!, null);
 
         async Task<TrainingCursor> FirstAsync(JobRun of)
         {

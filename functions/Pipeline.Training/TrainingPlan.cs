@@ -16,6 +16,7 @@ public sealed record TrainingPlan(TrainingSpec Spec, SampleSource Source, Sample
     /// <summary>What the user should know about the features; null for nothing.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
-    /// <summary>Builds the network that is trained.</summary>
-    internal Network BuildNetwork(TrainingPrograms programs) => programs.Build(Spec.Model, Spec.Data.InputShape(), Spec.Outputs());
+    /// <summary>Builds the network that is trained; null for an estimator.</summary>
+    internal Network? BuildNetwork(TrainingPrograms programs) =>
+        Spec.Model.IsEstimator ? null : programs.Build(Spec.Model, Spec.Data.InputShape(), Spec.Outputs());
 }

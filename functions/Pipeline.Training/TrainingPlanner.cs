@@ -24,7 +24,8 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         {
             (spec, parent) = await pretrained.ResolveAsync(spec, cancellationToken);
             // Default features are not known yet; any number of them tells whether the layers fit together.
-            programs.Build(spec.Model, spec.Data is { Image: null, Features: [] } ? [1] : spec.Data.InputShape(), spec.Outputs());
+            if (!spec.Model.IsEstimator)
+                programs.Build(spec.Model, spec.Data is { Image: null, Features: [] } ? [1] : spec.Data.InputShape(), spec.Outputs());
         }
         catch (SpecException e)
         {
@@ -50,10 +51,10 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         var samples = spec.Strategy.Type == StrategySpec.Federated ? spec.BatchSize : DataIndex.SliceSize(spec, 0);
         if (width * samples > MostInputs)
             faults.Add(new SpecFault("/batchSize", $"{samples:N0} samples of {width:N0} values each are too many for one worker step. Use a batch size of {spec.BatchSize / samples * Math.Max(MostInputs / width, 1):N0} or less."));
-        var trials = Trials(spec, faults);
+        var trials = spec.Model.Algorithm == Algorithms.Best ? Candidates.Plan(spec) : Trials(spec, faults);
         spec = spec with { Trials = null };
         var rows = training.Sum(f => f.Rows);
-        if (source is not null && spec.Data.Where is null && rows < spec.Slices)
+        if (source is not null && spec.Data.Where is null && rows < spec.Slices && !spec.Model.IsEstimator)
             faults.Add(new SpecFault("/workers", $"Dataset '{spec.Data.Dataset}' has {rows} rows, too few for {spec.Slices} {(spec.Strategy.Type == StrategySpec.Federated ? "workers" : "batch slices")}. Use fewer."));
         return faults.Count == 0
             ? new TrainingPlan(spec, source!, validationSource, [.. Pack(training, spec.Data, false), .. Pack(validation, spec.Data, true)])

@@ -29,7 +29,7 @@ internal sealed class TrainingProgress(TaskOrchestrationContext context)
         var note = new List<string>();
         if (search is not null)
             note.Add(string.Create(CultureInfo.InvariantCulture, $"trial {search.Trial + 1}/{search.Trials.Count}"));
-        var unit = shape.Strategy.Type == StrategySpec.Federated ? "round" : "epoch";
+        var unit = Algorithms.StepName(shape.Algorithm, shape.Strategy);
         note.Add(string.Create(CultureInfo.InvariantCulture, $"{unit} {Math.Min((at.Round / shape.RoundsPerEpoch) + 1, shape.Epochs)}/{shape.Epochs}"));
         if (at.Epoch.Samples > 0)
             note.Add(string.Create(CultureInfo.InvariantCulture, $"loss {at.Epoch.Loss / at.Epoch.Samples:0.0000}"));
@@ -44,6 +44,14 @@ internal sealed class TrainingProgress(TaskOrchestrationContext context)
             note.Add($"slow: {at.Workers} workers cannot run at once; use fewer, or add activity slots");
         _progress = new JobProgress("train", 3, Stages, at.Round, shape.Rounds, shape.Samples, shape.BytesRead, string.Join(" · ", note));
         context.SetCustomStatus(new JobState(_progress) { LiveRun = shape.IsDistributed ? at.Run : null });
+    }
+
+    /// <summary>Shows that an estimator is being trained. Its task reports the steps.</summary>
+    public void Fitting(TrainingCursor at)
+    {
+        var shape = at.Shape;
+        _progress = new JobProgress("train", 3, Stages, 0, shape.Rounds, shape.Samples, shape.BytesRead, shape.Algorithm);
+        context.SetCustomStatus(new JobState(_progress) { LiveRun = at.Run });
     }
 
     public void Publishing() => Show(_progress with { Stage = "publish", StageNumber = 4 });

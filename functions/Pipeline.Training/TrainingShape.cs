@@ -51,6 +51,10 @@ public sealed record TrainingShape(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<string>? Requires { get; init; }
 
+    /// <inheritdoc cref="ModelSpec.Algorithm"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Algorithm { get; init; }
+
     /// <summary>No training, for a reason.</summary>
     public static TrainingShape Failed(JobError error) => new(0, new StrategySpec(), 0, 0, 0, 1, 0, "", Error: error);
 
@@ -60,6 +64,7 @@ public sealed record TrainingShape(
     {
         Trials = plan.Trials?.Count ?? 0,
         Judged = plan.Spec.Stopping?.Metric,
+        Algorithm = plan.Spec.Model.Algorithm,
         Requires = plan.Spec.Requires,
     };
 

@@ -24,6 +24,8 @@ internal static class Catalog
     [
         new DurableBenchmark(), new BatchBenchmark(), new TpchBenchmark(), new StreamsBenchmark(), new TrainingBenchmark(),
         new DdpBenchmark(),
+        new TreesBenchmark(),
+        new QualityBenchmark(),
         new SimulationBenchmark(), new GridBenchmark(), new DashboardBenchmark(), new SubjectsBenchmark(), new ClusterBenchmark(),
         new FlinkBenchmark(), new ChangesBenchmark(), new SuiteBenchmark(), new FlexBenchmark(), new WorkflowBenchmark(),
         new MergeBenchmark(), new IncrementalBenchmark(), new ViewsBenchmark(), new FunctionBenchmark(), new PublishBenchmark(),

@@ -96,6 +96,12 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
         || (Kind is not "command" && (Member(Document, "model") ?? Member(Document, "score")) is not null)
         || Steps.Any(step => step.UsesModel);
 
+    /// <summary>The preset that it trains; null for none.</summary>
+    public string? TrainedPreset => Kind is "training"
+        && (Member(Member(Document, "model"), "preset") ?? Member(Document, "model")) is { ValueKind: JsonValueKind.String } preset
+        ? preset.GetString()
+        : null;
+
     /// <summary>The model that it scores with; null for none.</summary>
     public string? ScoringModel =>
         (Member(Member(Document, "score"), "model") ?? Member(Document, "score") ?? Member(Document, "model"))

@@ -13,7 +13,7 @@ internal static class TorchDownload
     {
         if (!app.InProcess || !spec.UsesModel || !TorchLibrary.IsMissing || TorchLibrary.Source is not NativePackage package)
             return;
-        if (await IsImportedAsync(app.Client, spec.ScoringModel, context.Interrupted))
+        if (!await NeedsPyTorchAsync(app.Client, spec, context.Interrupted))
             return;
         try
         {
@@ -21,13 +21,27 @@ internal static class TorchDownload
             await context.Progress.ShowAsync(step, progress =>
                 package.FetchAsync(share => progress.Report(new ProgressStep("downloading", $"{share:P0}", share)), context.Interrupted));
         }
+        catch (TorchUnavailableException) when (spec.TrainedPreset == Algorithms.Best)
+        {
+            // The job leaves the network out, and says why.
+        }
         catch (TorchUnavailableException e)
         {
             throw new CliException(CliFault.Conflict(e.Message), e);
         }
     }
 
-    // An imported model runs in ONNX Runtime. Only trained versions have a job.
-    private static async Task<bool> IsImportedAsync(PipelineClient client, string? model, CancellationToken ct) =>
-        model is not null && (await client.ListModelsAsync(ct)).Any(m => m.Name == model && m.Versions.All(v => v.JobId.Length == 0));
+    // If this misses a network, the app downloads PyTorch itself, without showing progress.
+    private static async Task<bool> NeedsPyTorchAsync(PipelineClient client, SpecFile spec, CancellationToken ct)
+    {
+        if (spec.Kind is "training" || spec.Steps.Any())
+            return spec.Steps.Prepend(spec).Any(TrainsNetwork);
+        if ((await client.ListModelsAsync(ct)).FirstOrDefault(model => model.Name == spec.ScoringModel) is not { } scoring)
+            return false;
+        var document = await client.GetModelVersionAsync(scoring.Name, ModelText.InUse(scoring).Version, ct);
+        return document["imported"] is null && document["model"]?["algorithm"] is null;
+    }
+
+    private static bool TrainsNetwork(SpecFile spec) =>
+        spec.Kind is "training" && (spec.TrainedPreset is null or Algorithms.Best || ModelSpec.Presets.Contains(spec.TrainedPreset));
 }

@@ -16,7 +16,8 @@ internal sealed record NativeLibraryCheck(string Name, Func<string> Use, string 
     [
         new("DuckDB", UseDuckDb, "jobs and streams with SQL"),
         new("SkiaSharp", NativeSelfTests.Skia, "training and simulation images"),
-        new("PyTorch", NativeSelfTests.PyTorch, "training and models", IsOptional: !TorchLibrary.IsSupported || TrainingSwitch.IsOff),
+        new("PyTorch", NativeSelfTests.PyTorch, "neural networks", IsOptional: !TorchLibrary.IsSupported || TrainingSwitch.IsOff),
+        new("LightGBM", NativeSelfTests.LightGbm, "training trees", IsOptional: true),
         new("ONNX Runtime", NativeSelfTests.OnnxRuntime, "imported models", IsOptional: TrainingSwitch.IsOff),
         new("librdkafka", KafkaClients.LibraryVersion, "Kafka sources and sinks"),
     ];

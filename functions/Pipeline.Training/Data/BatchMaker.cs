@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Runtime.InteropServices;
 
 namespace Pipeline.Training;
@@ -10,12 +9,12 @@ internal sealed class BatchMaker
     private readonly AugmentSpec? _augment;
     private readonly Scaling _scaling;
     private readonly ulong _seed;
-    private readonly FrozenDictionary<double, int>?[] _places;
+    private readonly ScaledEncoder _encoder;
 
     public BatchMaker(DataSpec data, Scaling scaling, AugmentSpec? augment = null, long seed = 0)
     {
         (_data, _augment, _scaling, _seed) = (data, augment, scaling, (ulong)seed);
-        _places = [.. data.Features.Select(f => f.Categories is { } categories ? Category.Places(categories) : null)];
+        _encoder = new ScaledEncoder(data, scaling);
         InputWidth = data.InputShape().Aggregate(1, (a, b) => a * b);
     }
 
@@ -41,6 +40,7 @@ internal sealed class BatchMaker
     public void Make(Samples samples, ReadOnlySpan<int> positions, int shard, int? epoch, Span<float> inputs, Span<float> targets)
     {
         inputs.Clear();
+        var row = new SparseMatrix();
         for (var i = 0; i < positions.Length; i++)
         {
             var input = inputs.Slice(i * InputWidth, InputWidth);
@@ -48,32 +48,16 @@ internal sealed class BatchMaker
             if (_data.Image is { } image)
                 Picture(CollectionsMarshal.AsSpan(samples.Pixels).Slice(position * samples.Width, samples.Width), input, image, shard, position, epoch);
             else
-                Numbers(CollectionsMarshal.AsSpan(samples.Numbers).Slice(position * samples.Width, samples.Width), input);
+                Features(samples, position, row, input);
             targets[i] = (float)((samples.Labels[position] - _scaling.LabelMean) / _scaling.LabelDeviation);
         }
     }
 
-    private void Numbers(ReadOnlySpan<double> raw, Span<float> input)
+    private void Features(Samples samples, int position, SparseMatrix row, Span<float> input)
     {
-        var at = 0;
-        for (var f = 0; f < raw.Length; f++)
-        {
-            var feature = _data.Features[f];
-            var value = double.IsNaN(raw[f]) ? feature.Fill!.Value : raw[f];
-            if (feature is { Clips: true, Min: { } min, Max: { } max })
-                value = Math.Clamp(value, min, max);
-            if (feature.Embedding > 0)
-                input[at] = _places[f]!.GetValueOrDefault(value, feature.Categories!.Count);
-            else if (feature.Clips && _places[f] is { Count: > 0 } known && !known.ContainsKey(raw[f]))
-                input.Slice(at, known.Count).Fill(1f / known.Count);
-            else if (_places[f] is { } places)
-                input[at + (places.TryGetValue(raw[f], out var place) ? place : feature.Width - 1)] = 1;
-            else if (feature.OneHot is null)
-                input[at] = (float)(_scaling.Means.Count == 0 ? value : (value - _scaling.Means[f]) / _scaling.Deviations[f]);
-            else
-                input[at + (int)raw[f]] = 1;
-            at += feature.Width;
-        }
+        row.Clear();
+        _encoder.Encode(samples, position, row);
+        row.CopyRow(0, input);
     }
 
     private void Picture(ReadOnlySpan<byte> raw, Span<float> input, ImageSpec image, int shard, int position, int? epoch)

@@ -51,17 +51,19 @@ public sealed record DataIndex(
         var shards = names.Select(name => new DataShard(name, Pieces(reports, r => r.Pieces, name))).ToList();
         var validation = Enumerable.Range(0, ValidationParts).Select(i => new DataShard(Name(i), Pieces(reports, r => r.Validation, Name(i)))).Where(s => s.Count() > 0).ToList();
 
+        if (spec.Data.Sample is not null && shards.Sum(s => (long)s.Count()) < spec.Slices)
+            throw new TrainingException($"The sample has only {shards.Sum(s => s.Count())} training rows.", "Raise data.sample (--sample).");
         if (shards.Count == 0 || shards.TrueForAll(s => s.Count() == 0))
             throw new TrainingException("There are no training samples.", "Check data.where and data.validation: they exclude all rows.");
         if (shards.Count > MostShards)
             throw new TrainingException($"strategy.shardBy has {shards.Count} values; the limit is {MostShards} workers.", "Shard by a coarser key, such as hash(column) % 100.");
-        if (shards.Find(s => s.Count() == 0) is { } empty)
+        if (!spec.Model.IsEstimator && shards.Find(s => s.Count() == 0) is { } empty)
         {
             throw new TrainingException(
                 $"Shard {empty.Name} of {shards.Count} is empty: there are {shards.Sum(s => s.Count())} training samples.",
                 federated ? "Use fewer workers." : "Use fewer workers or a smaller options.slices.");
         }
-        if (shards.Concat(validation).FirstOrDefault(s => s.Bytes() > Array.MaxLength) is { } large)
+        if (!spec.Model.IsEstimator && shards.Concat(validation).FirstOrDefault(s => s.Bytes() > Array.MaxLength) is { } large)
         {
             throw new TrainingException(
                 $"Shard {large.Name} has {ByteSize.Format(large.Bytes())} of samples; the limit is {ByteSize.Format(Array.MaxLength)}.",
@@ -80,7 +82,7 @@ public sealed record DataIndex(
 
         if (federated && StrategySpec.Participants(spec.Strategy.Fraction, shards.Count) is var participants && participants > TrainingSpec.MostWorkers)
             throw new TrainingException($"{participants} workers would take part in each round; the limit is {TrainingSpec.MostWorkers}.", "Lower strategy.fraction.");
-        if (federated)
+        if (federated || spec.Model.IsEstimator)
             return new DataIndex(shards, validation, Scaling.Of(spec, reports), 1, 1, spec.Epochs).With(spec, choices, reports);
         var steps = shards.Select((s, i) => (s.Count() + SliceSize(spec, i) - 1) / SliceSize(spec, i)).Max();
         if ((long)steps * spec.Epochs > MostSteps)

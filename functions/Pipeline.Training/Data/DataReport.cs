@@ -19,6 +19,10 @@ public sealed record DataReport(
     /// <summary>How often each text of each feature occurs among the training samples; null where there are only numbers.</summary>
     public IReadOnlyList<IReadOnlyDictionary<string, long>>? Texts { get; init; }
 
+    /// <summary>The text features of which <see cref="Texts"/> has only a sample; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<int>? SampledTexts { get; init; }
+
     /// <summary>How many training samples there are of each class; null unless the spec lists the classes.</summary>
     public IReadOnlyList<long>? Classes { get; init; }
 

@@ -28,12 +28,31 @@ internal sealed class FeaturePlanner(SampleSourceBuilder sources, TableSchema ta
         var features = new List<FeatureSpec>();
         foreach (var feature in given)
         {
-            features.Add(feature is not { OneHot: null, Categories: null } ? feature
-                : await sources.TypeAsync(feature.Column, table, cancellationToken) == "VARCHAR"
-                    ? feature with { Categories = [], Embedding = 0 }
-                    : feature with { Fill = 0 });
+            if (feature is not { OneHot: null, Categories: null })
+                features.Add(feature);
+            else if (await sources.TypeAsync(feature.Column, table, cancellationToken) != "VARCHAR")
+                features.Add(feature with { Fill = 0 });
+            else if (data.Text?.Contains(feature.Column, s_names) is true)
+                features.Add(feature with { Categories = [], MayBeText = true, Text = new Vocabulary() });
+            else
+                features.Add(feature with { Categories = [], Embedding = 0, MayBeText = spec.Model.Algorithm is not null });
         }
+        if (labelType is not null)
+            CheckText(data.Text ?? [], features);
         return data with { Features = features, Label = label };
+    }
+
+    private void CheckText(IReadOnlyList<string> declared, List<FeatureSpec> features)
+    {
+        foreach (var (index, name) in declared.Index())
+        {
+            var named = features.FindAll(feature => s_names.Equals(feature.Column, name));
+            if (named.Exists(feature => feature.Text is not null))
+                continue;
+            faults.Add(new SpecFault($"/data/text/{index}", named.Count == 0
+                ? $"'{name}' is not one of the features.{NearestName.Hint(name, features.Select(feature => feature.Column))}"
+                : $"'{name}' cannot be text: it must be a string, without 'categories' or 'embedding'."));
+        }
     }
 
     private List<FeatureSpec> Defaults(DataSpec data, IReadOnlyList<string> ofLabel)

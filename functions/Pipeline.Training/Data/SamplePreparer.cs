@@ -68,6 +68,7 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         private readonly double[]?[] _ranges = new double[spec.Data.Features.Count + 1][];
         private readonly InferredLabels _labels = new(spec.Data.Label);
         private readonly ValidationSplit _split = new(spec, task);
+        private SeededRandom _sampling = new(SeededRandom.Mix((ulong)spec.Seed, 0x73616d706c65, (ulong)task));
         private long _trained;
         private long _validated;
 
@@ -76,6 +77,8 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
 
         public void Add(Samples samples, List<string>? keys, DataFile file, bool forValidation)
         {
+            if (spec.Data.Sample is { } fraction)
+                samples = Draw(samples, fraction, ref keys);
             var heldOut = forValidation ? null : _split.HeldOut(samples, file);
             for (var i = 0; i < samples.Count; i++)
             {
@@ -97,16 +100,47 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
                 throw new TrainingException($"strategy.shardBy has more than {DataIndex.MostShards} values, the maximum number of workers.", "Shard by a coarser key, such as hash(column) % 100.");
         }
 
-        public DataReport Write(Stream content, int number) =>
-            new(Write(content, number, _training), Write(content, number, _validation), _trained, _sums, _squares, 0)
+        public DataReport Write(Stream content, int number)
+        {
+            var sampled = new List<int>();
+            var texts = Names.Count == 0 ? null : _texts.Select((_, feature) => Strings(feature, sampled)).ToList();
+            return new(Write(content, number, _training), Write(content, number, _validation), _trained, _sums, _squares, 0)
             {
                 Origins = _origins,
                 Ranges = _ranges,
-                Texts = Names.Count == 0 ? null : [.. _texts.Select(counts => (counts ?? []).ToDictionary(c => Names[c.Key], c => c.Value, StringComparer.Ordinal))],
+                Texts = texts,
+                SampledTexts = sampled.Count > 0 ? sampled : null,
                 Classes = _classes,
                 Missing = _missing.Any(count => count > 0) ? _missing : null,
                 Labels = _labels.Counts(Names),
             };
+        }
+
+        private Samples Draw(Samples samples, double fraction, ref List<string>? keys)
+        {
+            var rows = Enumerable.Range(0, samples.Count).Where(_ => _sampling.Fraction() < fraction).ToList();
+            var drawn = SampleReader.Empty(spec.Data);
+            rows.ForEach(row => drawn.Add(samples, row));
+            if (keys is { } all)
+                keys = rows.ConvertAll(row => all[row]);
+            return drawn;
+        }
+
+        private Dictionary<string, long> Strings(int index, List<int> sampled)
+        {
+            var feature = spec.Data.Features[index];
+            var strings = (_texts[index] ?? []).ToDictionary(c => Names[c.Key], c => c.Value, StringComparer.Ordinal);
+            if (feature.Text is not null || (feature.MayBeText && TextColumns.LooksLikeText(strings)))
+            {
+                var sample = TextColumns.Sample(strings);
+                if (sample.Count < strings.Count)
+                    sampled.Add(index);
+                return sample;
+            }
+            return strings.Count <= Category.Most ? strings : throw new TrainingException(
+                $"Feature '{feature.Column}' has more than {Category.Most:N0} distinct strings, too many for categories.",
+                "Remove it or list it in data.exclude, or use only part of it, such as left(column, 3). List free text in data.text.");
+        }
 
         private void Count(Samples samples, int index)
         {
@@ -126,14 +160,9 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         private void Count(int feature, Dictionary<double, long> texts, double text)
         {
             if (text == Category.Missing)
-                return;
-            CollectionsMarshal.GetValueRefOrAddDefault(texts, text, out _)++;
-            if (texts.Count > Category.Most)
-            {
-                throw new TrainingException($"Feature '{spec.Data.Features[feature].Column}' has more than {Category.Most:N0} distinct "
-                    + "strings, too many for categories.",
-                    "Remove it or list it in data.exclude, or use only part of it, such as left(column, 3).");
-            }
+                _missing[feature]++;
+            else
+                CollectionsMarshal.GetValueRefOrAddDefault(texts, text, out _)++;
         }
 
         private void Count(int column, double value)
@@ -155,12 +184,12 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
         private Samples Shard(SortedDictionary<string, Samples> shards, string name) =>
             shards.TryGetValue(name, out var found) ? found : shards[name] = SampleReader.Empty(spec.Data);
 
-        private static Dictionary<string, DataPiece> Write(Stream content, int number, SortedDictionary<string, Samples> shards)
+        private Dictionary<string, DataPiece> Write(Stream content, int number, SortedDictionary<string, Samples> shards)
         {
             var pieces = new Dictionary<string, DataPiece>(StringComparer.Ordinal);
             foreach (var (name, samples) in shards)
             {
-                var bytes = samples.ToBytes();
+                var bytes = StoredStrings.Append(samples, spec.Data, Names);
                 pieces[name] = new DataPiece(number, content.Position, bytes.Length, samples.Count, Convert.ToHexStringLower(SHA256.HashData(bytes)));
                 content.Write(bytes);
             }

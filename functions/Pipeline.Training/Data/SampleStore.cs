@@ -11,6 +11,8 @@ public sealed class SampleStore(IObjectStore store, SamplePreparer preparer)
     internal async Task<Samples> LoadAsync(TrainingPlan plan, JobRun run, DataShard shard, CancellationToken cancellationToken)
     {
         var samples = SampleReader.Empty(plan.Spec.Data);
+        var strings = plan.Spec.Data.NeedsStrings ? new Dictionary<double, string>() : null;
+        samples.Strings = strings;
         foreach (var piece in shard.Pieces)
         {
             var bytes = await ReadAsync(run, piece, cancellationToken);
@@ -21,7 +23,10 @@ public sealed class SampleStore(IObjectStore store, SamplePreparer preparer)
                     ?? throw new TrainingException($"{JobFiles.Container}/{run.Data(piece.Task)} is corrupt and cannot be rebuilt: "
                         + "the dataset now returns different rows.", "Submit the job again.");
             }
-            samples.AddBytes(bytes, piece.Count);
+            var end = (int)Math.Min(bytes.Length, (long)piece.Count * samples.Stride);
+            samples.AddBytes(bytes.AsSpan(0, end), piece.Count);
+            if (strings is not null)
+                StoredStrings.Read(bytes, end, strings);
         }
         InferredLabels.Renumber(samples, plan.Spec.Data.Label);
         return samples;

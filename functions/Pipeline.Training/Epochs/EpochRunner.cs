@@ -52,23 +52,46 @@ public sealed class EpochRunner(TrainingWorkspace workspace, TrainingBlobs state
         if (before is not null && trainLoss > Hopeless * Math.Max(before.TrainLoss, 1e-3))
             throw Diverged(job, end.Epoch, string.Create(CultureInfo.InvariantCulture, $"a loss of {trainLoss:0.###}, after {before.TrainLoss:0.###}"));
 
-        var metrics = job.Spec.Metrics.ToDictionary(m => m, m => Metrics.Of(m, predictions));
-        var judged = job.Spec.Stopping?.Metric ?? "loss";
-        var value = judged == "loss" ? loss : metrics[judged];
-        var change = before is null ? double.PositiveInfinity : Metrics.GreaterIsBetter(judged) ? value - before.BestValue : before.BestValue - value;
-        var better = before is null || change > (job.Spec.Stopping?.MinimumChange ?? 0);
-        var best = better ? end.Epoch : before!.Best;
-        var report = new EpochReport(
-            end.Epoch, trainLoss, loss, metrics, job.RateAt(end.Round - 1), end.Samples, end.Seconds, end.Bytes, best, better ? value : before!.BestValue,
-            job.Spec.Stopping is { } stopping && end.Epoch - best >= stopping.Patience);
+        var report = Evaluate(job.Spec, end.Epoch, predictions, before) with
+        {
+            TrainLoss = trainLoss,
+            LearningRate = job.RateAt(end.Round - 1),
+            Samples = end.Samples,
+            Seconds = end.Seconds,
+            Bytes = end.Bytes,
+        };
         await store.WriteAsync(JobFiles.Container, end.Run.EpochReport(end.Epoch), new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(report, StoredJson.Options)), WriteCondition.None, cancellationToken);
         // The best epoch is kept, and this one, which may be the last.
         if (before is not null)
         {
-            foreach (var old in new[] { end.Epoch - 1, before.Best }.Where(e => e != best && e != end.Epoch).Distinct())
+            foreach (var old in new[] { end.Epoch - 1, before.Best }.Where(e => e != report.Best && e != end.Epoch).Distinct())
                 await RemoveAsync(job, old, cancellationToken);
         }
         return report;
+    }
+
+    /// <summary>The part of a report that follows from the validation rows: the metrics, the best epoch, and whether to stop.</summary>
+    internal static EpochReport Evaluate(TrainingSpec spec, int epoch, Predictions predictions, EpochReport? before)
+    {
+        var loss = predictions.Loss / predictions.Count;
+        var metrics = spec.Metrics.ToDictionary(m => m, m => Metrics.Of(m, predictions));
+        var monitored = spec.Stopping?.Metric ?? "loss";
+        var value = monitored == "loss" ? loss : metrics[monitored];
+        var report = new EpochReport(epoch, 0, loss, metrics, 0, 0, 0, 0, Best: epoch, BestValue: value, Stop: false);
+        var sign = Metrics.GreaterIsBetter(monitored) ? 1 : -1;
+        if (before is null || sign * (value - before.BestValue) > (spec.Stopping?.MinimumChange ?? 0))
+            return report;
+        return report with { Best = before.Best, BestValue = before.BestValue, Stop = epoch - before.Best >= spec.Stopping?.Patience };
+    }
+
+    /// <summary>The reports up to an epoch, in order. Trees have them for some rounds only.</summary>
+    internal async Task<List<EpochReport>> ReadReportsAsync(TrainingJob job, int last, CancellationToken cancellationToken)
+    {
+        var numbers = job.Spec.Model.IsEstimator ? await ReportedAsync(job.Run, cancellationToken) : Enumerable.Range(1, last);
+        var reports = new List<EpochReport>();
+        foreach (var epoch in numbers.Where(epoch => epoch <= last))
+            reports.Add(await ReadReportAsync(job.Run, epoch, cancellationToken));
+        return reports;
     }
 
     /// <summary>The report of an epoch.</summary>
@@ -78,20 +101,27 @@ public sealed class EpochRunner(TrainingWorkspace workspace, TrainingBlobs state
     /// <summary>The report of the last epoch that a run has ended; null before the first.</summary>
     internal async Task<EpochReport?> LastReportAsync(JobRun run, CancellationToken cancellationToken)
     {
-        var last = 0;
+        var reported = await ReportedAsync(run, cancellationToken);
+        return reported.Count == 0 ? null : await ReadReportAsync(run, reported.Max, cancellationToken);
+    }
+
+    private async Task<SortedSet<int>> ReportedAsync(JobRun run, CancellationToken cancellationToken)
+    {
+        var reported = new SortedSet<int>();
         await foreach (var blob in store.ListAsync(JobFiles.Container, run.Epochs, cancellationToken))
         {
             if (blob.Path.EndsWith(".json", StringComparison.Ordinal) && int.TryParse(Path.GetFileNameWithoutExtension(blob.Path), NumberStyles.None, CultureInfo.InvariantCulture, out var epoch))
-                last = Math.Max(last, epoch);
+                reported.Add(epoch);
         }
-        return last == 0 ? null : await ReadReportAsync(run, last, cancellationToken);
+        return reported;
     }
 
     /// <summary>All predictions of an epoch, in the order of the validation data.</summary>
     internal async Task<Predictions> ReadPredictionsAsync(TrainingJob job, int epoch, CancellationToken cancellationToken)
     {
         var parts = new List<Predictions>();
-        for (var part = 0; part < job.Index.Validation.Count; part++)
+        var count = job.Spec.Model.IsEstimator ? 1 : job.Index.Validation.Count;
+        for (var part = 0; part < count; part++)
         {
             parts.Add(Predictions.FromBytes(await store.ReadAllAsync(JobFiles.Container, job.Run.Predictions(epoch, part), cancellationToken)));
         }

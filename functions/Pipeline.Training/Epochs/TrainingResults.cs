@@ -34,7 +34,7 @@ public sealed class TrainingResults(JobPlans plans, EpochRunner epochs, IObjectS
         {
             var run = job.Run.Whole.Trial(number);
             var last = await epochs.LastReportAsync(run, cancellationToken);
-            var best = last is null || trial.Spec.Stopping is null ? last : await epochs.ReadReportAsync(run, last.Best, cancellationToken);
+            var best = last is null || job.Spec.Stopping is null ? last : await epochs.ReadReportAsync(run, last.Best, cancellationToken);
             rows.Add(
             [
                 SqlText.Number(number + 1), .. trial.Values.Values.Select(v => SqlText.Literal(v.Trim('"'))), SqlText.Number(last?.Epoch ?? 0),

@@ -80,7 +80,7 @@ internal static partial class FeatureReview
         var distinct = sorted.Distinct().Count();
         var isUnique = distinct >= Math.Max(MinRows, 0.99 * sorted.Count);
         if (feature.Categories is not null)
-            return isUnique;
+            return isUnique && feature.Text is null;
         return !feature.Clips && distinct > 20 && sorted.TrueForAll(double.IsInteger)
             && (IdName().IsMatch(feature.Column) || (isUnique && sorted[^1] - sorted[0] <= 1.5 * rows));
     }

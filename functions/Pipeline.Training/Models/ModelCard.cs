@@ -7,7 +7,8 @@ namespace Pipeline.Training;
 internal static class ModelCard
 {
     public static string Write(
-        TrainingJob job, ModelDocument document, ModelLineage lineage, ModelMetrics metrics, IEnumerable<string> pictures)
+        TrainingJob job, TrainedModel trained, ModelDocument document, ModelLineage lineage, ModelMetrics metrics,
+        IEnumerable<string> pictures)
     {
         var (spec, chosen, text) = (job.Spec, metrics.Final, new StringBuilder());
         text.Append(CultureInfo.InvariantCulture, $"# {document.Name}, version {document.Version}\n\n");
@@ -16,9 +17,10 @@ internal static class ModelCard
             : $"Predicts `{document.Data.Label.Column}`");
         text.Append(document.Data.Image is { } image
             ? $" from images of {image.Width} × {image.Height} pixels (`{image.Column}`).\n\n"
-            : $" from {string.Join(", ", document.Data.Features.Select(f => $"`{f.Column}`"))}.\n\n");
+            : $" from {string.Join(", ", document.Data.Features.Select(f => $"`{f.Column}`{(f.Text is null ? "" : " (text)")}"))}.\n\n");
 
-        text.Append("## Metrics\n\nOn ").Append(CultureInfo.InvariantCulture, $"{lineage.ValidationSamples:N0} held-out samples, after epoch {chosen.Epoch}:\n\n");
+        text.Append("## Metrics\n\nOn ").Append(CultureInfo.InvariantCulture, $"{lineage.ValidationSamples:N0} held-out samples, ")
+            .Append(CultureInfo.InvariantCulture, $"after {Algorithms.StepName(spec.Model.Algorithm)} {chosen.Epoch}:\n\n");
         text.Append(CultureInfo.InvariantCulture, $"| | model | baseline ({(spec.Classifies() ? "majority class" : "mean")}) |\n");
         text.Append(CultureInfo.InvariantCulture, $"|---|---|---|\n| loss ({spec.Loss}) | {chosen.Loss:0.####} | |\n");
         foreach (var (metric, value) in chosen.Metrics)
@@ -32,13 +34,11 @@ internal static class ModelCard
         foreach (var picture in pictures)
             text.Append(CultureInfo.InvariantCulture, $"![{Path.GetFileNameWithoutExtension(picture)}]({picture})\n");
 
-        text.Append("\n## Architecture\n\n").Append(CultureInfo.InvariantCulture, $"{job.Network.WeightCount:N0} weights:\n\n");
-        foreach (var line in job.Network.Description)
-            text.Append("- ").Append(line).Append('\n');
+        text.Append("\n## Architecture\n\n").Append(trained.Architecture).Append('\n');
 
         text.Append("\n## Training\n\n");
         text.Append(CultureInfo.InvariantCulture, $"On {lineage.TrainingSamples:N0} samples of the dataset `{document.Data.Dataset}`{(document.Data.Where is { } where ? $" where `{where}`" : "")}, ");
-        text.Append(CultureInfo.InvariantCulture, $"{spec.Strategy.Type}, {spec.Workers} workers, batches of {spec.BatchSize}, {spec.Optimizer.Type} with a learning rate of {spec.Optimizer.LearningRate}, seed {spec.Seed}. ");
+        text.Append(CultureInfo.InvariantCulture, $"{trained.Settings}, seed {spec.Seed}. ");
         text.Append(CultureInfo.InvariantCulture, $"Job `{lineage.JobId}`, {lineage.CreatedAt:yyyy-MM-dd}; {lineage.Software}. "
             + $"The full spec and every input file with its version are in `{ModelFiles.Lineage}`.\n");
 

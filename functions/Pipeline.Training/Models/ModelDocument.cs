@@ -22,5 +22,13 @@ public sealed record ModelDocument(
     /// <summary>Whether it tells classes apart, and does not estimate a quantity.</summary>
     public bool Classifies() => Loss is "cross-entropy" or "bce";
 
+    /// <summary>The file with what it has learnt.</summary>
+    internal string WeightsFile => this switch
+    {
+        { Imported: true } => ModelFiles.Onnx,
+        { Model.Algorithm: Algorithms.Trees } => ModelFiles.Trees,
+        _ => ModelFiles.Weights,
+    };
+
     internal Network BuildNetwork(TrainingPrograms programs) => programs.Build(Model, Data.InputShape(), Outputs);
 }

@@ -9,6 +9,7 @@ internal static class ModelFiles
 
     public const string Document = "model.json";
     public const string Weights = "model.safetensors";
+    public const string Trees = "model.txt";
     public const string Onnx = "model.onnx";
     public const string Metrics = "metrics.json";
     public const string Lineage = "lineage.json";

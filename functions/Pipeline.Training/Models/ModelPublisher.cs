@@ -19,30 +19,28 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
     public async Task<PublishedModel> PublishAsync(JobRun run, int last, CancellationToken cancellationToken)
     {
         var job = await workspace.OpenAsync(run, cancellationToken);
-        var reports = new List<EpochReport>();
-        for (var epoch = 1; epoch <= last; epoch++)
-            reports.Add(await epochs.ReadReportAsync(run, epoch, cancellationToken));
-        var chosen = job.Spec.Stopping is null ? reports[^1] : reports[reports[^1].Best - 1];
-        var weights = await state.ReadCheckpointAsync(run.EpochState(chosen.Epoch), cancellationToken)
-            ?? throw new TrainingException($"The weights of epoch {chosen.Epoch} are missing or corrupt.", "Submit the job again.");
+        var reports = await epochs.ReadReportsAsync(job, last, cancellationToken);
+        var chosen = job.Spec.Stopping is null ? reports[^1] : reports.Single(report => report.Epoch == reports[^1].Best);
+        using var trained = await TrainedModel.ReadAsync(job, chosen.Epoch, state, cancellationToken);
         var predictions = await epochs.ReadPredictionsAsync(job, chosen.Epoch, cancellationToken);
 
-        var lineage = await LineageAsync(job, chosen, cancellationToken);
+        var lineage = await LineageAsync(job, chosen, trained.Software, cancellationToken);
         var version = await ClaimAsync(job.Spec.Output, lineage, cancellationToken);
         var document = new ModelDocument(job.Spec.Output, version, job.Spec.Data, await ColumnsAsync(job, cancellationToken), job.Spec.Model, job.Spec.Loss, job.Spec.Outputs(), job.Index.Scaling);
         var images = await pictures.DrawAsync(job, reports, predictions, cancellationToken);
 
         var folder = ModelFiles.Folder(document.Name, version);
-        await WriteAsync(ModelFiles.Container, folder + ModelFiles.Weights, ModelWeights.ToBytes(job.Network, weights.Weights, weights.Buffers, document), cancellationToken);
-        var hasOnnx = job.Network.Program is null;
+        await WriteAsync(ModelFiles.Container, folder + document.WeightsFile, trained.ToWeights(document), cancellationToken);
+        var onnx = trained.ToOnnx(document);
+        var hasOnnx = onnx is not null;
         if (hasOnnx)
-            await WriteAsync(ModelFiles.Container, folder + ModelFiles.Onnx, OnnxModel.Write(document, job.Network, weights.Weights, weights.Buffers), cancellationToken);
+            await WriteAsync(ModelFiles.Container, folder + ModelFiles.Onnx, onnx!, cancellationToken);
         var metrics = ModelReview.Add(
             new ModelMetrics(chosen, reports, ConfusionOf(job, predictions)), job, predictions,
             await ReviewFeaturesAsync(job, cancellationToken));
         await WriteAsync(ModelFiles.Container, folder + ModelFiles.Metrics, Json(metrics), cancellationToken);
         await WriteAsync(ModelFiles.Container, folder + ModelFiles.Card, System.Text.Encoding.UTF8.GetBytes(
-            ModelCard.Write(job, document, lineage, metrics, images.Select(i => i.Name))), cancellationToken);
+            ModelCard.Write(job, trained, document, lineage, metrics, images.Select(i => i.Name))), cancellationToken);
         var artifacts = new List<string>();
         foreach (var (name, png) in images)
         {
@@ -94,16 +92,15 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
         await state.DeleteAsync(JobFiles.LastRun(run.JobId), cancellationToken);
     }
 
-    private async Task<ModelLineage> LineageAsync(TrainingJob job, EpochReport chosen, CancellationToken cancellationToken)
+    private async Task<ModelLineage> LineageAsync(TrainingJob job, EpochReport chosen, string software, CancellationToken cancellationToken)
     {
         var spec = await specs.ReadAsync(job.Run.JobId, cancellationToken);
         var files = job.Plan.Tasks.Where(t => !t.ForValidation || job.Spec.Data.ValidationWhere is null)
             .SelectMany(t => t.Files).GroupBy(f => (f.Path, f.ETag))
             .Select(g => new ModelSourceFile($"{DatasetFolders.Container}/{g.Key.Path}", g.Key.ETag, g.Sum(f => f.Rows)));
-        var torch = typeof(TorchSharp.torch).Assembly.GetName();
         return new ModelLineage(
             job.Run.JobId, job.Run.Run, time.GetUtcNow(), chosen.Epoch, job.Index.TrainingCount(), job.Index.ValidationCount(), [.. files],
-            $"{torch.Name} {torch.Version}, .NET {Environment.Version}", spec.Document)
+            $"{software}, .NET {Environment.Version}", spec.Document)
         {
             Parent = job.Plan.Parent?.ToString(),
         };

@@ -9,7 +9,8 @@ internal static class ModelReview
     public static ModelMetrics Add(ModelMetrics metrics, TrainingJob job, Predictions predictions, IEnumerable<string> ofFeatures)
     {
         var baseline = job.Index.Prior is { } prior ? Baseline(job.Spec, prior, predictions) : null;
-        string?[] found = [AbsentClasses(job.Spec, predictions), Unconverged(metrics.Epochs), NoBetter(job.Spec, metrics.Final, baseline)];
+        string?[] found =
+            [AbsentClasses(job.Spec, predictions), Unconverged(job.Spec.Model, metrics.Epochs), NoBetter(job.Spec, metrics.Final, baseline)];
         List<string> warnings = [.. job.Plan.Warnings ?? [], .. ofFeatures, .. found.OfType<string>()];
         return metrics with { Baseline = baseline, Warnings = warnings.Count > 0 ? warnings : null };
     }
@@ -33,14 +34,21 @@ internal static class ModelReview
     }
 
     // The last fifth of the epochs against all before it.
-    private static string? Unconverged(IReadOnlyList<EpochReport> epochs)
+    private static string? Unconverged(ModelSpec model, IReadOnlyList<EpochReport> epochs)
     {
-        var earlier = epochs.Count * 4 / 5;
+        // Each step of a linear model is a complete fit.
+        if (model.Algorithm == Algorithms.Linear)
+            return null;
+        var last = epochs[^1].Epoch;
+        var settings = model.Trees is null
+            ? $"'epochs' (now {last}) or optimizer.learningRate"
+            : $"model.rounds (now {last}) or model.learningRate";
+        var earlier = epochs.Count(report => report.Epoch <= last * 4 / 5);
         var before = earlier == 0 ? epochs[0].TrainLoss : epochs.Take(earlier).Min(e => e.Loss);
         var after = epochs.Skip(earlier).Min(e => e.Loss);
         return epochs[^1].Stop || before - after <= Math.Max(0.02 * before, 0.005) ? null : string.Create(CultureInfo.InvariantCulture,
             $"Training has not converged: the loss still fell from {before:0.####} to {after:0.####} at the end. "
-            + $"Raise 'epochs' (now {epochs.Count}) or optimizer.learningRate.");
+            + $"Raise {settings}.");
     }
 
     private static string? NoBetter(TrainingSpec spec, EpochReport final, Dictionary<string, double>? baseline)

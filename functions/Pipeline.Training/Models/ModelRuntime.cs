@@ -16,7 +16,7 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
     internal async Task<LoadedModel> LoadAsync(string name, int? version, CancellationToken cancellationToken)
     {
         var document = await models.OpenAsync(name, version, cancellationToken);
-        var path = ModelFiles.Folder(document.Name, document.Version) + (document.Imported ? ModelFiles.Onnx : ModelFiles.Weights);
+        var path = ModelFiles.Folder(document.Name, document.Version) + document.WeightsFile;
         var blob = await store.FindAsync(ModelFiles.Container, path, cancellationToken) ?? throw new NotFoundException($"{ModelFiles.Container}/{path} is missing.");
         if (Find(document, blob.ETag) is { } known)
             return known;
@@ -40,13 +40,20 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
         if (document.Imported)
             return await LoadImportedAsync(document, etag, cancellationToken);
         document = ModelColumns.Widen(document);
-        var network = document.BuildNetwork(programs);
-        var (weights, buffers) = await ModelWeights.ReadAsync(store, document, network, cancellationToken);
-        var predictor = new Predictor(network, weights, buffers);
         var source = await sources.BuildAsync(document.Data with { Where = null }, document.Columns, [], document.Name, null, withLabel: false, cancellationToken);
-        var model = new LoadedModel(document, etag, predictor, source);
+        var model = new LoadedModel(document, etag, null, source);
+        model = document.Model.IsEstimator
+            ? model with { Estimator = await ModelWeights.ReadEstimatorAsync(store, document, cancellationToken) }
+            : model with { Predictor = await LoadNetworkAsync(document, cancellationToken) };
         _loaded.AddOrUpdate((document.Name, document.Version, etag), model);
         return model;
+    }
+
+    private async Task<Predictor> LoadNetworkAsync(ModelDocument document, CancellationToken cancellationToken)
+    {
+        var network = document.BuildNetwork(programs);
+        var (weights, buffers) = await ModelWeights.ReadAsync(store, document, network, cancellationToken);
+        return new Predictor(network, weights, buffers);
     }
 
     private async Task<LoadedModel> LoadImportedAsync(ModelDocument document, string etag, CancellationToken ct)
@@ -71,6 +78,8 @@ public sealed class ModelRuntime(ModelStore models, IObjectStore store, SampleSo
     {
         if (model.Imported is { } imported)
             return imported.Predict(samples, cancellationToken);
+        if (model.Estimator is { } estimator)
+            return estimator.Predict(samples, cancellationToken);
         var document = model.Document;
         var values = model.Predictor!.Predict(new BatchMaker(document.Data, document.Scaling), samples, cancellationToken)
             .SelectMany(batch => batch.Outputs);

@@ -57,6 +57,8 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
     {
         if (document.Model.Program is { } program)
             throw new NotFoundException($"Version {document.Version} of model '{document.Name}' has no file '{ModelFiles.Onnx}': it was trained with the program '{program}', which has no ONNX export.");
+        if (document.Model.IsEstimator)
+            return OnnxModel.Write(document, await ModelWeights.ReadEstimatorAsync(store, document, cancellationToken));
         var network = NetworkBuilder.Build(document.Model, document.Data.InputShape(), document.Outputs);
         var (weights, buffers) = await ModelWeights.ReadAsync(store, document, network, cancellationToken);
         return OnnxModel.Write(document, network, weights, buffers);

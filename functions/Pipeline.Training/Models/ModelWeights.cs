@@ -27,9 +27,28 @@ internal static class ModelWeights
         }
         catch (InvalidDataException e)
         {
-            throw new TrainingException($"{ModelFiles.Container}/{path} is corrupt: {e.Message}", "Delete this version and train it again.");
+            throw Corrupt(path, e);
         }
     }
+
+    /// <summary>Reads published trees, or a linear model.</summary>
+    /// <exception cref="TrainingException">The file is corrupt.</exception>
+    public static async Task<Estimator> ReadEstimatorAsync(IObjectStore store, ModelDocument document, CancellationToken cancellationToken)
+    {
+        var path = ModelFiles.Folder(document.Name, document.Version) + document.WeightsFile;
+        var bytes = await store.ReadAllAsync(ModelFiles.Container, path, cancellationToken);
+        try
+        {
+            return Estimator.Read(document.Model, document.Data, document.Scaling, bytes);
+        }
+        catch (InvalidDataException e)
+        {
+            throw Corrupt(path, e);
+        }
+    }
+
+    private static TrainingException Corrupt(string path, InvalidDataException reason) =>
+        new($"{ModelFiles.Container}/{path} is corrupt: {reason.Message}", "Delete this version and train it again.");
 
     private static float[] Flat(IReadOnlyDictionary<string, (long[] Shape, float[] Values)> tensors, IReadOnlyList<TensorSlot> slots)
     {

@@ -18,6 +18,8 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
         var document = await OpenAsync(from, cancellationToken);
         if (document.Imported)
             throw new SpecException("/model/from", $"Model '{from}' was imported and cannot be trained. Use 'weights' with 'layers'.");
+        if (document.Model.Algorithm is { } algorithm)
+            throw new SpecException("/model/from", $"Model '{from}' is of the kind '{algorithm}'. Only networks can be fine-tuned.");
         var head = document.Model.Layers.Count - 1;
         while (head > 0 && document.Model.Layers[head].Type != "linear")
             head--;
@@ -52,6 +54,8 @@ public sealed class PretrainedModels(ModelStore models, TrainingPrograms program
                 $"Model '{from}' was trained on {(data.Image is null ? "images" : "features")}. Use the same.");
         if (data.Exclude is not null)
             throw new SpecException("/data/exclude", $"The features are those of model '{from}'. Remove 'exclude'.");
+        if (data.Text is not null)
+            throw new SpecException("/data/text", $"The features are encoded as in model '{from}'. Remove 'text'.");
         List<SpecFault> faults =
         [
             .. own.Count == 0 ? [] : theirs.Except(own, StringComparer.OrdinalIgnoreCase).Select(name => new SpecFault("/data/features",

@@ -34,6 +34,20 @@ internal static class NativeSelfTests
                 string.Create(CultureInfo.InvariantCulture, $"a tiny model learned y = {slope}x + {intercept} instead of y = 2x + 1"));
     }
 
+    /// <summary>Fits one tree to a step.</summary>
+    public static string LightGbm()
+    {
+        var rows = new LabelledRows(new SparseMatrix(), 1, [.. Enumerable.Range(0, 100).Select(row => (float)(row % 2))]);
+        foreach (var target in rows.Targets)
+        {
+            rows.Inputs.Add(0, target);
+            rows.Inputs.EndRow();
+        }
+        using var booster = new Booster("objective=regression learning_rate=1 num_threads=1 verbosity=-1", rows, null, rows);
+        booster.AddRound();
+        return booster.TrainLoss() < 1e-6 ? "trained a tiny tree" : throw new InvalidOperationException("a tiny tree learned nothing");
+    }
+
     /// <summary>Starts ONNX Runtime.</summary>
     public static string OnnxRuntime()
     {

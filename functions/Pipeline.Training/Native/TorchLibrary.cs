@@ -143,7 +143,8 @@ internal static class TorchLibrary
     private static nint Resolve(string folder, string name) =>
         new[] { name, $"{name}.dll", $"lib{name}.dylib", $"lib{name}.so" }.Select(file => Path.Combine(folder, file)).FirstOrDefault(File.Exists) is { } path ? NativeLibrary.Load(path) : 0;
 
-    private static IEnumerable<string> Folders() => AppFolders().Concat(Source?.Find() is { } fetched ? [fetched] : []);
+    /// <summary>The folders in which PyTorch may be.</summary>
+    public static IEnumerable<string> Folders() => AppFolders().Concat(Source?.Find() is { } fetched ? [fetched] : []);
 
     /// <summary>The folders in which the app may have native libraries.</summary>
     public static IEnumerable<string> AppFolders()

@@ -4,8 +4,8 @@ namespace Pipeline.Training;
 internal static class TrainingSwitch
 {
     /// <summary>What to tell somebody who needs them.</summary>
-    public const string Remedy = "This app was published without PyTorch and ONNX Runtime, so it cannot train or use models. "
-        + "Run 'azd env set PIPELINE_TRAINING true' and 'azd deploy'.";
+    public const string Remedy = "This app was published without PyTorch and ONNX Runtime, which networks and imported models need. "
+        + "Use the model 'trees' or 'linear', or run 'azd env set PIPELINE_TRAINING true' and 'azd deploy'.";
 
     public static bool IsOff { get; } = AppContext.TryGetSwitch("Pipeline.WithoutTraining", out var isOff) && isOff;
 

@@ -8,14 +8,18 @@ using DataType = Onnx.TensorProto.Types.DataType;
 namespace Pipeline.Training;
 
 /// <summary>An ONNX graph that is being written: inputs first, then what is made of them, then outputs. All that it names is named once.</summary>
-/// <param name="network">Whose weights it may use.</param>
+/// <param name="network">Whose weights it may use; null for an estimator.</param>
 /// <param name="weights">Their values.</param>
 /// <param name="buffers">The values of its buffers.</param>
-internal sealed class OnnxGraph(Network network, float[] weights, float[] buffers)
+internal sealed class OnnxGraph(Network? network, float[] weights, float[] buffers)
 {
     // The first set of operators that compares texts. ONNX Runtime has it since version 1.16.
     private const int Operators = 19;
     private const int Format = 9;
+
+    // The first version of the classical operators with 64-bit thresholds.
+    private const string MachineLearning = "ai.onnx.ml";
+    private const int MachineLearningOperators = 3;
 
     private const string Rows = "rows";
 
@@ -54,17 +58,28 @@ internal sealed class OnnxGraph(Network network, float[] weights, float[] buffer
         return output;
     }
 
+    /// <summary>The same for an operator of classical machine learning.</summary>
+    public string AddMachineLearning(string operation, string input, params IEnumerable<(string Name, object Value)> attributes)
+    {
+        var output = Add(operation, [input], attributes);
+        _graph.Node[^1].Domain = MachineLearning;
+        return output;
+    }
+
+    /// <summary>A matrix, from its rows.</summary>
+    public string Matrix(float[] values, int columns) => Constant<float>(values, [values.Length / columns, columns], values);
+
     /// <summary>Adds a change of type.</summary>
     public string Cast(string input, DataType type) => Add("Cast", [input], ("to", (int)type));
 
     /// <summary>A weight tensor of the network.</summary>
-    public string Weight(int index) => Slot(network.Weights[index], weights);
+    public string Weight(int index) => Slot(network!.Weights[index], weights);
 
     /// <summary>The same where there may be none.</summary>
     public IEnumerable<string> Weights(int? index) => index is { } number ? [Weight(number)] : [];
 
     /// <summary>A buffer of the network.</summary>
-    public string Buffer(int index) => Slot(network.Buffers[index], buffers);
+    public string Buffer(int index) => Slot(network!.Buffers[index], buffers);
 
     /// <summary>A single number.</summary>
     public string Number<T>(T value)
@@ -90,10 +105,13 @@ internal sealed class OnnxGraph(Network network, float[] weights, float[] buffer
         IrVersion = Format,
         ProducerName = "Pipeline",
         DocString = about,
-        OpsetImport = { new OperatorSetIdProto { Domain = "", Version = Operators } },
+        OpsetImport = { _graph.Node.Select(node => node.Domain).Distinct().Select(OperatorSet) },
         MetadataProps = { metadata.Select(m => new StringStringEntryProto { Key = m.Key, Value = m.Value }) },
         Graph = _graph,
     }.ToByteArray();
+
+    private static OperatorSetIdProto OperatorSet(string domain) =>
+        new() { Domain = domain, Version = domain == MachineLearning ? MachineLearningOperators : Operators };
 
     private string Slot(TensorSlot slot, float[] values) => Constant(slot, slot.Shape, values.AsSpan(slot.Offset, slot.Length), slot.Name);
 
@@ -133,6 +151,13 @@ internal sealed class OnnxGraph(Network network, float[] weights, float[] buffer
         int number => new AttributeProto { Name = attribute.Name, Type = AttributeType.Int, I = number },
         float number => new AttributeProto { Name = attribute.Name, Type = AttributeType.Float, F = number },
         int[] numbers => new AttributeProto { Name = attribute.Name, Type = AttributeType.Ints, Ints = { numbers.Select(n => (long)n) } },
+        string[] texts => new() { Name = attribute.Name, Type = AttributeType.Strings, Strings = { texts.Select(ByteString.CopyFromUtf8) } },
+        double[] numbers => new()
+        {
+            Name = attribute.Name,
+            Type = AttributeType.Tensor,
+            T = new TensorProto { DataType = (int)DataType.Double, Dims = { numbers.Length }, DoubleData = { numbers } },
+        },
         _ => throw new NotSupportedException($"Unsupported attribute type {attribute.Value.GetType()}."),
     };
 }

@@ -18,9 +18,24 @@ internal static class OnnxModel
     public static byte[] Write(ModelDocument document, Network network, float[] weights, float[] buffers)
     {
         var graph = new OnnxGraph(network, weights, buffers);
-        var output = network.Write(graph, document.Data.Image is { } image ? Pixels(graph, image) : Features(graph, document));
+        var inputs = document.Data.Image is { } image ? Pixels(graph, image) : OnnxFeatures.Scaled(graph, document);
+        return Finish(graph, document, network.Write(graph, inputs));
+    }
+
+    /// <summary>Trees or a linear model as a file.</summary>
+    public static byte[] Write(ModelDocument document, Estimator estimator)
+    {
+        var graph = new OnnxGraph(null, [], []);
+        var hasLogOdds = document.Classifies() && estimator.Outputs == 1;
+        return Finish(graph, hasLogOdds ? document with { Loss = "bce" } : document, estimator.Write(graph, document));
+    }
+
+    private static byte[] Finish(OnnxGraph graph, ModelDocument document, string output)
+    {
         var label = document.Data.Label;
         var metadata = new Dictionary<string, string> { ["model"] = document.Name, ["version"] = document.Version.ToString(CultureInfo.InvariantCulture), ["label"] = label.Column };
+        foreach (var feature in document.Data.Features.Where(feature => feature.Text is not null))
+            metadata[$"terms:{feature.Column}"] = JsonSerializer.Serialize(feature.Text!.TermHashes());
         if (document.Classifies())
         {
             metadata["classes"] = JsonSerializer.Serialize(label.Classes);
@@ -57,55 +72,5 @@ internal static class OnnxModel
     {
         var pixels = graph.Cast(graph.Input(image.Column, DataType.Uint8, image.Height, image.Width, image.Channels), DataType.Float);
         return graph.Add("Transpose", [graph.Add("Mul", [pixels, graph.Number(1 / 255f)])], ("perm", s_channelsFirst));
-    }
-
-    private static string Features(OnnxGraph graph, ModelDocument document)
-    {
-        var (features, scaling) = (document.Data.Features, document.Scaling);
-        // Of a column that is there twice, scaled and one-hot, there is one input.
-        var inputs = features.Select(InputOf).Distinct().ToDictionary(input => input, input => graph.Input(input.Column, input.Type));
-        var parts = new List<string>();
-        foreach (var (index, feature) in features.Index())
-        {
-            var value = graph.Add("Unsqueeze", [inputs[InputOf(feature)], graph.Numbers([1L])]);
-            if (feature.Categories is { } categories)
-            {
-                var encoded = Categories(graph, value, categories);
-                parts.AddRange(feature.Embedding > 0 ? [Position(graph, encoded)]
-                    : feature.Clips && categories.Count > 0 ? Spread(graph, [.. encoded], categories.Count) : encoded);
-                continue;
-            }
-            if (feature.Fill is { } fill)
-                value = graph.Add("Where", [graph.Add("IsNaN", [value]), graph.Number(fill), value]);
-            if (feature is { Clips: true, Min: { } min, Max: { } max })
-                value = graph.Add("Min", [graph.Add("Max", [value, graph.Number(min)]), graph.Number(max)]);
-            if (feature.OneHot is { } width)
-                value = graph.Add("Equal", [value, graph.Numbers([.. Enumerable.Range(0, width).Select(i => (double)i)])]);
-            else if (scaling.Means.Count > 0)
-                value = graph.Add("Div", [graph.Add("Sub", [value, graph.Number(scaling.Means[index])]), graph.Number(scaling.Deviations[index])]);
-            parts.Add(graph.Cast(value, DataType.Float));
-        }
-        return parts.Count == 1 ? parts[0] : graph.Add("Concat", parts, ("axis", 1));
-    }
-
-    private static (string Column, DataType Type) InputOf(FeatureSpec feature) => (feature.Column, feature.Categories is null ? DataType.Double : DataType.String);
-
-    // The input for all other values is shared among the known ones.
-    private static IEnumerable<string> Spread(OnnxGraph graph, string[] oneHot, int known) =>
-    [
-        graph.Add("Add", [oneHot[0], graph.Add("Mul", [oneHot[1], graph.Number(1f / known)])]),
-        graph.Add("Mul", [oneHot[1], graph.Number(0f)]),
-    ];
-
-    // Which of the one-hot inputs is set.
-    private static string Position(OnnxGraph graph, IEnumerable<string> oneHot) =>
-        graph.Cast(graph.Add("ArgMax", [graph.Add("Concat", [.. oneHot], ("axis", 1))], ("axis", 1)), DataType.Float);
-
-    // An input for each text, and one for all others.
-    private static IEnumerable<string> Categories(OnnxGraph graph, string value, IReadOnlyList<string> categories)
-    {
-        var known = graph.Cast(graph.Add("Equal", [value, graph.Texts(categories)]), DataType.Float);
-        yield return known;
-        yield return graph.Add("Sub", [graph.Number(1f), graph.Add("ReduceSum", [known, graph.Numbers([1L])])]);
     }
 }

@@ -30,7 +30,8 @@ public sealed class ResultPictures(SampleStore samples)
     private static byte[] Curves(TrainingSpec spec, IReadOnlyList<EpochReport> reports)
     {
         using var canvas = new PictureCanvas(1_060, 400);
-        var (unit, span) = (spec.Strategy.Type == StrategySpec.Federated ? "round" : "epoch", ((double)reports[0].Epoch, (double)reports[^1].Epoch));
+        var unit = Algorithms.StepName(spec.Model.Algorithm, spec.Strategy);
+        var span = ((double)reports[0].Epoch, (double)reports[^1].Epoch);
         var losses = reports.SelectMany(r => new[] { r.TrainLoss, r.Loss }).ToList();
         var left = new PlotArea(canvas, SKRect.Create(70, 50, 420, 280), "Loss", unit, span, (Math.Min(0, losses.Min()), losses.Max()), wholeX: true);
         canvas.Polyline([.. reports.Select(r => new SKPoint(left.X(r.Epoch), left.Y(r.TrainLoss)))], PictureCanvas.Blue);

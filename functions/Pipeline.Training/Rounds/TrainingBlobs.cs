@@ -62,7 +62,8 @@ public sealed class TrainingBlobs(IObjectStore store)
     internal async Task<bool> ExistsAsync(string path, CancellationToken cancellationToken) =>
         await store.FindAsync(JobFiles.Container, path, cancellationToken) is not null;
 
-    private Task<byte[]?> ReadAsync(string path, CancellationToken cancellationToken) => store.TryReadAllAsync(JobFiles.Container, path, cancellationToken);
+    internal Task<byte[]?> ReadAsync(string path, CancellationToken cancellationToken) =>
+        store.TryReadAllAsync(JobFiles.Container, path, cancellationToken);
 
     private static T? Try<T>(Func<T> read)
         where T : class

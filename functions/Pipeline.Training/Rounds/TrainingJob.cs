@@ -3,8 +3,11 @@ using Pipeline.Jobs;
 namespace Pipeline.Training;
 
 /// <summary>A run of a training job, as its tasks see it.</summary>
-internal sealed record TrainingJob(JobRun Run, TrainingPlan Plan, DataIndex Index, Network Network)
+internal sealed record TrainingJob(JobRun Run, TrainingPlan Plan, DataIndex Index, Network? OptionalNetwork)
 {
+    /// <summary>The network of a job that does not train an estimator.</summary>
+    public Network Network => OptionalNetwork ?? throw new InvalidOperationException($"'{Spec.Model.Algorithm}' has no network.");
+
     public TrainingSpec Spec => Plan.Spec;
 
     public BatchMaker Batches { get; } = new(Plan.Spec.Data, Index.Scaling, Plan.Spec.Augment, Plan.Spec.Seed);

@@ -48,6 +48,8 @@ public sealed class TrainingWorkspace(JobPlans plans, TrainingPrograms programs,
         var plan = await plans.ReadAsync<TrainingPlan>(run, cancellationToken);
         var index = await ReadAsync<DataIndex>(run.Index, cancellationToken);
         plan = plan with { Spec = index.Complete(plan.Spec) };
+        if (index.Choices?.Warnings is { } warnings)
+            plan = plan with { Warnings = [.. plan.Warnings ?? [], .. warnings] };
         var job = new TrainingJob(run, plan, index, plan.BuildNetwork(programs));
         _jobs.AddOrUpdate(run, job);
         return job;

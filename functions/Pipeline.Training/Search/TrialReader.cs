@@ -46,6 +46,8 @@ internal static class TrialReader
         foreach (var (name, values) in lists)
             combinations = [.. combinations.SelectMany(_ => values.EnumerateArray(), (chosen, value) => (IReadOnlyList<(string, JsonElement)>)[.. chosen, (name, value)])];
         var trials = combinations.Select(chosen => TrialOf(spec, chosen, read)).ToList();
+        if (trials.Exists(trial => trial.Spec.Model.Algorithm is not null))
+            throw new SpecException("/search", "Only networks can be searched. To compare kinds of models, set 'model' to 'best' instead.");
         if (trials.Find(t => t.Spec.Slices != trials[0].Spec.Slices) is not null)
             throw new SpecException("/search/batchSize", $"The number of slices depends on the batch size, and must be the same for all trials. Set options.slices to {trials.Min(t => t.Spec.Slices)}.");
         return trials[0].Spec with { Trials = trials };

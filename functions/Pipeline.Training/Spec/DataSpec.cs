@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Storage;
 
 namespace Pipeline.Training;
@@ -30,6 +31,17 @@ public sealed record DataSpec(
     /// <summary>Whether the same fraction of each class is held out. False in jobs that earlier versions started.</summary>
     public bool Stratify { get; init; }
 
+    /// <summary>The features that the spec declares as text; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<string>? Text { get; init; }
+
+    /// <summary>The fraction of the rows that is used, drawn at random; null for all.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal double? Sample { get; init; }
+
+    /// <summary>Whether samples need their strings, and not only the numbers that stand for them.</summary>
+    internal bool NeedsStrings => Features.Any(feature => feature.Text is not null);
+
     internal const int MaxFeatures = 1_000;
 
     /// <summary>The shape of one input of the network: how many numbers, or channels, height and width.</summary>
@@ -43,6 +55,10 @@ public sealed record DataSpec(
             "The inputs, instead of images; by default all columns but the label.", maxCount: MaxFeatures, shorthand: "column");
         public static readonly SpecField<IReadOnlyList<string>> Exclude = Table.Texts("exclude",
             "Columns to leave out of the default features, such as IDs.", maxCount: 10_000);
+        public static readonly SpecField<IReadOnlyList<string>> Text = Table.Texts("text",
+            "Features that are free text, not categories. The models best, trees and linear also detect these.", maxCount: MaxFeatures);
+        public static readonly SpecField<double?> Sample = Table.Number("sample", 1e-9, 1,
+            "Uses only this fraction of the rows, drawn at random; all rows by default.");
         public static readonly SpecField<SpecReader?> Image = Table.Section("image", ImageSpec.Fields.Table, "The images, one per row, instead of features.");
         public static readonly SpecField<SpecReader?> Label = Table.Section("label", LabelSpec.Fields.Table, "What the model predicts.", required: true, shorthand: "column");
         public static readonly SpecField<string?> Where = Table.Text("where", "A SQL condition on rows; all rows by default.", maxLength: 10_000);
@@ -85,13 +101,21 @@ public sealed record DataSpec(
                 validation.Fault(null, "Set exactly one of 'dataset' (another dataset), 'where' (a condition) and 'fraction'.");
             validation.End();
         }
+        var text = reader.Read(Fields.Text);
+        var sample = reader.Read(Fields.Sample);
         var standardize = reader.Read(Fields.Standardize);
         reader.End();
         return dataset is null || label is null
             ? null
             : new DataSpec(dataset, features, image, label, where, other, (other ?? heldOut) is null ? fraction ?? 0.1 : 0,
                 standardize && image is null)
-            { Exclude = exclude.Count > 0 ? exclude : null, ValidationWhere = heldOut, Stratify = true };
+            {
+                Exclude = exclude.Count > 0 ? exclude : null,
+                Text = text.Count > 0 ? text : null,
+                Sample = sample,
+                ValidationWhere = heldOut,
+                Stratify = true,
+            };
     }
 
     internal static void Check(string? dataset, string pointer, List<SpecFault> faults)

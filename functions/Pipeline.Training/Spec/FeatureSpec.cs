@@ -8,7 +8,7 @@ namespace Pipeline.Training;
 /// Null to use the value itself as a single input.</param>
 public sealed record FeatureSpec(string Column, int? OneHot)
 {
-    private const int UsualCategories = 1_000;
+    internal const int UsualCategories = 1_000;
 
     /// <summary>The strings that have their own input; all others, and nulls, share one more. Empty until the data has been read;
     /// null for numeric features.</summary>
@@ -18,7 +18,13 @@ public sealed record FeatureSpec(string Column, int? OneHot)
     public int MostCategories { get; init; } = UsualCategories;
 
     /// <summary>The number of network inputs that the feature occupies.</summary>
-    public int Width => Embedding > 0 ? 1 : OneHot ?? (Categories?.Count + 1) ?? 1;
+    public int Width => this switch
+    {
+        { Text: { } vocabulary } => Math.Max(vocabulary.Count, 1),
+        { Embedding: > 0 } => 1,
+        { HasMissing: true } => 2,
+        _ => OneHot ?? (Categories?.Count + 1) ?? 1,
+    };
 
     /// <summary>The size of the vector that is learnt for each category; 0 until the data has decided; null for one-hot encoding.</summary>
     public int? Embedding { get; init; }
@@ -40,6 +46,18 @@ public sealed record FeatureSpec(string Column, int? OneHot)
     /// </summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool Clips { get; init; }
+
+    /// <summary>Whether the model has learnt what it means that this number is missing: by a second input, or in its trees.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool HasMissing { get; init; }
+
+    /// <summary>Whether the strings are used as text if they look like it. Prepared samples then include them.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool MayBeText { get; init; }
+
+    /// <summary>The terms of a text feature, which has no categories; empty until the data has been read. Null for other features.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Vocabulary? Text { get; init; }
 
     internal static class Fields
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Pipeline.Training;
 
@@ -27,6 +28,17 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
     /// <summary>The version of that file when the job was planned.</summary>
     public string? WeightsETag { get; init; }
 
+    /// <summary><c>trees</c> or <c>linear</c>, which have no layers; <c>best</c> in a plan; null for a network.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Algorithm { get; init; }
+
+    /// <summary>The settings of trees; null for other models.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal TreeSpec? Trees { get; init; }
+
+    /// <summary>Whether one worker trains it, without PyTorch.</summary>
+    internal bool IsEstimator => Algorithm is Algorithms.Trees or Algorithms.Linear;
+
     private static readonly LayerSpec Relu = new("relu");
     private static readonly LayerSpec Flatten = new("flatten");
 
@@ -36,7 +48,9 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
     internal static class Fields
     {
         public static readonly SpecTable Table = new();
-        public static readonly SpecField<string?> Preset = Table.Choice("preset", Presets, "A predefined network, instead of layers.");
+        public static readonly SpecField<string?> Preset = Table.Choice("preset", [.. Algorithms.All, .. Presets],
+            "Instead of layers: gradient-boosted trees, a linear model, the best of these two and mlp, or a predefined network.");
+        public static readonly TreeSpec.Fields Trees = new(Table.When(Preset, Algorithms.Trees, Algorithms.Best));
         public static readonly SpecField<IReadOnlyList<SpecReader>> Layers = LayerSpec.Fields.In(Table, required: false);
         public static readonly SpecField<string?> From = Table.Text("from",
             "A model to resume or fine-tune, such as digits/3, instead of layers. Default version: the promoted one, or else the latest.", maxLength: ModelName.MaxLength + 11);
@@ -50,7 +64,15 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
 
     internal static ModelSpec Read(SpecReader reader)
     {
-        var (preset, from, freeze) = (reader.Read(Fields.Preset), reader.Read(Fields.From), reader.Read(Fields.Freeze));
+        if (AlternativeToPreset(reader) is { } alternative)
+        {
+            reader.Fault(null, alternative);
+            return new ModelSpec([]);
+        }
+        var preset = reader.Read(Fields.Preset);
+        if (preset is not null && Algorithms.All.Contains(preset))
+            return ReadAlgorithm(preset, reader);
+        var (from, freeze) = (reader.Read(Fields.From), reader.Read(Fields.Freeze));
         var layers = LayerSpec.ReadAll(reader.Read(Fields.Layers));
         var (program, parameters) = (reader.Read(Fields.Program), reader.Read(Fields.Parameters));
         if (program is null && parameters is not null)
@@ -62,7 +84,7 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
             reader.Fault("freeze", "Only layers from another model can be frozen. Set 'from'.");
         else if (preset is not null && reader.Has("layers"))
             reader.Fault("layers", "Set either 'preset' or 'layers', not both.");
-        else if (preset is null && program is null && !reader.Has("layers"))
+        else if (!reader.Has("preset") && program is null && !reader.Has("layers"))
             reader.Fault("layers", "The field 'layers' is missing.");
         else if (preset is null && reader.Has("layers") && layers.Count == 0)
             reader.Fault("layers", "Must have at least one layer.");
@@ -75,6 +97,23 @@ public sealed record ModelSpec(IReadOnlyList<LayerSpec> Layers)
             Parameters = parameters?.Element.Clone(),
             Weights = weights,
         };
+    }
+
+    private static string? AlternativeToPreset(SpecReader reader) =>
+        reader.Element.TryGetProperty("preset", out var preset) && preset.ToString() is { Length: < 50 } name
+            && !Algorithms.All.Contains(name) && Algorithms.Alternative(name) is { } advice
+            ? $"There is no model '{name}'. {advice}"
+            : null;
+
+    private static ModelSpec ReadAlgorithm(string algorithm, SpecReader reader)
+    {
+        var trees = algorithm == Algorithms.Linear ? null : Fields.Trees.Read(reader);
+        var ofNetworks = reader.Which(["layers", "from", "program", "parameters", "weights", "freeze"]);
+        foreach (var field in ofNetworks)
+            reader.Fault(field, $"'{field}' is for networks, not for '{algorithm}'. Remove it.");
+        if (ofNetworks.Count == 0)
+            reader.End();
+        return new ModelSpec(algorithm == Algorithms.Best ? Preset(Candidates.Network) : []) { Algorithm = algorithm, Trees = trees };
     }
 
     private static void CheckFrom(string from, SpecReader reader)

@@ -6,6 +6,15 @@ namespace Pipeline.Training;
 /// <param name="MinimumChange">How much better a value must be to count.</param>
 public sealed record StoppingSpec(string Metric, int Patience, double MinimumChange)
 {
+    /// <summary>The default of trees and linear models.</summary>
+    internal static StoppingSpec ForEstimator(ModelSpec model, string? metric = null)
+    {
+        metric ??= "loss";
+        // Other metrics, such as accuracy, may stay the same over the strongest penalties of a linear model.
+        var linearPatience = metric == "loss" ? 2 : LinearLearner.Steps;
+        return new StoppingSpec(metric, model.Algorithm == Algorithms.Trees ? 50 : linearPatience, 1e-5);
+    }
+
     internal static class Fields
     {
         public static readonly SpecTable Table = new();

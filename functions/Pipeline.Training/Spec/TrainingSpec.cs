@@ -77,10 +77,10 @@ public sealed record TrainingSpec(
 
     internal static class Fields
     {
-        public static readonly SpecTable Table = JobSpec.Fields("training", "A training job: trains a network on a dataset, with several workers.");
+        public static readonly SpecTable Table = JobSpec.Fields("training", "A training job: trains a model on a dataset.");
         public static readonly SpecField<SpecReader?> Data = Table.Section("data", DataSpec.Fields.Table, "The training data.", required: true);
         public static readonly SpecField<SpecReader?> Model = Table.Section("model", ModelSpec.Fields.Table,
-            "The network; by default mlp, or lenet for images.", shorthand: "preset");
+            "The kind of model; by default mlp, or lenet for images.", shorthand: "preset");
         public static readonly SpecField<string?> Loss = Table.Choice("loss", Losses,
             "The loss function: cross-entropy for several classes, bce for two, mse or huber for regression. "
                 + "By default it follows from the label.");
@@ -157,6 +157,7 @@ public sealed record TrainingSpec(
                 reader.Fault("schedule", "The learning rate has two schedules. Remove this one or the one in 'optimizer'.");
             schedule = ScheduleSpec.Read(scheduleReader);
         }
+        Algorithms.Check(reader, model, data, hasRateSchedule: schedule is not null);
         var clip = reader.Read(Fields.ClipNorm);
         var strategy = reader.Read(Fields.Strategy) is { } strategyReader ? StrategySpec.Read(strategyReader) : new StrategySpec();
         var federated = strategy.Type == StrategySpec.Federated;

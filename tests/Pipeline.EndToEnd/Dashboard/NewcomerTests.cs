@@ -71,7 +71,7 @@ public sealed class NewcomerTests(DashboardSite site)
 
         await Field(tab, "Label").SelectOptionAsync("minutes");
         await Field(tab, "id").UncheckAsync();
-        await tab.SeesAsync("pipeline train sample_deliveries --label minutes --name sample-deliveries --exclude id");
+        await tab.SeesAsync("pipeline train sample_deliveries --label minutes --name sample-deliveries --model best --exclude id");
         await tab.LooksRightAsync("train");
         await Button(tab, "Train").ClickAsync();
         await tab.Page.WaitForURLAsync("**/#/jobs/*");

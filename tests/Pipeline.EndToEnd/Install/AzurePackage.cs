@@ -10,7 +10,7 @@ internal static class AzurePackage
         string[] needed =
         [
             "host.json", "worker.config.json", "functions.metadata", ".azurefunctions/Microsoft.Azure.WebJobs.Extensions.DurableTask.dll",
-            "libduckdb.so", "libtorch_cpu.so", "libonnxruntime.so", "librdkafka.so", "libSkiaSharp.so",
+            "libduckdb.so", "libtorch_cpu.so", "libonnxruntime.so", "librdkafka.so", "libSkiaSharp.so", "lib_lightgbm.so",
         ];
         Assert.All(needed, file => Assert.True(File.Exists(Path.Combine(folder, file)), $"The package lacks {file}."));
         var hostJson = File.ReadAllText(Path.Combine(folder, "host.json"));

@@ -11,7 +11,7 @@ public sealed class SmallAzurePackageTests(Packages packages, Xunit.Abstractions
     private const long MaxBytes = 250_000_000;
 
     [SkippableFact]
-    public async Task Package_WithoutTraining_IsSmall_RunsQueries_AndRejectsTrainingWithTheRemedy()
+    public async Task Package_WithoutTraining_IsSmall_TrainsTrees_AndRejectsNetworksWithTheRemedy()
     {
         PublishedAzureApp.RequirePlatform();
         var project = Path.Combine(Repository.Root, "functions", "Pipeline.Azure", "Pipeline.Azure.csproj");
@@ -26,5 +26,13 @@ public sealed class SmallAzurePackageTests(Packages packages, Xunit.Abstractions
         using var response = await app.PostAsync(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "samples/digits/digits.json")));
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
         Assert.Contains("azd env set PIPELINE_TRAINING true", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+
+        Assert.Single(Directory.GetFiles(folder, "libgomp*.so.1"));
+        await app.RunAsync("""
+            { "kind": "batch", "name": "d", "query": "create table d as select i % 9 as x, i % 9 = 4 as y from range(300) r(i)" }
+            """);
+        await app.RunAsync("""{ "kind": "training", "name": "m", "data": { "dataset": "d", "label": "y" }, "model": "best" }""");
+        await app.RunAsync("""{ "kind": "batch", "name": "s", "query": "select * from d", "score": "m", "output": { "dataset": "s" } }""");
+        Assert.Equal("[300]", await app.QueryAsync("select count(*) from s where prediction = y::varchar"));
     }
 }

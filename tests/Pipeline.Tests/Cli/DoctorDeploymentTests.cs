@@ -21,7 +21,8 @@ public sealed class DoctorDeploymentTests(WholeApp healthy) : IClassFixture<Whol
         Assert.Equal(
             [
                 "address", "key", "clock", "health", "role", "anonymous", "secrets",
-                "DuckDB", "SkiaSharp", "PyTorch", "ONNX Runtime", "librdkafka", "posix_spawn", "job", "upload", "stream", "cleanup",
+                "DuckDB", "SkiaSharp", "PyTorch", "LightGBM", "ONNX Runtime", "librdkafka", "posix_spawn",
+                "job", "upload", "stream", "cleanup",
             ],
             findings.Select(finding => finding.Check));
         using var client = PipelineClient.Create(healthy.Host.BaseAddress, healthy.Host.FunctionKey);

@@ -29,7 +29,7 @@ public sealed class DoctorTests : IDisposable
         Assert.Equal((0, ""), (run.ExitCode, run.Error));
         Assert.Contains($"http://127.0.0.1:{_port}/ is free", run.Out, StringComparison.Ordinal);
         Assert.All(
-            ["SQLite", "DuckDB", "SkiaSharp", "PyTorch", "ONNX Runtime", "librdkafka", "Wasmtime"],
+            ["SQLite", "DuckDB", "SkiaSharp", "PyTorch", "LightGBM", "ONNX Runtime", "librdkafka", "Wasmtime"],
             library => Assert.Matches($@"(?m)^  ok +{library} ", run.Out));
         Assert.Contains("trained a tiny model", run.Out, StringComparison.Ordinal);
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Path));

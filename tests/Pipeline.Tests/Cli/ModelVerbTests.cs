@@ -38,6 +38,24 @@ public sealed class ModelVerbTests : IDisposable
         await RunAsync(ExitCode.NotFound, "models", "passengers");
     }
 
+    [Fact]
+    public async Task Train_Best_ShowsTheCandidatesAndScoresWithTheWinner()
+    {
+        // No linear model fits: the label is whether exactly one of two conditions holds.
+        var rows = Enumerable.Range(0, 300)
+            .Select(i => $"parcel {i} is {(i % 3 == 0 ? "late" : "fine")},{i % 7},{(i % 3 == 0) ^ (i % 7 == 3)}");
+        await File.WriteAllLinesAsync(_folder["notes.csv"], rows.Prepend("note,day,odd"));
+        await File.WriteAllTextAsync(_folder["new.csv"], "note,day\nit is late,1\nit is late,3\nit is fine,1\n");
+
+        var trained = await RunAsync(0, "train", "notes.csv", "--label", "odd", "--model", "best", "--epochs", "1", "--rounds", "80");
+        var scored = await RunAsync(0, "predict", "notes", "new.csv", "--output", "csv");
+
+        Assert.Matches(@"(?s)linear .*trees \(kept\) .*mlp .*Used as text: note.*in 80 rounds", trained.Error);
+        Assert.Matches("(?s)late,1,true.*late,3,false.*fine,1,false", scored.Out);
+        var unknown = await RunAsync(ExitCode.Usage, "train", "notes.csv", "--label", "odd", "--model", "xgboost");
+        Assert.Contains("Use 'trees'", unknown.Error, StringComparison.Ordinal);
+    }
+
     private async Task<CliRun> RunAsync(int exitCode, params string[] args)
     {
         var run = await CliRun.OfAsync(environment => environment with { WorkingFolder = _folder.Path }, args);

@@ -27,6 +27,7 @@ internal sealed class LocalTraining : IDisposable
         (_folder, _isFolderMine) = other is null ? (new TemporaryFolder(), true) : (other._folder, false);
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?> { [ObjectStoreFactory.StoreRootKey] = _folder.Path }).Build();
         var services = new ServiceCollection().AddSingleton(time ?? TimeProvider.System).AddPipelineStorage(configuration).AddJobs().AddTraining().AddSingleton<TrainingActivities>();
+        services.AddSingleton<EstimatorActivities>();
         configure?.Invoke(services);
         _services = services.BuildServiceProvider();
     }
@@ -168,7 +169,7 @@ internal sealed class LocalTraining : IDisposable
     public async Task<(TrainingJob Job, PublishedModel Published)> PublishAsync(string spec, string id = "job", int publish = 1)
     {
         var job = await StartAsync(spec, id);
-        var last = await EpochAsync(job, 1);
+        var last = job.Spec.Model.IsEstimator ? await FitAsync(job) : await EpochAsync(job, 1);
         while (last.Epoch < job.Spec.Epochs && !last.Stop)
             last = await EpochAsync(job, last.Epoch + 1);
         var published = PublishedModel.Failed(new JobError("not yet"));
@@ -176,6 +177,13 @@ internal sealed class LocalTraining : IDisposable
             published = await Activities.PublishModel(new EpochEnd(id, job.Run.Run, last.Epoch, job.Index.Rounds, 0, 0, 1, 0), s_ct);
         Assert.True(published.Error is null, $"{published.Error}");
         return (job, published);
+    }
+
+    private async Task<EpochReport> FitAsync(TrainingJob job)
+    {
+        var outcome = await Get<EstimatorActivities>().TrainEstimator(At(job, 0), s_ct);
+        Assert.True(outcome.Error is null, $"{outcome.Error}");
+        return outcome.Report!;
     }
 
     /// <summary>All samples of a shard.</summary>

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.DurableTask;
 using Moq;
 using Pipeline.Jobs;
@@ -17,6 +18,7 @@ public class TrainingOrchestratorTests
     private readonly TaskCompletionSource _timer = new();
     private Func<RoundTask, Task<RoundReport>> _train = task => Task.FromResult(Trained(task.Rounds));
     private Func<EpochEnd, EpochOutcome> _judge = end => new EpochOutcome(Report(end.Epoch, stop: false));
+    private Func<RoundTask, Task<EpochOutcome>>? _fit;
     private TrainingInput? _next;
 
     [Fact]
@@ -219,6 +221,50 @@ public class TrainingOrchestratorTests
         Assert.Equal(("The disk is full.", "round 1"), (e.Error.Message, e.Error.Task));
     }
 
+    // The network scores 0.4, and needs several histories.
+    [Theory]
+    [InlineData("loss", 0.5, 0.3, "trial-01")]
+    [InlineData("loss", 0.5, 0.6, "trial-02")]
+    [InlineData("loss", 0.4, 0.4, "trial-00")]
+    [InlineData("accuracy", 0.5, 0.3, "trial-00")]
+    public async Task Run_Best_TrainsSideBySideAndPublishesTheWinner(string metric, double linear, double trees, string winner)
+    {
+        var networkRuns = new TaskCompletionSource();
+        _train = task =>
+        {
+            networkRuns.TrySetResult();
+            return Task.FromResult(Trained(task.Rounds));
+        };
+        _fit = async task =>
+        {
+            await networkRuns.Task;
+            return new EpochOutcome(Report(1, stop: true) with { BestValue = task.Run.Run.EndsWith('0') ? linear : trees });
+        };
+        var shape = Small with { Workers = 8, Rounds = 120, RoundsPerEpoch = 120, Epochs = 1, CheckpointEvery = 1 };
+
+        Assert.Null(await RunAsync(shape with { Algorithm = "best", Trials = 3, Judged = metric }));
+        await GoOnAsync(JsonSerializer.Deserialize<TrainingInput>(JsonSerializer.Serialize(_next))!);
+
+        Assert.Equal(2, Called<RoundTask>("TrainEstimator").Count());
+        Assert.EndsWith(winner, Assert.Single(Called<EpochEnd>("PublishModel")).JobRun, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Run_BestWithTooManyRows_FailsWithoutTrainingTheNetwork()
+    {
+        var error = new JobError("Too many rows.");
+        _fit = _ => Task.FromResult(new EpochOutcome(null, error));
+
+        var e = await Assert.ThrowsAsync<JobFailedException>(() => RunAsync(Small with { Algorithm = "best", Trials = 3 }));
+
+        Assert.Equal(error, e.Error);
+        Assert.Empty(Called<RoundTask>("TrainRound"));
+    }
+
+    private static TrainingShape ShapeOfRun(TrainingShape shape, JobRun run) => shape.Algorithm == "best" && run != run.Whole
+        ? shape with { Algorithm = new[] { "linear", "trees", null }[run.Run[^1] - '0'] }
+        : shape;
+
     private static RoundReport Trained(int rounds) => new(10 * (rounds - 1), 5 * (rounds - 1), Rounds: rounds, Last: new RoundReport(10, 5));
 
     private static EpochReport Report(int epoch, bool stop) =>
@@ -233,9 +279,9 @@ public class TrainingOrchestratorTests
             .Returns(new TaskCompletionSource<int>().Task).Returns(new TaskCompletionSource<int>().Task).Returns(new TaskCompletionSource<int>().Task);
         _context.Setup(c => c.CreateTimer(It.IsAny<DateTime>(), It.IsAny<CancellationToken>())).Returns(_timer.Task);
         _context.Setup(c => c.CreateTimer(It.IsAny<TimeSpan>(), It.IsAny<CancellationToken>())).Returns(_timer.Task);
-        Activity(_ => Task.FromResult(shape));
+        Activity(input => Task.FromResult(ShapeOfRun(shape, (JobRun)input)));
         Activity(input => input is RoundTask task ? _train(task) : Task.FromResult(new RoundReport()));
-        Activity(input => Task.FromResult(_judge((EpochEnd)input)));
+        Activity(input => input is RoundTask task ? _fit!(task) : Task.FromResult(_judge((EpochEnd)input)));
         Activity(_ => Task.FromResult(new PublishedModel("m", 7, [], "job1/epochs.parquet", 2, 99, ["models/m/7/README.md"])));
         _context.Setup(c => c.CallActivityAsync(It.IsAny<TaskName>(), It.IsAny<object>(), It.IsAny<TaskOptions>())).Returns((TaskName name, object input, TaskOptions _) =>
         {

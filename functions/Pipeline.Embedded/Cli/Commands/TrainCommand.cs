@@ -21,9 +21,15 @@ internal sealed class TrainCommand : Verb
     private readonly Option<string?> _validation =
         Text("--validation", "ROWS", "The rows to hold out: a fraction, or a SQL condition [default: 0.1]");
     private readonly Option<string?> _loss = Text("--loss", "LOSS", "cross-entropy for classes; mse or huber for a regression");
-    private readonly Option<string?> _model = Text("--model", "PRESET", "The network: logistic (linear) or mlp [default: mlp]");
+    private readonly Option<string?> _model =
+        Text("--model", "KIND", "trees, linear, mlp (a network), or best to try all three [default: mlp]");
+    private readonly Option<string?> _text = Text("--text", "COLUMNS", "Columns of free text [default: detected, except for mlp]");
+    private readonly Option<string?> _sample = Text("--sample", "FRACTION", "Use only a random fraction of the rows, e.g. 0.1");
+    private readonly Option<int?> _rounds =
+        CommonArguments.Number("--rounds", "N", "Maximum boosting rounds of trees [default: automatic]", 1, 100_000);
+    private readonly Option<int?> _seed = CommonArguments.Number("--seed", "N", "The random seed [default: 1]", 0, int.MaxValue);
     private readonly Option<int?> _epochs =
-        CommonArguments.Number("--epochs", "N", "Passes over the data [default: automatic]", 1, 100_000);
+        CommonArguments.Number("--epochs", "N", "A network's passes over the data [default: automatic]", 1, 100_000);
     private readonly TableOptions _table = new();
 
     public TrainCommand()
@@ -33,12 +39,15 @@ internal sealed class TrainCommand : Verb
         _label.Required = true;
         foreach (var option in new Option[] { _label, _name, _features, _exclude, _where, _validation, _loss, _model, _epochs })
             Options.Add(option);
+        foreach (var option in new Option[] { _rounds, _text, _sample, _seed })
+            Options.Add(option);
         _table.AddTo(this, briefly: true);
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
     [
         ("train passengers.csv --label survived", "train the model 'passengers'"),
+        ("train passengers.csv --label survived --model best", "keep the best of a linear model, trees and a network"),
         ("train sales.csv --label units --exclude id --validation \"day >= '2026-01-01'\"", "validate on the latest rows"),
     ];
 
@@ -61,8 +70,10 @@ internal sealed class TrainCommand : Verb
         var job = await JobRunner.WaitOrCancelAsync(context, app, accepted.Id);
         var version = job.Output!.Statistics["version"];
         var model = await ModelsCommand.FindAsync(app.Client, $"{name}/{version}", context.Interrupted);
+        if (spec.TrainedPreset == Algorithms.Best)
+            await TrainingText.NoteCandidatesAsync(context, app.Client, job);
         ModelText.Answer(context, model);
-        context.Note($"Trained {name}/{version} in {Shown.Count(job.Output.Statistics["epochs"], "epoch")}. See: result {job.Id}");
+        await TrainingText.NoteTrainedAsync(context, app.Client, job, name);
         if (model.Promoted is { } promoted)
             context.Note($"Version {promoted} is still the default. To change that: models promote {name}/{version}");
     }
@@ -88,13 +99,39 @@ internal sealed class TrainCommand : Verb
         var data = Given(
             ("dataset", dataset), ("label", parsed.GetValue(_label)), ("where", parsed.GetValue(_where)),
             ("features", Columns(parsed.GetValue(_features))), ("exclude", Columns(parsed.GetValue(_exclude))),
+            ("text", Columns(parsed.GetValue(_text))), ("sample", Sample(parsed)),
             ("validation", validation is null ? null
                 : double.TryParse(validation, CultureInfo.InvariantCulture, out var fraction) && double.IsFinite(fraction)
                     ? Given(("fraction", fraction))
                     : Given(("where", validation))));
         return Given(
-            ("kind", "training"), ("name", name), ("output", name), ("data", data),
-            ("model", parsed.GetValue(_model)), ("loss", parsed.GetValue(_loss)), ("epochs", parsed.GetValue(_epochs)));
+            ("kind", "training"), ("name", name), ("output", name), ("data", data), ("seed", parsed.GetValue(_seed)),
+            ("model", Model(parsed)), ("loss", parsed.GetValue(_loss)), ("epochs", parsed.GetValue(_epochs)));
+    }
+
+    private JsonNode? Model(ParseResult parsed)
+    {
+        var model = parsed.GetValue(_model);
+        string[] known = [.. Algorithms.All, .. ModelSpec.Presets];
+        if (model is not null && !known.Contains(model))
+        {
+            var advice = Algorithms.Alternative(model) ?? "Use best, trees, linear, mlp or logistic.";
+            throw new CliException(CliFault.Usage($"There is no --model '{Shown.Text(model)}'. {advice}"));
+        }
+        if (parsed.GetValue(_rounds) is not { } rounds)
+            return model;
+        return model is Algorithms.Trees or Algorithms.Best
+            ? Given(("preset", model), ("rounds", rounds))
+            : throw new CliException(CliFault.Usage("--rounds is for --model trees or best. A network has --epochs."));
+    }
+
+    private double? Sample(ParseResult parsed)
+    {
+        if (parsed.GetValue(_sample) is not { } text)
+            return null;
+        return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var fraction) && fraction is > 0 and <= 1
+            ? fraction
+            : throw new CliException(CliFault.Usage("--sample must be a fraction above 0 and up to 1, such as 0.1."));
     }
 
     private static JsonObject Given(params (string Name, JsonNode? Value)[] fields) =>

@@ -5,8 +5,12 @@ import { h } from "../dom.js";
 import { toast } from "../parts/common.js";
 import { jobForm, noData, shellWord, slug, submitStep } from "../parts/job-form.js";
 
+const models = [
+  ["best", "Try all three, and keep the best"], ["trees", "Gradient-boosted trees"], ["linear", "Linear model"], ["mlp", "Neural network"],
+];
+
 export default async (root, context, { query }) => {
-  const values = { dataset: query.get("dataset") ?? "", label: "", name: "" }, excluded = new Set();
+  const values = { dataset: query.get("dataset") ?? "", label: "", model: "best", name: "" }, excluded = new Set();
   let datasets = [], columns = [], form = null;
 
   const loadColumns = async () => {
@@ -38,13 +42,15 @@ export default async (root, context, { query }) => {
       choice("label", "Label", [["", "Choose the column to predict"], ...columns.map(({ name, type }) => [name, `${name} (${type})`])]),
       h("fieldset", { key: "features" }, h("legend", {}, "Features"),
         h("div", { class: "actions" }, columns.filter(({ name }) => name !== values.label).map(feature))),
+      choice("model", "Kind of model", models),
       text("name", "Model name"),
     ],
     steps: () => {
-      const { dataset, label } = values, name = values.name.trim(), exclude = [...excluded].filter(column => column !== label);
+      const { dataset, label, model } = values, name = values.name.trim(), exclude = [...excluded].filter(column => column !== label);
       if (!label || !name) return null;
-      const spec = { kind: "training", name, output: name, data: { dataset, label, ...exclude.length ? { exclude } : {} } };
-      const words = [dataset, "--label", label, "--name", name, ...exclude.length ? ["--exclude", exclude.join(",")] : []];
+      const spec = { kind: "training", name, output: name, model, data: { dataset, label, ...exclude.length ? { exclude } : {} } };
+      const words = [dataset, "--label", label, "--name", name, "--model", model,
+        ...exclude.length ? ["--exclude", exclude.join(",")] : []];
       return [exclude.some(column => column.includes(",")) ? submitStep(spec)
         : { spec, command: `pipeline train ${words.map(shellWord).join(" ")}` }];
     },
