@@ -20,6 +20,10 @@ public sealed record BatchOutcome(
     /// <summary>The number of files; null in histories where <see cref="Files"/> lists all of them.</summary>
     public int? FileCount { get; init; }
 
+    /// <inheritdoc cref="JobOutput.Drift"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<ColumnDrift>? Drift { get; init; }
+
     /// <summary>In released histories: this many tasks must rewrite files, and then the final task runs again.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Rewrites { get; init; }

@@ -105,6 +105,7 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
             final.FileCount ?? final.Files.Count, final.Report.Rows, final.Report.Bytes, statistics)
         {
             Warnings = ReadWarnings.Join(_sum.Warnings, final.Report.Warnings),
+            Drift = final.Drift,
         };
     }
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 
@@ -7,11 +8,18 @@ namespace Pipeline.Batch;
 /// <param name="Model">The model, at the version that was planned with.</param>
 /// <param name="As">The column of its predictions.</param>
 /// <param name="Columns">The columns that it adds.</param>
-public sealed record BatchScore(ModelPin Model, string As, IReadOnlyList<ColumnSchema> Columns);
+public sealed record BatchScore(ModelPin Model, string As, IReadOnlyList<ColumnSchema> Columns)
+{
+    [JsonInclude]
+    internal ScoreOptions Options { get; init; } = ScoreOptions.Default;
+}
 
 /// <summary>Has a model score the rows of a job's result.</summary>
 public sealed class BatchScoring(IRowScorers models)
 {
+    /// <summary>Null in an app without monitoring.</summary>
+    internal IDriftNotifier? Notifier { get; init; }
+
     /// <summary>Finds the model, and makes sure that it fits the rows.</summary>
     /// <param name="score">What the spec says.</param>
     /// <param name="columns">The columns of the query's result.</param>
@@ -22,8 +30,11 @@ public sealed class BatchScoring(IRowScorers models)
     {
         try
         {
-            using var scorer = await models.OpenAsync(score.Model, score.Version, score.As, columns, cancellationToken);
-            return new BatchScore(new ModelPin(score.Model, scorer.Version, scorer.Fingerprint), score.As, scorer.Columns);
+            if (score.Options.OnDrift == ScoreOptions.Notify && Notifier is not { IsConfigured: true })
+                throw new SpecException("/onDrift", "The app has no webhook to notify. Set PipelineNotifyWebhook, or use 'fail'.");
+            using var scorer = await models.OpenAsync(score, columns, cancellationToken);
+            var pin = new ModelPin(score.Model, scorer.Version, scorer.Fingerprint);
+            return new BatchScore(pin, score.As, scorer.Columns) { Options = score.Options };
         }
         catch (SpecException e)
         {
@@ -33,15 +44,15 @@ public sealed class BatchScoring(IRowScorers models)
     }
 
     /// <summary>Replaces a file with rows of the query by one with what the model says of them, too.</summary>
-    /// <returns>How many rows lie outside the model's training range.</returns>
-    internal async Task<long> ScoreAsync(
+    internal async Task<(long RowsOutsideRange, DriftCounts? Drift)> ScoreAsync(
         BatchScore score, IReadOnlyList<ColumnSchema> columns, string file, string compression, CancellationToken cancellationToken)
     {
         var model = score.Model;
-        using var scorer = await models.OpenAsync(model.Model, model.Version, score.As, columns, cancellationToken);
+        var pinned = new ScoreSpec(model.Model, model.Version, score.As) { Options = score.Options };
+        using var scorer = await models.OpenAsync(pinned, columns, cancellationToken);
         if (scorer.Fingerprint != model.Fingerprint)
             throw new SpecException("/score", $"Version {model.Version} of model '{model.Model}' was deleted and replaced after the job was planned.");
-        await scorer.ScoreAsync(file, file, compression, cancellationToken);
-        return scorer.RowsOutsideRange;
+        var drift = await scorer.ScoreAndCountAsync(file, file, compression, cancellationToken);
+        return (scorer.RowsOutsideRange, drift);
     }
 }

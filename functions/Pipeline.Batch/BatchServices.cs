@@ -41,7 +41,8 @@ public static class BatchServices
         .AddSingleton<SortedResult>()
         .AddSingleton<ShuffleStore>()
         .AddSingleton<PartitionLayouts>()
-        .AddSingleton<BatchScoring>()
+        .AddSingleton(provider =>
+            new BatchScoring(provider.GetRequiredService<IRowScorers>()) { Notifier = provider.GetService<IDriftNotifier>() })
         .AddSingleton(QueryPlanner.Create)
         .AddSingleton<DividedTask>()
         .AddSingleton<BatchTaskRunner>()

@@ -28,17 +28,19 @@ public sealed class ScoringJobKind(BatchPlanner planner, AzurePrices prices) : B
             output = ReadDataset(section, Own.OutputDataset, "/output/dataset", faults);
             section.End();
         }
+        var options = Own.Options.Read(reader);
         reader.End();
         if (faults.Count > 0)
             throw new SpecException(faults);
         return new BatchSpec(
-            [KeyValuePair.Create("data", new DatasetVersion(dataset!))], "select * from data", new ScoreSpec(model!, version, ScoreSpec.UsualAs),
+            [KeyValuePair.Create("data", new DatasetVersion(dataset!))], "select * from data",
+            new ScoreSpec(model!, version, ScoreSpec.UsualAs) { Options = options },
             new BatchOutputSpec(output!, [], BatchOutputSpec.DefaultCompression, BatchOutputSpec.Fail) { IsResult = true }, BatchOptions.Default)
         {
             Place = fault => fault.Pointer switch
             {
-                "/score/model" or "/score/version" => fault with { Pointer = fault.Pointer["/score".Length..] },
                 "/score/as" => new SpecFault("/dataset", $"{fault.Detail} A batch job can do that, with score.as."),
+                var at when at.StartsWith("/score/", StringComparison.Ordinal) => fault with { Pointer = at["/score".Length..] },
                 "/output/dataset" => fault with { Detail = $"The dataset '{output}' already has data. Choose another name." },
                 _ => fault with { Pointer = "/dataset" },
             },
@@ -58,5 +60,6 @@ public sealed class ScoringJobKind(BatchPlanner planner, AzurePrices prices) : B
         public static readonly SpecField<string?> OutputDataset = OutputTable.Text("dataset", "The dataset's name.", required: true);
         public static readonly SpecField<SpecReader?> Output = Table.Section("output", OutputTable,
             "The output dataset: the same rows with prediction and probability.", required: true, shorthand: "dataset");
+        public static readonly ScoreOptions.Fields Options = new(Table);
     }
 }

@@ -24,4 +24,11 @@ public interface IRowScorer : IDisposable
     /// <param name="compression">Its codec: <c>zstd</c>, <c>snappy</c>, <c>gzip</c> or <c>uncompressed</c>.</param>
     /// <param name="cancellationToken">Interrupts the work.</param>
     Task ScoreAsync(string file, string target, string compression, CancellationToken cancellationToken);
+
+    /// <summary>Scores as <see cref="ScoreAsync"/> does, and counts the rows' unusual values; null if the model has no profile.</summary>
+    internal async Task<DriftCounts?> ScoreAndCountAsync(string file, string target, string compression, CancellationToken ct)
+    {
+        await ScoreAsync(file, target, compression, ct);
+        return null;
+    }
 }

@@ -9,12 +9,15 @@ public sealed record ScoreSpec(string Model, int? Version, string As)
     /// <summary>The column of predictions where a spec names none.</summary>
     internal const string UsualAs = "prediction";
 
+    internal ScoreOptions Options { get; init; } = ScoreOptions.Default;
+
     private static class Fields
     {
         public static readonly SpecTable Table = new();
         public static readonly SpecField<string?> Model = Table.Text("model", "The model.", required: true, maxLength: 200);
         public static readonly SpecField<int?> Version = Table.Integer("version", 1, int.MaxValue, "The model version. Default: the version in use when the stream is applied or the job starts.");
         public static readonly SpecField<string?> As = Table.Text("as", $"The column for the prediction; '{UsualAs}' by default.", maxLength: 100);
+        public static readonly ScoreOptions.Fields Options = new(Table);
     }
 
     /// <summary>Adds the field to those of a spec.</summary>
@@ -30,8 +33,9 @@ public sealed record ScoreSpec(string Model, int? Version, string As)
         var (model, version, name) = (score.Read(Fields.Model), score.Read(Fields.Version), score.Read(Fields.As) ?? UsualAs);
         if (name.Any(char.IsControl))
             score.Fault("as", "A column name must not contain control characters.");
+        var options = Fields.Options.Read(score);
         score.End();
-        return model is null ? null : new ScoreSpec(model, version, name);
+        return model is null ? null : new ScoreSpec(model, version, name) { Options = options };
     }
 }
 

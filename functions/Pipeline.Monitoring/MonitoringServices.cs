@@ -31,6 +31,8 @@ internal static class MonitoringServices
             .AddSingleton<TaskMetrics>()
             .AddSingleton<PrometheusEndpoint>()
             .AddSingleton<StreamHistoryStore>()
+            .AddSingleton<DriftOutbox>()
+            .AddSingleton<IDriftNotifier, DriftOutbox>()
             .AddSingleton<Notifier>()
             .AddSingleton<Sampler>()
             .AddHostedService<StandbyNotifier>()

@@ -27,6 +27,7 @@ internal sealed record TrainingChoices(
     public static TrainingChoices Of(TrainingSpec spec, IReadOnlyList<DataReport> reports)
     {
         var classes = InferredLabels.Classes(spec.Data.Label, reports);
+        spec.Threshold?.Check(classes);
         var loss = spec.Data.Label.Inferred is not null && classes.Count == 0 ? "mse" : spec.Loss;
         IReadOnlyList<string> metrics = !spec.Open.HasFlag(OpenFields.Metrics) ? spec.Metrics : classes.Count switch
         {

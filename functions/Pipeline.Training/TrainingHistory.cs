@@ -17,7 +17,15 @@ public sealed class TrainingHistory(IObjectStore store)
         var model = job.Output?.Artifacts?.Select(a => a.Split('/')).FirstOrDefault(parts => parts.Length == 4 && parts[0] == ModelFiles.Container);
         if (model is not null && int.TryParse(model[2], NumberStyles.None, CultureInfo.InvariantCulture, out var version)
             && await ReadAsync<ModelMetrics>(ModelFiles.Container, ModelFiles.Folder(model[1], version) + ModelFiles.Metrics, cancellationToken) is { } metrics)
-            return new TrainingCurves(job.Id, metrics.Epochs, model[1], version, metrics.Confusion);
+        {
+            return new TrainingCurves(job.Id, metrics.Epochs, model[1], version, metrics.Confusion)
+            {
+                Kept = metrics.Final,
+                Algorithm = metrics.Settings?.GetValueOrDefault("algorithm"),
+                Baseline = metrics.Baseline,
+                Warnings = metrics.Warnings,
+            };
+        }
 
         var epochs = new List<EpochReport>();
         if (await LastRun.FindAsync(store, job.Id, cancellationToken) is { } run)

@@ -18,6 +18,8 @@ public sealed class TrainingJobKind(TrainingPlanner planner, TrainingPrograms pr
     /// <summary>Knows where a job can run.</summary>
     internal TaskPlacement Placement { get; init; } = new();
 
+    internal LabelGuard? Labels { get; init; }
+
     /// <inheritdoc/>
     public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken) =>
         spec.Keep(await CheckAsync(spec, cancellationToken));
@@ -43,6 +45,9 @@ public sealed class TrainingJobKind(TrainingPlanner planner, TrainingPrograms pr
         if (TrainingSwitch.IsOff && read.Model.Algorithm is null)
             throw new SpecException("/kind", TrainingSwitch.Remedy);
         await Placement.CheckAsync(read.Requires ?? [], cancellationToken);
-        return await planner.PlanAsync(read, cancellationToken);
+        var plan = await planner.PlanAsync(read, cancellationToken);
+        if (Labels is not null)
+            await Labels.CheckAsync(read, cancellationToken);
+        return plan;
     }
 }

@@ -120,7 +120,7 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
     }
 
     // The row groups of a dataset, each as a file of its own.
-    private static IReadOnlyList<DataFile> Files(Dataset dataset, SampleSource source) =>
+    internal static IReadOnlyList<DataFile> Files(Dataset dataset, SampleSource source) =>
     [
         .. from file in dataset.Files
            from rowGroup in file.Footer.RowGroups.Index()

@@ -18,7 +18,12 @@ public static class TrainingServices
                 new TrainingJobKind(provider.GetRequiredService<TrainingPlanner>(), provider.GetRequiredService<TrainingPrograms>())
                 {
                     Placement = provider.GetService<TaskPlacement>() ?? new TaskPlacement(),
+                    Labels = new LabelGuard(provider.GetRequiredService<IObjectStore>()),
                 })
+            .AddSingleton<IJobKind, EvaluationJobKind>()
+            .AddSingleton<EvaluationPlanner>()
+            .AddSingleton<EvaluationScorer>()
+            .AddSingleton<EvaluationCommitter>()
             .AddSingleton<IModelFiles, OnnxModelFiles>()
             .AddSingleton<TrainingPlanner>()
             .AddSingleton<SampleSourceBuilder>()

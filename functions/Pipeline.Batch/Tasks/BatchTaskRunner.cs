@@ -25,7 +25,7 @@ public sealed class BatchTaskRunner
         _pruner = new RuntimePruner(inputs, sessions);
         _bundler = new SplitBundler(inputs, layouts);
         _queries = new QueryTasks(new TaskWriter(store, inputs, scoring, shuffles, sessions), inputs, partitioned, sorted, divided);
-        _final = new FinalTask(store, inputs, publisher, _queries);
+        _final = new FinalTask(store, inputs, publisher, _queries, new DriftCheck(store, scoring.Notifier));
     }
 
     /// <summary>Decides what the tasks of a stage read.</summary>

@@ -4,7 +4,7 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>Ends a job: runs the final query unless stages have written the result, commits the output, and deletes the rest.</summary>
-internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPublisher publisher, QueryTasks queries)
+internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPublisher publisher, QueryTasks queries, DriftCheck driftCheck)
 {
     private const int ParallelDeletes = 8;
 
@@ -15,13 +15,14 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
         ReadWarnings.Add(plan.Warnings);
         ReadWarnings.Add(plan.Statement?.Notices);
         if (returnsCounts && await EndStatementAsync(plan, run, new TaskReport(), ct) is { } ended)
-            return ended;
+            return ended with { Drift = await driftCheck.RunAsync(plan, run, ct) };
         var hasQuery = !plan.StatesAreResult && target.NeedsRows;
         var report = hasQuery ? await queries.RunFinalQueryAsync(plan, run, ct) : new TaskReport();
+        var drift = await driftCheck.RunAsync(plan, run, ct);
         if (returnsCounts)
         {
             await target.CommitAsync(publisher, plan, run, ct);
-            return (await EndStatementAsync(plan, run, report, ct))!;
+            return (await EndStatementAsync(plan, run, report, ct))! with { Drift = drift };
         }
 
         var files = plan.ResultFiles(run);
@@ -36,6 +37,7 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
             plan.Score?.Model.Version, plan.StatesAreResult)
         {
             FileCount = files.Count,
+            Drift = drift,
         };
     }
 

@@ -58,9 +58,13 @@ internal sealed class QueryTasks(
     }
 
     /// <summary>Writes the whole result as one file.</summary>
-    public Task<TaskReport> RunFinalQueryAsync(BatchPlan plan, JobRun run, CancellationToken ct) => RunStepAsync(
-        plan, new TaskOutput(run, plan.Container(), plan.Part(run, 0)), plan.FinalSql, plan.FinalInputs,
-        (session, sql, path) => writer.WriteResultAsync(plan, session, sql, path, ct), ct);
+    public Task<TaskReport> RunFinalQueryAsync(BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        var output = new TaskOutput(run, plan.Container(), plan.Part(run, 0));
+        return RunStepAsync(
+            plan, output, plan.FinalSql, plan.FinalInputs,
+            (session, sql, path) => writer.WriteResultAsync(plan, output, session, sql, path, ct), ct);
+    }
 
     public Task<TaskReport> ShuffleTableAsync(BatchPlan plan, BatchTaskRef task, TableShuffleStage stage, CancellationToken ct)
     {
@@ -154,7 +158,7 @@ internal sealed class QueryTasks(
         {
             if (!plan.MakesResult(stage))
                 return await session.WriteExactAsync(sql, stage.Columns, path, ct);
-            var rows = await writer.WriteResultAsync(plan, session, sql, path, ct);
+            var rows = await writer.WriteResultAsync(plan, TaskOutput.Of(plan, task), session, sql, path, ct);
             if (plan.Graph[^1] is WriteStage)
                 await partitioned.DealAsync(plan, task, session, path, TaskWriter.PartitionsFolder(path), ct);
             return rows;

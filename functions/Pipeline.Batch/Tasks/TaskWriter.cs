@@ -71,7 +71,8 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
     }
 
     /// <summary>Writes rows of the result to a local file, scored if the job has a model.</summary>
-    public async Task<long> WriteResultAsync(BatchPlan plan, DuckDbSession session, string sql, string path, CancellationToken ct)
+    public async Task<long> WriteResultAsync(
+        BatchPlan plan, TaskOutput output, DuckDbSession session, string sql, string path, CancellationToken ct)
     {
         var compression = plan.Output?.Compression ?? BatchOutputSpec.DefaultCompression;
         if (plan.Score is not { } score)
@@ -83,8 +84,10 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
         }
 
         var rows = await session.WriteResultAsync(sql, plan.ResultColumns, path, "snappy", [], ct);
-        var outside = await scoring.ScoreAsync(score, plan.ResultColumns, path, compression, ct);
+        var (outside, drift) = await scoring.ScoreAsync(score, plan.ResultColumns, path, compression, ct);
         s_outsideRange.Value?.Value += outside;
+        if (drift is not null)
+            await DriftCheck.SaveAsync(store, output, drift, ct);
         return rows;
     }
 

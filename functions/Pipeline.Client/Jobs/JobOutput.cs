@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 
 namespace Pipeline.Jobs;
 
@@ -23,6 +24,10 @@ public sealed record JobOutput(
 {
     /// <summary>Its statements' notices, and what was guessed, skipped or changed in the files that it read; null for none.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
+
+    /// <summary>How the scored rows differ from the model's training rows; null if they were not compared.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ColumnDrift>? Drift { get; init; }
 
     /// <summary>The paths of all files. Those that are not listed are named like the first one, with their own number at the end.</summary>
     internal IEnumerable<string> AllFiles()

@@ -16,4 +16,19 @@ public sealed record ModelVersionView(
 
     /// <summary>Reasons to distrust the model or its metrics; null for none.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
+
+    /// <summary>The column or expression that it predicts; null for an imported model.</summary>
+    public string? Label { get; init; }
+
+    /// <summary>The columns and expressions that it predicts from; null in a list of models.</summary>
+    public IReadOnlyList<string>? Features { get; init; }
+
+    /// <summary>The fields of its training spec and what was chosen from the data; null for an imported model.</summary>
+    public IReadOnlyDictionary<string, string>? Settings { get; init; }
+
+    /// <summary>By how much <see cref="ImportanceMetric"/> falls when a feature is shuffled; null if unknown.</summary>
+    public IReadOnlyDictionary<string, double>? Importance { get; init; }
+
+    /// <summary>The metric of <see cref="Importance"/>.</summary>
+    public string? ImportanceMetric { get; init; }
 }

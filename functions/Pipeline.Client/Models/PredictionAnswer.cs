@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Pipeline.Jobs;
 
 namespace Pipeline.Training;
 
@@ -11,4 +12,7 @@ public sealed record PredictionAnswer(string Model, int Version, IReadOnlyList<P
     /// <summary>How many rows have a number or a date outside the range that the model was trained on.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int RowsOutsideRange { get; init; }
+
+    /// <summary>How the rows differ from the model's training rows; null if the model has no profile of those.</summary>
+    public IReadOnlyList<ColumnDrift>? Drift { get; init; }
 }

@@ -47,4 +47,7 @@ public sealed record StreamAlarm(string Kind, string Message, DateTimeOffset Sin
 
     /// <summary>The stream cannot be started.</summary>
     public const string CannotRun = "cannot-run";
+
+    /// <summary>The scored rows differ from the model's training rows.</summary>
+    internal const string Drift = "drift";
 }

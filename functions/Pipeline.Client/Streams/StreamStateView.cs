@@ -1,3 +1,5 @@
+using Pipeline.Jobs;
+
 namespace Pipeline.Streams;
 
 /// <summary>The status and metrics of a stream (<c>GET /api/streams/{name}/state</c>).</summary>
@@ -18,6 +20,9 @@ public sealed record StreamStateView(
 {
     /// <summary>What may be a mistake in the spec, such as a column that no event has had; null for nothing.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
+
+    /// <summary>How the latest scored rows differ from the model's training rows; null if they were not compared.</summary>
+    public IReadOnlyList<ColumnDrift>? Drift { get; init; }
 
     /// <summary>The last alarm of each kind and partition that has ended.</summary>
     internal IReadOnlyList<EndedAlarm> EndedAlarms { get; init; } = [];

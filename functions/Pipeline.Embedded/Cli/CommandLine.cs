@@ -27,7 +27,7 @@ internal sealed class CommandLine
             new GatewayCommand(), new ExecCommand(), new LogsCommand(), new QueriesCommand(), new GrantsCommand(), new GroupsCommand(),
             new ResultCommand(), new CancelCommand(), new RestartCommand(), new SchedulesCommand(),
             new BackfillCommand(), new SubscriptionsCommand(), new LineageCommand(),
-            new TrainCommand(), new PredictCommand(), new ModelsCommand(),
+            new TrainCommand(), new PredictCommand(), new EvaluateCommand(), new ModelsCommand(),
             new DatasetsCommand(), new UploadCommand(), new PreviewCommand(), new GenerateCommand(),
             new StreamCommand(), new SendCommand(), new HubsCommand(), new VolunteerCommand(), new NewCommand(), new UsersCommand(),
             new AuditCommand(),

@@ -49,7 +49,7 @@ internal static class JobRunner
             throw new CliException(e.Fault with { Advice = advice, Job = id }, e);
         }
         await ModelText.NoteAsync(context, app.Client, job);
-        JobText.Warn(context, job.Output?.Warnings);
+        JobText.Warn(context, ModelText.MarkDriftWarnings(job.Output));
         if (job.Output?.Statistics.GetValueOrDefault("files") is > 0 and var files && job.Kind == CommandSpec.Kind)
             context.Note($"Save its {Shown.Count(files, "file")} with: result {id} --files FOLDER");
         context.Note(JobText.Summary(job));

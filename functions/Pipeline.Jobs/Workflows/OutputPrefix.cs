@@ -63,6 +63,11 @@ internal static class OutputPrefix
             // A training's "model" is a network.
             foreach (var path in s_modelInputs.Where(path => path != "model" || JobNode.TextOf(job["kind"]) != "training"))
                 Rename(job, path, prefix, name => models.Contains(name.Split('@')[0]));
+            var evaluated = job["models"] as JsonArray ?? [];
+            for (var i = 0; i < evaluated.Count; i++)
+            {
+                if (JobNode.TextOf(evaluated[i]) is { } model && models.Contains(model.Split('/')[0])) evaluated[i] = prefix + model;
+            }
         }
     }
 

@@ -14,7 +14,7 @@ namespace Pipeline.Monitoring;
 /// <remarks>It polls, so a failure is reported even if the instance that saw it has died. A stored cursor says what was sent.</remarks>
 internal sealed partial class Notifier(
     ScheduleService schedules, JobService jobService, WebhookClient webhooks, IObjectStore store, TimeProvider time,
-    ILogger<Notifier> logger)
+    DriftOutbox drift, ILogger<Notifier> logger)
 {
     /// <summary>The cursor, which every call writes.</summary>
     public const string CursorPath = "notifications.json";
@@ -48,13 +48,13 @@ internal sealed partial class Notifier(
         {
             foreach (var (key, notification) in current.Where(item => !cursor.Sent.Contains(item.Key)).OrderBy(item => item.Value.Time))
             {
-                var body = JsonSerializer.SerializeToUtf8Bytes(notification, StoredJson.Options);
-                await webhooks.SendAsync(target, new WebhookCall(notification.Id, body), cancellationToken);
+                await SendAsync(notification);
                 cursor.Sent.Add(key);
             }
 
             if (sample is { Jobs: { } jobs, Streams: not null } && jobs.At - s_overlap > cursor.After)
                 cursor = cursor with { After = jobs.At - s_overlap };
+            await drift.DrainAsync(SendAsync, cancellationToken);
         }
         catch (WebhookException e)
         {
@@ -63,6 +63,12 @@ internal sealed partial class Notifier(
         finally
         {
             await store.WriteJsonAsync(CursorPath, cursor, CancellationToken.None);
+        }
+
+        async Task SendAsync(Notification notification)
+        {
+            var body = JsonSerializer.SerializeToUtf8Bytes(notification, StoredJson.Options);
+            await webhooks.SendAsync(target, new WebhookCall(notification.Id, body), cancellationToken);
         }
     }
 

@@ -60,7 +60,7 @@ internal sealed class TotalsOutput(PartitionSession session, StateStore states, 
         var file = session.NewFile("parquet");
         if (!session.Task.WriteFormer(closed, file, cancellationToken))
             return null;
-        file = await Stream.Compiled.ScoreAsync(file, session.NewFile("parquet"), cancellationToken);
+        file = await session.Scorer.ScoreAsync(file, cancellationToken, areRetracted: true);
         var blob = await states.PutAsync(
             session.Place, $"{session.State.Commit + 1:D12}-former", file, states.HeldResults, cancellationToken);
         File.Delete(file);

@@ -58,21 +58,6 @@ internal sealed record CompiledStream(StreamSpec Spec, StreamQuery Query, IRowSc
         return DefinedBy.AddTo(use, Spec.DefinedBy);
     }
 
-    /// <summary>Has the model score rows, if there is one. This comes before the commit: what the model says lies in the outbox with the rows, so
-    /// that it is never said twice, and differently.</summary>
-    /// <param name="file">The rows of the query; it goes once they are scored.</param>
-    /// <param name="scored">Where rows with what the model says may go.</param>
-    /// <param name="cancellationToken">Interrupts the work.</param>
-    /// <returns>The file to publish.</returns>
-    public async Task<string> ScoreAsync(string file, string scored, CancellationToken cancellationToken)
-    {
-        if (Scorer is null)
-            return file;
-        await Scorer.ScoreAsync(file, scored, "snappy", cancellationToken);
-        File.Delete(file);
-        return scored;
-    }
-
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {

@@ -41,6 +41,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         Times = place.Stage == StreamStage.Input && Spec.TimeExpression is not null ? new EventTimes(Spec) : null;
         _outbox = new Outbox(stream, place, services, folder, state, StreamReplay.Of(stream.Definition, replayedSince));
         _totals = new TotalsOutput(this, services.States, services.Time);
+        Scorer = new PartitionScorer(stream.Compiled.Scorer, folder, state.Drift);
         task.Partition = Partition;
     }
 
@@ -67,6 +68,8 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
 
     /// <summary>Computes the times of events; null where a column holds them.</summary>
     public EventTimes? Times { get; }
+
+    public PartitionScorer Scorer { get; }
 
     /// <summary>For temporary files.</summary>
     public TaskFolder Folder { get; }
@@ -189,7 +192,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         {
             var file = NewFile("parquet");
             await Task.WriteClosedAsync(file, 0, closed.Rows, cancellationToken);
-            file = await Stream.Compiled.ScoreAsync(file, NewFile("parquet"), cancellationToken);
+            file = await Scorer.ScoreAsync(file, cancellationToken);
             var windows = closed.Windows.Select(w => new OutputWindow(w.Start, w.End, (int)w.Revision, w.FirstRow, checked((int)w.Rows))).ToList();
             var (previous, isPart) = (await _totals.BaseAsync(closed, cancellationToken), Task.Incremental?.IsPart == true);
             await AddAsync(OutboxKind.Results, file, closed.Rows,
@@ -264,7 +267,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
         var file = NewFile("parquet");
         var rows = await Task.WriteRowsAsync(file, cancellationToken);
         if (rows > 0)
-            await AddAsync(OutboxKind.Results, await Stream.Compiled.ScoreAsync(file, NewFile("parquet"), cancellationToken), rows, describe, cancellationToken);
+            await AddAsync(OutboxKind.Results, await Scorer.ScoreAsync(file, cancellationToken), rows, describe, cancellationToken);
     }
 
     /// <summary>Adds events that cannot be read to the next commit.</summary>
@@ -274,11 +277,8 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     public async Task AddPoisonAsync(IReadOnlyList<PoisonEvent> events, long first, CancellationToken cancellationToken)
     {
         var file = NewFile("jsonl");
-        await using (var lines = new StreamWriter(file))
-        {
-            foreach (var poison in events.OrderBy(p => p.SequenceNumber))
-                await lines.WriteLineAsync(JsonSerializer.Serialize(poison, StoredJson.Options).AsMemory(), cancellationToken);
-        }
+        var lines = events.OrderBy(poison => poison.SequenceNumber).Select(poison => JsonSerializer.Serialize(poison, StoredJson.Options));
+        await File.WriteAllLinesAsync(file, lines, cancellationToken);
         await AddAsync(OutboxKind.Poison, file, events.Count, e => e with { FirstSequence = first }, cancellationToken);
     }
 
@@ -413,6 +413,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
             Keys = keys,
             Bytes = size.Bytes,
             FullAt = fullAt,
+            Drift = Scorer.Drift,
         };
         var raised = new[] { _sinkAlarm, _references.Alarm, HubAlarm, PartitionAlarms.OfMissingValues(Task, State, now) }
             .OfType<StreamAlarm>().Concat(_outbox.Report.Alarms);

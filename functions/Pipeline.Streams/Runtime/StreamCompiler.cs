@@ -198,7 +198,9 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
     {
         try
         {
-            var scorer = await models.OpenAsync(score.Model, pin?.Version ?? score.Version, score.As, query.Result, cancellationToken);
+            if (score.Options.OnDrift == ScoreOptions.Fail)
+                throw new SpecException("/onDrift", "A stream cannot fail on drift. Use 'notify', which raises an alarm.");
+            var scorer = await models.OpenAsync(score with { Version = pin?.Version ?? score.Version }, query.Result, cancellationToken);
             if (pin is null || pin.Fingerprint == scorer.Fingerprint)
                 return scorer;
             scorer.Dispose();

@@ -29,6 +29,9 @@ internal sealed record PartitionState
     /// <summary>The columns that none of its events has had; null before the first event.</summary>
     public IReadOnlyList<string>? EmptyColumns { get; init; }
 
+    /// <summary>The unusual values in its latest scored rows; null if none were compared with a profile.</summary>
+    public RecentDrift? Drift { get; init; }
+
     /// <summary>A sample of the partition keys that have arrived; null where no result depends on them.</summary>
     public KeySample? KeySample { get; init; }
 

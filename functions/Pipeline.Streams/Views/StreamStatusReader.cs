@@ -1,3 +1,4 @@
+using Pipeline.Jobs;
 using Pipeline.Sql;
 
 namespace Pipeline.Streams;
@@ -25,10 +26,20 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
         var samples = stored.Where(one => one.Value.KeySample is not null).Select(one => (one.Key.Partition, one.Value.KeySample!));
         if (KeySample.Compare([.. samples], now) is { } split)
             alarms.Add(split);
-        if ((await catalog.StreamsAsync(ct)).FirstOrDefault(one => one.Name == stream.Name) is { } active && DefectOf(active) is { } defect)
+        var active = (await catalog.StreamsAsync(ct)).FirstOrDefault(one => one.Name == stream.Name);
+        if (active is not null && DefectOf(active) is { } defect)
             alarms.Add(new StreamAlarm(StreamAlarm.OutdatedPlan, defect, stream.UpdatedAt));
         if (catalog.FaultOf(stream.Name) is { } fault)
             alarms.Add(new StreamAlarm(StreamAlarm.CannotRun, fault, now));
+
+        var warnings = EmptyColumns.Warnings(stream, stored).ToList();
+        var scoring = active?.Spec.Score?.Options ?? ScoreOptions.Default;
+        var drift = RecentDrift.Report(stored.Values, scoring.DriftTolerance);
+        var driftWarnings = DriftCounts.WarningsOf(drift);
+        if (scoring.OnDrift == ScoreOptions.Notify && driftWarnings.Count > 0)
+            alarms.Add(new StreamAlarm(StreamAlarm.Drift, string.Join(' ', driftWarnings), stored.Values.Max(state => state.CommittedAt)));
+        else
+            warnings.AddRange(driftWarnings);
 
         var inputs = partitions.FindAll(p => p.Stage == StreamStage.Input);
         var closing = stream.ShufflePartitions > 0 ? partitions.FindAll(p => p.Stage == StreamStage.Shuffle) : inputs;
@@ -37,7 +48,8 @@ internal sealed class StreamStatusReader(StateStore states, StreamCatalog catalo
             sources.All(source => source.IsComplete) ? lags.Values.Sum() : null, inputs.Sum(p => p.EventsPerSecond), Total(partitions),
             partitions.Sum(p => p.Keys), partitions.Sum(p => p.Bytes), alarms, partitions)
         {
-            Warnings = EmptyColumns.Warnings(stream, stored).ToList() is { Count: > 0 } warnings ? warnings : null,
+            Warnings = warnings.Count > 0 ? warnings : null,
+            Drift = drift,
             EndedAlarms = [.. stored.Values.SelectMany(state => state.EndedAlarms ?? [])],
         };
     }

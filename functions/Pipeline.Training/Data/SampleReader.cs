@@ -39,11 +39,16 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
     /// <param name="samples">Takes what can be used.</param>
     /// <param name="used">Takes, for each row, whether it was.</param>
     /// <param name="most">How many rows are read.</param>
-    public void ReadUsable(DbDataReader reader, Samples samples, List<bool> used, int most)
+    /// <param name="onRejected">Is called while the reader is at a row that cannot be used.</param>
+    public void ReadUsable(DbDataReader reader, Samples samples, List<bool> used, int most, Action? onRejected = null)
     {
         samples.Strings = Names;
         while (used.Count < most && reader.Read())
+        {
             used.Add(data.Image is null ? TryAddNumbers(samples, reader) : TryAddImage(samples, reader));
+            if (!used[^1])
+                onRejected?.Invoke();
+        }
     }
 
     // Without exceptions, which would cost more than all else where a feature is often missing.

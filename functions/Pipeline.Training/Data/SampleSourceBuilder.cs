@@ -110,7 +110,8 @@ public sealed class SampleSourceBuilder(QueryPlanner queries)
     // One column may be needed at least, as a table without columns has no rows.
     private static IReadOnlyList<string> NeverNone(IReadOnlyList<string> needed, IReadOnlyList<ColumnSchema> all) => needed.Count > 0 ? needed : [all[0].Name];
 
-    private static string Term(string expression, TableSchema schema) => Find(expression, schema) is { } column ? SqlText.Name(column) : $"({expression}\n)";
+    internal static string Term(string expression, TableSchema schema) =>
+        Find(expression, schema) is { } column ? SqlText.Name(column) : $"({expression}\n)";
 
     private static string? Find(string name, TableSchema schema) =>
         schema.Columns.FirstOrDefault(c => string.Equals(c.Name, name, StringComparison.OrdinalIgnoreCase))?.Name;

@@ -24,10 +24,13 @@ internal sealed record Metric(string Name, bool OfClasses, Func<Predictions, dou
 /// <summary>The metrics, apart from the loss. One more is one more entry of <see cref="All"/>.</summary>
 internal static class Metrics
 {
+    public const string BalancedAccuracy = "balanced-accuracy";
+
     /// <summary>All metrics.</summary>
     public static IReadOnlyList<Metric> All { get; } =
     [
-        new("accuracy", true, p => Top(p, 1)) { IsShare = true },
+        new("accuracy", true, p => (double)Counts(p).Sum(c => c.Correct) / p.Count) { IsShare = true },
+        new(BalancedAccuracy, true, p => Counts(p).Where(c => c.Actual > 0).Average(Recall)) { IsShare = true },
         new("top-2", true, p => Top(p, 2)) { IsShare = true, TrivialClasses = 2 },
         new("top-3", true, p => Top(p, 3)) { IsShare = true, TrivialClasses = 3 },
         new("top-5", true, p => Top(p, 5)) { IsShare = true, TrivialClasses = 5 },
@@ -113,7 +116,7 @@ internal static class Metrics
         return (double)right / predictions.Count;
     }
 
-    private static ClassCounts[] Counts(Predictions predictions)
+    public static ClassCounts[] Counts(Predictions predictions)
     {
         var counts = new ClassCounts[predictions.Outputs];
         for (var i = 0; i < predictions.Count; i++)
@@ -170,5 +173,5 @@ internal static class Metrics
         return total == 0 ? 0 : 1 - (Errors(predictions).Sum(e => e * e) / total);
     }
 
-    private record struct ClassCounts(int Correct, int Predicted, int Actual);
+    internal record struct ClassCounts(int Correct, int Predicted, int Actual);
 }

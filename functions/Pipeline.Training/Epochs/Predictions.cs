@@ -14,7 +14,7 @@ internal sealed record Predictions(int Outputs, float[] Labels, float[] Values, 
     /// <summary>What quantities count from. In 32 bits, large ones that lie close together, such as times in seconds, would be one.</summary>
     public double Origin { get; init; }
 
-    /// <summary>For an imported model, the class that it chose for each sample, 0 in a regression, or -1 for no prediction.</summary>
+    /// <summary>The class that a threshold or an imported model chose for each sample, 0 in a regression, or -1 for none.</summary>
     public int[]? Chosen { get; init; }
 
     /// <summary>The quantity that the network gives for a sample.</summary>

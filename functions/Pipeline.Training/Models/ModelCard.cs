@@ -29,10 +29,14 @@ internal static class ModelCard
             text.Append(CultureInfo.InvariantCulture, $"| {Metrics.Title(metric)} | {Metrics.Show(metric, value)} | {baseline} |\n");
         }
         text.Append('\n');
+        if (document.Threshold is { } threshold)
+            text.Append("It predicts ").Append(threshold.Describe(document.Data.Label)).Append(".\n\n");
         foreach (var warning in metrics.Warnings ?? [])
             text.Append("**Warning:** ").Append(warning).Append("\n\n");
         foreach (var picture in pictures)
             text.Append(CultureInfo.InvariantCulture, $"![{Path.GetFileNameWithoutExtension(picture)}]({picture})\n");
+        if (metrics.Importance is { } importance)
+            AppendImportance(text, importance);
 
         text.Append("\n## Architecture\n\n").Append(trained.Architecture).Append('\n');
 
@@ -48,5 +52,16 @@ internal static class ModelCard
         text.Append("The model was trained on this data only; its metrics do not carry over to other data. ");
         text.Append(spec.Classifies() ? "It assigns every input to one of its classes, even if none fits." : "Outside the range of the training data, its predictions are meaningless.");
         return text.Append('\n').ToString();
+    }
+
+    private static void AppendImportance(StringBuilder text, PermutationImportance importance)
+    {
+        text.Append("\n## Feature importance\n\nBy how much the ").Append(importance.Metric)
+            .Append(" falls on held-out samples when a feature is shuffled:\n\n| feature | importance |\n|---|---|\n");
+        foreach (var (column, decrease) in importance.Columns)
+        {
+            var cell = column.ReplaceLineEndings(" ").Replace("|", "\\|", StringComparison.Ordinal);
+            text.Append(CultureInfo.InvariantCulture, $"| `{cell}` | {decrease:0.0000} |\n");
+        }
     }
 }

@@ -19,6 +19,17 @@ public sealed record ModelDocument(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Imported { get; init; }
 
+    /// <summary>The distribution of each feature in training; null for images, imported models and those of earlier versions.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<FeatureProfile>? Profile { get; init; }
+
+    /// <summary>Null if the most probable class is predicted.</summary>
+    [JsonInclude]
+    internal DecisionThreshold? Threshold { get; init; }
+
+    /// <summary>Applies the threshold, if there is one.</summary>
+    internal Predictions Decide(Predictions predictions) => Threshold?.Apply(predictions) ?? predictions;
+
     /// <summary>Whether it tells classes apart, and does not estimate a quantity.</summary>
     public bool Classifies() => Loss is "cross-entropy" or "bce";
 

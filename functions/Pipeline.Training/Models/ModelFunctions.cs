@@ -100,6 +100,7 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
     [Audited(AuditedAttribute.Read)]
     [Takes(typeof(System.Text.Json.JsonElement))]
     [Query("version", "The model version. Default: the promoted version, or else the latest.", 0, int.MaxValue)]
+    [Query("explain", "1 adds the features that moved each prediction most.", 0, 1)]
     [Answers(200, typeof(PredictionAnswer))]
     [MayFail(ProblemTypes.Conflict, ProblemTypes.Policy)]
     public async Task<IActionResult> PredictAsync(
@@ -108,7 +109,8 @@ public sealed class ModelFunctions(ModelStore models, PredictionService predicti
         CancellationToken cancellationToken)
     {
         var version = (int?)Responses.Number(request.Query, "version", 0, int.MaxValue);
+        var explains = Responses.Number(request.Query, "explain", 0, 1) == 1;
         var body = SpecJson.Parse(await Responses.ReadBodyAsync(request, MostBytes, cancellationToken), MostBytes);
-        return Responses.Ok(await predictions.PredictAsync(name, version, body, cancellationToken));
+        return Responses.Ok(await predictions.PredictAsync(name, version, body, explains, cancellationToken));
     }
 }

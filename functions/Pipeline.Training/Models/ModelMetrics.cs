@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Training;
 
 /// <summary>How good a model is (<c>models/{name}/{version}/metrics.json</c>).</summary>
@@ -11,4 +13,12 @@ public sealed record ModelMetrics(EpochReport Final, IReadOnlyList<EpochReport> 
 
     /// <summary>Reasons to distrust the model or its metrics; null for none.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
+
+    /// <summary>Null for images, imported models and those of earlier versions.</summary>
+    [JsonInclude]
+    internal PermutationImportance? Importance { get; init; }
+
+    /// <summary>The settings that the data or a search may have decided; null in models of earlier versions.</summary>
+    [JsonInclude]
+    internal IReadOnlyDictionary<string, string>? Settings { get; init; }
 }

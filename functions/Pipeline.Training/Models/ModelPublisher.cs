@@ -24,9 +24,15 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
         using var trained = await TrainedModel.ReadAsync(job, chosen.Epoch, state, cancellationToken);
         var predictions = await epochs.ReadPredictionsAsync(job, chosen.Epoch, cancellationToken);
 
+        var threshold = DecisionThreshold.Choose(job, predictions);
+        // Another job may have taken the name since this one was submitted.
+        var earlier = await new LabelGuard(store).CheckAsync(job.Spec, cancellationToken);
         var lineage = await LineageAsync(job, chosen, trained.Software, cancellationToken);
         var version = await ClaimAsync(job.Spec.Output, lineage, cancellationToken);
         var document = new ModelDocument(job.Spec.Output, version, job.Spec.Data, await ColumnsAsync(job, cancellationToken), job.Spec.Model, job.Spec.Loss, job.Spec.Outputs(), job.Index.Scaling);
+        var assessment = await new ModelAssessor(pictures.Samples, store).AssessAsync(job, trained, cancellationToken);
+        document = document with { Profile = assessment.Profile, Threshold = threshold };
+        predictions = document.Decide(predictions);
         var images = await pictures.DrawAsync(job, reports, predictions, cancellationToken);
 
         var folder = ModelFiles.Folder(document.Name, version);
@@ -37,7 +43,8 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
             await WriteAsync(ModelFiles.Container, folder + ModelFiles.Onnx, onnx!, cancellationToken);
         var metrics = ModelReview.Add(
             new ModelMetrics(chosen, reports, ConfusionOf(job, predictions)), job, predictions,
-            await ReviewFeaturesAsync(job, cancellationToken));
+            [.. LabelGuard.Warnings(job.Spec, earlier), .. assessment.Warnings]);
+        metrics = metrics with { Importance = assessment.Importance, Settings = ModelSettings.Chosen(document, trained) };
         await WriteAsync(ModelFiles.Container, folder + ModelFiles.Metrics, Json(metrics), cancellationToken);
         await WriteAsync(ModelFiles.Container, folder + ModelFiles.Card, System.Text.Encoding.UTF8.GetBytes(
             ModelCard.Write(job, trained, document, lineage, metrics, images.Select(i => i.Name))), cancellationToken);
@@ -54,18 +61,6 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
 
         var (columns, path, rows, bytes) = await results.WriteAsync(job, reports, cancellationToken);
         return new PublishedModel(document.Name, version, [.. columns.Select(c => new ResultColumn(c.Name, c.Type))], path, rows, bytes, artifacts);
-    }
-
-    private async Task<IEnumerable<string>> ReviewFeaturesAsync(TrainingJob job, CancellationToken cancellationToken)
-    {
-        if (job.Spec.Data.Features.Count < 2)
-            return [];
-        // In the order of the shards, each of which has rows from all of the dataset.
-        var count = 0;
-        var pieces = job.Index.Shards.SelectMany(shard => shard.Pieces)
-            .TakeWhile(piece => (count += piece.Count) - piece.Count < FeatureReview.MaxRows);
-        var samples = await pictures.Samples.LoadAsync(job.Plan, job.Run, new DataShard("review", [.. pieces]), cancellationToken);
-        return FeatureReview.Warnings(job.Spec, samples, job.Index.TrainingCount() + job.Index.ValidationCount());
     }
 
     private static ConfusionMatrix? ConfusionOf(TrainingJob job, Predictions predictions)
@@ -119,7 +114,9 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
             if (await ReadLineageAsync(name, version, cancellationToken) is { } other && other.JobId == lineage.JobId && other.JobRun == lineage.JobRun)
                 return version;
         }
-        for (var version = taken.Count == 0 ? 1 : taken.Max + 1; ; version++)
+        // After the versions, as a deletion writes its tombstone first.
+        taken.Add(await DeletedVersions.HighestAsync(store, name, cancellationToken));
+        for (var version = taken.Max + 1; ; version++)
         {
             try
             {

@@ -23,8 +23,32 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
 
     /// <summary>One model.</summary>
     /// <exception cref="NotFoundException">There is none of that name.</exception>
-    public async Task<ModelView> GetAsync(string name, CancellationToken cancellationToken) =>
-        await ViewAsync(name, await VersionsAsync(name, cancellationToken), cancellationToken);
+    public async Task<ModelView> GetAsync(string name, CancellationToken cancellationToken)
+    {
+        var model = await ViewAsync(name, await VersionsAsync(name, cancellationToken), cancellationToken);
+        var versions = new List<ModelVersionView>();
+        foreach (var version in model.Versions)
+            versions.Add(version with { Features = await FeaturesAsync(name, version.Version, cancellationToken) });
+        return model with { Versions = versions };
+    }
+
+    /// <summary>The numbers of a model's versions, ascending; empty if there is no such model.</summary>
+    internal async Task<IReadOnlyList<int>> ListVersionsAsync(string name, CancellationToken ct) =>
+        (await FindAsync($"{name}/", ct)).TryGetValue(name, out var versions) ? [.. versions.Keys] : [];
+
+    private async Task<IReadOnlyList<string>?> FeaturesAsync(string name, int version, CancellationToken ct)
+    {
+        try
+        {
+            if (await ReadAsync<ModelDocument>(ModelFiles.Folder(name, version) + ModelFiles.Document, ct) is not { Data: { } data })
+                return null;
+            return data.Image is { } image ? [image.Column] : FeatureGroup.AllOf(data).ConvertAll(group => group.Name);
+        }
+        catch (StorageException e) when (e is DataPolicyException or { InnerException: DamagedObjectException })
+        {
+            return null; // The other versions can still be shown and used.
+        }
+    }
 
     /// <summary>The document of a version; of the promoted one, or the newest, where none is asked for.</summary>
     /// <exception cref="NotFoundException">There is none.</exception>
@@ -76,6 +100,28 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
         return await ViewAsync(name, versions, cancellationToken);
     }
 
+    /// <summary>Promotes a version, unless another than <paramref name="expected"/> is promoted by now.</summary>
+    /// <exception cref="NotFoundException">The version was deleted.</exception>
+    internal async Task<bool> TryPromoteAsync(string name, int version, int? expected, CancellationToken ct)
+    {
+        await OpenAsync(name, version, ct);
+        var path = ModelFiles.Promoted(name);
+        var current = await store.FindJsonAsync<PromotedVersion>(ModelFiles.Container, path, StoredJson.Options, ct);
+        if (current?.Value.Version != expected)
+            return current?.Value.Version == version;
+        try
+        {
+            using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(new PromotedVersion(version), Json));
+            var condition = current is { ETag: var etag } ? WriteCondition.IfMatch(etag) : WriteCondition.IfAbsent;
+            await store.WriteAsync(ModelFiles.Container, path, json, condition, ct);
+            return true;
+        }
+        catch (ConditionFailedException)
+        {
+            return await PromotedAsync(name, ct) == version;
+        }
+    }
+
     /// <summary>Deletes a version, or the whole model. A promoted version must be the last one, or another must be promoted before.</summary>
     /// <exception cref="NotFoundException">There is none such.</exception>
     /// <exception cref="ConflictException">It is promoted while there are others, or a stream goes on with it.</exception>
@@ -91,6 +137,8 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
             if (isPromoted && versions.Count > 1)
                 throw new ConflictException($"Version {one} of model '{name}' is promoted, so it is in use. Promote another version first.");
             await EnsureUnusedAsync(name, one, cancellationToken);
+            if (one == versions.Keys.Max())
+                await DeletedVersions.AddAsync(store, name, one, cancellationToken);
             await DeleteAsync(files, cancellationToken);
             if (!isPromoted)
                 return;
@@ -98,6 +146,7 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
         else
         {
             await EnsureUnusedAsync(name, null, cancellationToken);
+            await DeletedVersions.AddAsync(store, name, versions.Keys.Max(), cancellationToken);
             foreach (var files in versions.Values)
                 await DeleteAsync(files, cancellationToken);
         }
@@ -166,7 +215,14 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
                 creator = lineage.Owner; // The oldest version comes last.
                 views.Add(new ModelVersionView(version, lineage.CreatedAt, lineage.JobId, metrics.Final.Loss, metrics.Final.Metrics,
                     [.. files.Select(f => $"{ModelFiles.Container}/{f}")])
-                { Baseline = metrics.Baseline, Warnings = metrics.Warnings });
+                {
+                    Baseline = metrics.Baseline,
+                    Warnings = metrics.Warnings,
+                    Label = ModelSettings.LabelOf(lineage),
+                    Settings = ModelSettings.Read(lineage, metrics),
+                    Importance = metrics.Importance?.Columns,
+                    ImportanceMetric = metrics.Importance?.Metric,
+                });
             }
         }
         return new ModelView(name, await PromotedAsync(name, cancellationToken), views)
@@ -175,7 +231,7 @@ public sealed class ModelStore(IObjectStore store, IEnumerable<IModelUsers> user
         };
     }
 
-    private async Task<int?> PromotedAsync(string name, CancellationToken cancellationToken) =>
+    internal async Task<int?> PromotedAsync(string name, CancellationToken cancellationToken) =>
         (await ReadAsync<PromotedVersion>(ModelFiles.Promoted(name), cancellationToken))?.Version;
 
     private async Task<T?> ReadAsync<T>(string path, CancellationToken cancellationToken)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Pipeline.Jobs;
 using Pipeline.Sql;
 
 namespace Pipeline.Training;
@@ -11,6 +12,7 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
     /// <summary>The most rows of one request; more are a batch job's, with <c>score</c>.</summary>
     public const int MostRows = 10_000;
 
+    private const int MaxExplainedRows = 100;
     private const int MostProbabilities = 20;
     private const int MostFaults = 100;
     private const int MostFields = 10_000;
@@ -26,16 +28,39 @@ public sealed class PredictionService(ModelRuntime runtime, TimeProvider time) :
     /// <param name="cancellationToken">Stops it.</param>
     /// <exception cref="NotFoundException">There is no such model.</exception>
     /// <exception cref="SpecException">A row lacks a column, or a value is wrong; all such faults at once.</exception>
-    public async Task<PredictionAnswer> PredictAsync(string name, int? version, JsonElement body, CancellationToken cancellationToken)
+    public Task<PredictionAnswer> PredictAsync(string name, int? version, JsonElement body, CancellationToken cancellationToken) =>
+        PredictAsync(name, version, body, explains: false, cancellationToken);
+
+    /// <summary>The same, optionally with an explanation of each prediction.</summary>
+    internal async Task<PredictionAnswer> PredictAsync(string name, int? version, JsonElement body, bool explains, CancellationToken ct)
     {
-        var model = await runtime.LoadAsync(name, version, cancellationToken);
-        var samples = await ReadAsync(model, Rows(model.Document, body), cancellationToken);
-        var predictions = Predict(model, samples, cancellationToken);
-        return new PredictionAnswer(model.Document.Name, model.Document.Version,
-            [.. Enumerable.Range(0, predictions.Count).Select(i => Of(model.Document, predictions, i))])
+        var model = await runtime.LoadAsync(name, version, ct);
+        var document = model.Document;
+        var samples = await ReadAsync(model, Rows(document, body), ct);
+        var predictions = document.Decide(Predict(model, samples, ct));
+        var effects = explains ? Explain(model, samples, predictions, ct) : null;
+        var rows = Enumerable.Range(0, predictions.Count).Select(i =>
+            Of(document, predictions, i) with { Explanation = effects?[i].ToDictionary(one => one.Column, one => one.Effect) });
+        return new PredictionAnswer(document.Name, document.Version, [.. rows])
         {
-            RowsOutsideRange = TrainingRange.CountOutside(model.Document, samples),
+            RowsOutsideRange = TrainingRange.CountOutside(document, samples),
+            Drift = DriftCounter.Create(document)?.Count(samples).Report(DriftCounts.DefaultTolerance),
         };
+    }
+
+    private static List<FeatureEffect>[] Explain(LoadedModel model, Samples samples, Predictions predictions, CancellationToken ct)
+    {
+        if (model.Document.Profile is null)
+        {
+            var reason = FeatureProfile.Unavailable(model.Document, "its predictions cannot be explained");
+            throw new SpecException("", reason, ProblemTypes.InvalidRequest);
+        }
+        if (samples.Count > MaxExplainedRows)
+        {
+            throw new SpecException("/rows",
+                $"At most {MaxExplainedRows} rows can be explained. For more, run a batch job with 'score'.", ProblemTypes.InvalidRequest);
+        }
+        return new Explainer(model.Document, rows => Predict(model, rows, ct)).Explain(samples, predictions, ofClass: null);
     }
 
     /// <inheritdoc/>

@@ -7,17 +7,19 @@ namespace Pipeline.Training;
 internal sealed class RowScorer : IRowScorer
 {
     private readonly LoadedModel _model;
+    private readonly PredictionTable _table;
     private readonly SessionPool<ScoringSession> _sessions;
     private long _outsideRange;
 
     /// <param name="model">The model.</param>
-    /// <param name="name">What the column of its predictions is called.</param>
+    /// <param name="table">The columns that it adds.</param>
     /// <param name="columns">The columns of the rows.</param>
     /// <param name="time">The clock.</param>
-    public RowScorer(LoadedModel model, string name, IReadOnlyList<ColumnSchema> columns, TimeProvider time)
+    public RowScorer(LoadedModel model, PredictionTable table, IReadOnlyList<ColumnSchema> columns, TimeProvider time)
     {
-        (_model, Columns) = (model, SaidTable.Columns(model.Document, name));
-        _sessions = new(() => new ScoringSession(model, columns, Columns, time), session => session.Dispose());
+        _model = model;
+        _table = table;
+        _sessions = new(() => new ScoringSession(model, columns, time), session => session.Dispose());
     }
 
     /// <inheritdoc/>
@@ -27,27 +29,23 @@ internal sealed class RowScorer : IRowScorer
     public string Fingerprint => _model.ETag;
 
     /// <inheritdoc/>
-    public IReadOnlyList<ColumnSchema> Columns { get; }
+    public IReadOnlyList<ColumnSchema> Columns => _table.Columns;
 
     /// <inheritdoc/>
     public long RowsOutsideRange => Interlocked.Read(ref _outsideRange);
 
     /// <inheritdoc/>
-    public async Task ScoreAsync(string file, string target, string compression, CancellationToken cancellationToken)
-    {
-        var session = _sessions.Take();
-        try
+    public Task ScoreAsync(string file, string target, string compression, CancellationToken cancellationToken) =>
+        ScoreAndCountAsync(file, target, compression, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<DriftCounts?> ScoreAndCountAsync(string file, string target, string compression, CancellationToken ct) =>
+        _sessions.UseAsync(async session =>
         {
-            await session.ScoreAsync(file, target, compression, cancellationToken);
+            await session.ScoreAsync(file, _table, target, compression, ct);
             Interlocked.Add(ref _outsideRange, session.OutsideRange);
-        }
-        catch
-        {
-            session.Dispose(); // Whatever is wrong with it, the next rows must not meet it.
-            throw;
-        }
-        _sessions.GiveBack(session);
-    }
+            return session.Drift;
+        });
 
     /// <inheritdoc/>
     public void Dispose() => _sessions.Dispose();

@@ -13,14 +13,22 @@ internal sealed class RowScorers(ModelRuntime runtime, TimeProvider time) : IRow
         ["BOOLEAN", "TINYINT", "SMALLINT", "INTEGER", "BIGINT", "HUGEINT", "UTINYINT", "USMALLINT", "UINTEGER", "UBIGINT", "UHUGEINT", "FLOAT", "DOUBLE", "DECIMAL"];
 
     /// <inheritdoc/>
-    public async Task<IRowScorer> OpenAsync(string model, int? version, string name, IReadOnlyList<ColumnSchema> columns, CancellationToken cancellationToken)
+    public Task<IRowScorer> OpenAsync(
+        string model, int? version, string name, IReadOnlyList<ColumnSchema> columns, CancellationToken cancellationToken) =>
+        OpenAsync(new ScoreSpec(model, version, name), columns, cancellationToken);
+
+    /// <inheritdoc/>
+    public async Task<IRowScorer> OpenAsync(ScoreSpec score, IReadOnlyList<ColumnSchema> columns, CancellationToken ct)
     {
-        var loaded = await LoadAsync(model, version, cancellationToken);
+        var loaded = await LoadAsync(score.Model, score.Version, ct);
         var document = loaded.Document;
+        if (document.Profile is null && score.Options is not { OnDrift: ScoreOptions.Warn, DriftTolerance: DriftCounts.DefaultTolerance })
+            throw new SpecException("/onDrift", FeatureProfile.Unavailable(document, "drift cannot be checked"));
+        var table = new PredictionTable(loaded, score.As, score.Options);
         var faults = document.Columns.Select(needed => FaultOf(needed, document, columns)).OfType<string>().Select(fault => new SpecFault("", fault)).ToList();
-        if (SaidTable.Columns(document, name).FirstOrDefault(m => columns.Any(c => Same(c.Name, m.Name))) is { } clash)
+        if (table.Columns.Find(m => columns.Any(c => Same(c.Name, m.Name))) is { } clash)
             faults.Add(new SpecFault("/as", $"The query result already has a column '{clash.Name}'. Choose another name."));
-        return faults.Count == 0 ? new RowScorer(loaded, name, columns, time) : throw new SpecException(faults);
+        return faults.Count == 0 ? new RowScorer(loaded, table, columns, time) : throw new SpecException(faults);
     }
 
     private async Task<LoadedModel> LoadAsync(string model, int? version, CancellationToken cancellationToken)
@@ -44,7 +52,7 @@ internal sealed class RowScorers(ModelRuntime runtime, TimeProvider time) : IRow
     }
 
     // The model gets every value in the type that it has learnt from.
-    private static string? FaultOf(ColumnSchema needed, ModelDocument document, IReadOnlyList<ColumnSchema> columns)
+    internal static string? FaultOf(ColumnSchema needed, ModelDocument document, IReadOnlyList<ColumnSchema> columns)
     {
         if (columns.FirstOrDefault(c => Same(c.Name, needed.Name)) is not { } found)
             return $"The model '{document.Name}' needs a column '{needed.Name}' ({needed.Type}), which the rows do not have.{NearestName.Hint(needed.Name, columns.Select(c => c.Name))}";

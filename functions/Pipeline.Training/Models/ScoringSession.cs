@@ -1,4 +1,6 @@
+using System.Data.Common;
 using DuckDB.NET.Data;
+using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -16,7 +18,7 @@ internal sealed class ScoringSession : IDisposable
     private const string Number = "pipeline row number";
 
     private readonly LoadedModel _model;
-    private readonly IReadOnlyList<ColumnSchema> _result;
+    private readonly DriftCounter? _driftCounter;
     private readonly TaskFolder _folder = TaskFolder.Create();
     private readonly DuckDbSession _session;
     private readonly DuckDBConnection _said;
@@ -28,15 +30,14 @@ internal sealed class ScoringSession : IDisposable
 
     /// <param name="model">The model.</param>
     /// <param name="columns">The columns of the rows.</param>
-    /// <param name="said">The columns of what the model says.</param>
     /// <param name="time">The clock.</param>
-    public ScoringSession(LoadedModel model, IReadOnlyList<ColumnSchema> columns, IReadOnlyList<ColumnSchema> said, TimeProvider time)
+    public ScoringSession(LoadedModel model, IReadOnlyList<ColumnSchema> columns, TimeProvider time)
     {
-        (_model, _result) = (model, [.. columns, .. said]);
+        _model = model;
+        _driftCounter = DriftCounter.Create(model.Document);
         (_rows, _scored) = (_folder.File("rows.parquet"), _folder.File("scored.parquet"));
         _session = DuckDbSession.Open(new DuckDbSessionOptions { MemoryLimitBytes = 512L << 20, TempDirectory = _folder.Path }, time);
         _session.Confine(_folder.Path + Path.DirectorySeparatorChar);
-        SaidTable.Create(_session, said);
         // What the model says of some rows is noted while the next are read, which keeps the session's own connection busy.
         _said = _session.Connection.Duplicate();
         _said.Open();
@@ -50,10 +51,27 @@ internal sealed class ScoringSession : IDisposable
     /// <summary>The rows of the last file that lie outside the training range.</summary>
     public long OutsideRange { get; private set; }
 
+    /// <summary>The unusual values of the last file; null if the model has no profile.</summary>
+    public DriftCounts? Drift { get; private set; }
+
     private IReadOnlyList<ColumnSchema> Columns { get; }
 
     /// <summary>Writes the rows of a file with what the model says of them.</summary>
-    public async Task ScoreAsync(string file, string target, string compression, CancellationToken cancellationToken)
+    public async Task ScoreAsync(string file, PredictionTable table, string target, string compression, CancellationToken ct)
+    {
+        await PredictAsync(file, () => table.Create(_session), batch => table.Append(_said, batch, ct), ct);
+        var sql = $"SELECT * FROM {Rows} POSITIONAL JOIN {PredictionTable.Name}";
+        await _session.WriteResultAsync(sql, [.. Columns, .. table.Columns], _scored, compression, [], ct);
+        File.Move(_scored, target, overwrite: true);
+        File.Delete(_rows);
+    }
+
+    /// <summary>Predicts the rows of a file.</summary>
+    /// <param name="file">The rows.</param>
+    /// <param name="reset">Is called before the first batch, and again if the batches so far must be discarded.</param>
+    /// <param name="add">Receives the batches, in the order of the rows.</param>
+    /// <param name="cancellationToken">Cancels the work.</param>
+    public async Task PredictAsync(string file, Action reset, Action<ScoredBatch> add, CancellationToken cancellationToken)
     {
         File.Copy(file, _rows, overwrite: true);
         if (!_isSetUp)
@@ -63,28 +81,30 @@ internal sealed class ScoringSession : IDisposable
             ShowAll();
             _isSetUp = true;
         }
-        SaidTable.Clear(_session);
-        OutsideRange = 0;
+        Start();
         try
         {
-            await SayAsync(cancellationToken);
+            await SayAsync(add, cancellationToken);
         }
         catch (SqlExecutionException e) when (!e.MayHeal)
         {
-            SaidTable.Clear(_session);
-            OutsideRange = 0;
+            Start();
             var needed = string.Join(", ", _model.Document.Columns.Select(c => SqlText.Name(c.Name)));
             _session.Execute(
                 $"CREATE OR REPLACE TABLE {Numbered} AS SELECT {needed}, row_number() OVER () - 1 AS {SqlText.Name(Number)} FROM {Rows}");
             var count = _session.Read($"SELECT count(*) FROM {Numbered}", reader => reader.Read() ? reader.GetInt64(0) : 0);
             for (var first = 0L; first < count; first += _most)
-                await SayOfSomeAsync(first, Math.Min(first + _most, count), cancellationToken);
+                await SayOfSomeAsync(first, Math.Min(first + _most, count), add, cancellationToken);
             ShowAll();
             _session.Execute($"DROP TABLE {Numbered}");
         }
-        await _session.WriteResultAsync($"SELECT * FROM {Rows} POSITIONAL JOIN {SaidTable.Name}", _result, _scored, compression, [], cancellationToken);
-        File.Move(_scored, target, overwrite: true);
-        File.Delete(_rows);
+
+        void Start()
+        {
+            reset();
+            OutsideRange = 0;
+            Drift = _driftCounter is null ? null : DriftCounts.Empty;
+        }
     }
 
     /// <inheritdoc/>
@@ -98,42 +118,52 @@ internal sealed class ScoringSession : IDisposable
     private void ShowAll() => _session.Execute($"CREATE OR REPLACE VIEW {SampleSource.Table} AS SELECT {_inputs} FROM {Rows}");
 
     // Reads the rows that are shown, and notes what the model says of them.
-    private Task<bool> SayAsync(CancellationToken cancellationToken) => _session.RunAsync(_model.Source.Sql, rows =>
+    private Task<bool> SayAsync(Action<ScoredBatch> add, CancellationToken ct) => _session.RunAsync(_model.Source.Sql, rows =>
     {
-        var reader = _model.CreateReader();
-        List<bool> used;
+        ScoredBatch batch;
         do
         {
-            used = [];
-            var samples = SampleReader.Empty(_model.Document.Data);
-            reader.ReadUsable(rows, samples, used, _most);
-            OutsideRange += TrainingRange.CountOutside(_model.Document, samples);
-            SaidTable.Add(_said, _model.Document, ModelRuntime.Predict(_model, samples, cancellationToken), used);
+            batch = PredictNext(rows, ct);
+            add(batch);
         }
-        while (used.Count == _most);
+        while (batch.Used.Count == _most);
         return true;
-    }, cancellationToken);
+    }, ct);
+
+    private ScoredBatch PredictNext(DbDataReader rows, CancellationToken ct)
+    {
+        var document = _model.Document;
+        var samples = SampleReader.Empty(document.Data);
+        var rejected = SampleReader.Empty(document.Data);
+        var used = new List<bool>();
+        _model.CreateReader().ReadUsable(rows, samples, used, _most, () => _driftCounter?.AddRejected(rows, rejected));
+        OutsideRange += TrainingRange.CountOutside(document, samples);
+        if (_driftCounter is not null)
+            Drift = Drift!.Add(_driftCounter.Count(samples)).Add(_driftCounter.Count(rejected));
+        return new ScoredBatch(samples, document.Decide(ModelRuntime.Predict(_model, samples, ct)), used);
+    }
 
     // Where a feature fails over some row, halves find which: the others count.
-    private async Task SayOfSomeAsync(long first, long end, CancellationToken cancellationToken)
+    private async Task SayOfSomeAsync(long first, long end, Action<ScoredBatch> add, CancellationToken cancellationToken)
     {
         var number = SqlText.Name(Number);
         _session.Execute($"CREATE OR REPLACE VIEW {SampleSource.Table} AS SELECT {_inputs} FROM {Numbered} "
             + $"WHERE {number} >= {SqlText.Number(first)} AND {number} < {SqlText.Number(end)}");
         try
         {
-            await SayAsync(cancellationToken);
+            await SayAsync(add, cancellationToken);
         }
         catch (SqlExecutionException e) when (!e.MayHeal)
         {
             if (end - first == 1)
             {
-                SaidTable.Add(_said, _model.Document, new Predictions(1, [], [], 0), [false]);
+                add(new ScoredBatch(SampleReader.Empty(_model.Document.Data), new Predictions(1, [], [], 0), [false]));
+                Drift = Drift?.Add(new DriftCounts(1, [new DriftCount("", DriftCounts.Invalid, 1, 0)]));
                 return;
             }
             var middle = first + ((end - first) / 2);
-            await SayOfSomeAsync(first, middle, cancellationToken);
-            await SayOfSomeAsync(middle, end, cancellationToken);
+            await SayOfSomeAsync(first, middle, add, cancellationToken);
+            await SayOfSomeAsync(middle, end, add, cancellationToken);
         }
     }
 }

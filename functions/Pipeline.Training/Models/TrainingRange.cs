@@ -15,7 +15,7 @@ internal static class TrainingRange
     }
 
     // Models of earlier versions have no range. For their dates, which they extrapolate, it is estimated.
-    private static (double Min, double Max)? Of(ModelDocument model, int index) => model.Data.Features[index] switch
+    public static (double Min, double Max)? Of(ModelDocument model, int index) => model.Data.Features[index] switch
     {
         { Min: { } min, Max: { } max } => (min - (Margin * (max - min)), max + (Margin * (max - min))),
         { Column: var column } when column.StartsWith("epoch(", StringComparison.Ordinal) && index < model.Scaling.Means.Count =>

@@ -57,7 +57,8 @@ internal static class OnnxModel
         if (document.Loss == "bce")
             scores = graph.Add("Concat", [graph.Add("Mul", [scores, graph.Number(-0.5f)]), graph.Add("Mul", [scores, graph.Number(0.5f)])], ("axis", 1));
         var label = document.Data.Label;
-        var best = graph.Add("ArgMax", [scores], ("axis", 1), ("keepdims", 0));
+        var biased = document.Threshold is { } threshold ? graph.Add("Add", [scores, graph.Numbers(threshold.Bias())]) : scores;
+        var best = graph.Add("ArgMax", [biased], ("axis", 1), ("keepdims", 0));
         if (label.IsText)
             graph.Output("label", graph.Add("Gather", [graph.Texts(label.Classes), best]), DataType.String);
         else

@@ -50,6 +50,14 @@ public sealed record TrainingSpec(
     /// known, they are such that samples count as one on average.</summary>
     public IReadOnlyList<double>? ClassWeights { get; init; }
 
+    /// <summary>Null if the most probable class is predicted.</summary>
+    [JsonInclude]
+    internal ThresholdSpec? Threshold { get; init; }
+
+    /// <summary>Whether the model may get another label than its earlier versions have.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool ReplacesLabel { get; init; }
+
     /// <summary>The fields that are chosen once the data has been read; until then they hold placeholders.</summary>
     [JsonInclude]
     internal OpenFields Open { get; init; }
@@ -86,6 +94,10 @@ public sealed record TrainingSpec(
                 + "By default it follows from the label.");
         public static readonly SpecField<IReadOnlyList<double>?> ClassWeights = Table.Numbers("classWeights", 0, 1e6, "balanced",
             "Class weights in the loss: one number per class, or 'balanced' to give rare classes as much weight as frequent ones.", maxCount: 10_000);
+        public static readonly SpecField<SpecReader?> Threshold = Table.Section("threshold", ThresholdSpec.Fields.Table,
+            "For two classes: the probability above which one is predicted; 0.5 by default.", shorthand: "maximize");
+        public static readonly SpecField<bool> ReplaceLabel = Table.Flag("replaceLabel", false,
+            "Allows a new version of a model to predict another label than the earlier ones.");
         public static readonly SpecField<SpecReader?> Optimizer = Table.Section("optimizer", OptimizerSpec.Fields.Table, "The optimiser; adam by default.", shorthand: "type");
         public static readonly SpecField<SpecReader?> Schedule = Table.Section("schedule", ScheduleSpec.Fields.Table, "Learning-rate schedule: a name or an object; constant by default.", shorthand: "type");
         public static readonly SpecField<double?> ClipNorm = Table.Number("clipNorm", 1e-6, 1e6, "Gradient clipping: the maximum norm.");
@@ -148,6 +160,8 @@ public sealed record TrainingSpec(
             reader.Fault("classWeights", "A list of weights needs the order of the classes. Set data.label.names or data.label.classes.");
         else if (classWeights is { Count: > 0 } && data is not null && classWeights.Count != data.Label.Classes.Count)
             reader.Fault("classWeights", $"There are {classWeights.Count} weights for {data.Label.Classes.Count} classes.");
+        var threshold = reader.Read(Fields.Threshold) is { } thresholdReader ? ThresholdSpec.Read(thresholdReader) : null;
+        var replacesLabel = reader.Read(Fields.ReplaceLabel);
         ScheduleSpec? schedule = null;
         var optimizerReader = reader.Read(Fields.Optimizer);
         var optimizer = optimizerReader is not null ? OptimizerSpec.Read(optimizerReader, out schedule) : new OptimizerSpec("adam", 0.001);
@@ -200,7 +214,13 @@ public sealed record TrainingSpec(
             ? new TrainingSpec(spec.Name, data!, model, loss ?? "cross-entropy", optimizer, schedule ?? new ScheduleSpec(),
                 clip, batchSize, epochs, workers, seed, stopping, metrics, augment, strategy, exchange,
                 output ?? ModelName.From(spec.Name), federated ? workers : parts, checkpointEvery)
-            { ClassWeights = classWeights, Open = open, Requires = requires.Count > 0 ? requires : null }
+            {
+                ClassWeights = classWeights,
+                Threshold = threshold,
+                ReplacesLabel = replacesLabel,
+                Open = open,
+                Requires = requires.Count > 0 ? requires : null,
+            }
             : throw new SpecException(faults);
     }
 

@@ -33,6 +33,10 @@ internal static class WholeSpecs
             """),
         ("scoring", """{ "kind": "scoring", "name": "s", "model": "m", "version": 2, "dataset": "d", "output": { "dataset": "o" } }"""),
         ("scoring", """{ "kind": "scoring", "name": "s", "model": "m", "dataset": "d", "output": "o" }"""),
+        ("evaluation", """
+            { "kind": "evaluation", "name": "e", "models": ["m/1", "m"], "dataset": "d", "where": "x > 0", "label": "y", "metric": "auc",
+              "promote": true, "minimumChange": 0.01 }
+            """),
         ("training", """
             { "kind": "training", "name": "t",
               "data": { "dataset": "d", "features": ["a", { "column": "b", "oneHot": 4 }], "label": { "column": "y", "names": ["p", "q", "r"] }, "where": "a > 1", "validation": { "fraction": 0.2 }, "standardize": false },

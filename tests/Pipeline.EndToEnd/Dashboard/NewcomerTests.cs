@@ -94,6 +94,16 @@ public sealed class NewcomerTests(DashboardSite site)
         await app.ResultAsync(tab.Page.Url.Split('/')[^1]);
 
         Assert.Equal("[1000,true]", await app.QueryAsync("select count(*), corr(prediction, minutes) > 0.9 from predictions"));
+
+        await tab.GoAsync("/training/sample-deliveries");
+        await DashboardPage.SeesAsync(Field(tab, "Importance: km"));
+        var depot = await Field(tab, "depot (VARCHAR)").SelectOptionAsync(new SelectOptionValue { Index = 1 });
+        await Field(tab, "km (DOUBLE)").FillAsync("9000");
+        await Button(tab, "Predict").ClickAsync();
+        await tab.SeesAsync("The row had a value of 'km' outside the training range");
+        await DashboardPage.SeesAsync(Field(tab, "Effect: km"));
+        Assert.Equal(depot[0], await Field(tab, "depot (VARCHAR)").InputValueAsync());
+        await tab.LooksRightAsync("model-table");
     }
 
     [SkippableFact]

@@ -88,6 +88,7 @@ public sealed class ViewTests(DashboardSite site)
 
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Img, new PageGetByRoleOptions { Name = "Loss by epoch" }));
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Region, new PageGetByRoleOptions { Name = "Confusion matrix" }).GetByRole(AriaRole.Rowheader, new LocatorGetByRoleOptions { Name = "upright" }));
+        await tab.SeesAsync("kept from epoch");
         await tab.LooksRightAsync("training-job");
     }
 

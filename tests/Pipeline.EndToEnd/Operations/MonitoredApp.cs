@@ -54,11 +54,14 @@ internal sealed class MonitoredApp(TestHost test) : IAsyncDisposable
     public Task TickAsync() => SendAsync(HttpMethod.Post, "tick");
 
     /// <summary>Starts the stream <c>numbers</c>, sends it values, and waits until it is as wanted.</summary>
-    public async Task StreamAsync(Func<StreamStateView, bool> isWanted, params string[] values)
+    public Task StreamAsync(Func<StreamStateView, bool> isWanted, params string[] values) => StreamAsync("", isWanted, values);
+
+    /// <summary>The same with further fields of the spec, each followed by a comma.</summary>
+    public async Task StreamAsync(string fields, Func<StreamStateView, bool> isWanted, params string[] values)
     {
-        await SendAsync(HttpMethod.Put, "api/streams/numbers", """
+        await SendAsync(HttpMethod.Put, "api/streams/numbers", $$"""
             { "hub": "events", "columns": { "v": "VARCHAR" }, "query": "select v::int as n from events", "from": "earliest",
-              "sinks": [{ "dataset": "numbers" }] }
+              {{fields}} "sinks": [{ "dataset": "numbers" }] }
             """);
         var connection = EventHubConnectionSettings.Parse(test.Host.EventHubsConnectionString!, EventHubServices.ConnectionName);
         await using var sender = new EventHubSender(() => connection);

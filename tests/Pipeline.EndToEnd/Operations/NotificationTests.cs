@@ -40,6 +40,31 @@ public sealed class NotificationTests
     }
 
     [Fact]
+    public async Task Drift_OfAJobAndOfAStream_IsSentOnce()
+    {
+        const string Score = """ "score": { "model": "m", "onDrift": "notify" } """;
+        await using var receiver = await Receiver.StartAsync();
+        await using var app = await StartAsync(receiver);
+        await app.RunAsync(
+            "rows", """{ "kind": "batch", "name": "r", "query": "create table d as select range as n, n / 3 as y from range(99)" }""");
+        await app.RunAsync("model", """{ "kind": "training", "name": "m", "data": { "dataset": "d", "label": "y" }, "model": "linear" }""");
+        await app.RunAsync("sound", $$"""{ "kind": "batch", "name": "s", "query": "from d", {{Score}} }""");
+        var job = await app.RunAsync("broken", $$"""{ "kind": "batch", "name": "s", "query": "select null::int as n", {{Score}} }""");
+        await app.StreamAsync($"{Score},", state => state.Drift is [{ Kind: "out-of-range", Share: 0.5 }], "50", "5000");
+
+        await app.TickAsync();
+        await app.TickAsync();
+
+        Assert.Equal(JobStatus.Completed, job.Status);
+        Assert.Equal(
+            [
+                ("stream.alarm", "numbers", "1 of 2 rows had a value of 'n' outside the training range (50 %; 0 % in training)."),
+                ("job.drift", "broken", "The row had no value for 'n' (100 %; 0 % in training)."),
+            ],
+            Sent(receiver).Select(n => (n.Type, n.Subject, n.Message!)));
+    }
+
+    [Fact]
     public async Task ReceiverThatIsDown_GetsTheSameCallLater()
     {
         await using var receiver = await Receiver.StartAsync();

@@ -9,7 +9,11 @@ public sealed class SpecSchemaTests(AppSchemas app) : IClassFixture<AppSchemas>
 {
     [Fact]
     public void Kinds_AreThoseThatTheAppTakes() =>
-        Assert.Equal(["batch", "command", "grid", "import", "scoring", "simulation", "stream", "subject", "totals", "training", "workflow"],
+        Assert.Equal(
+            [
+                "batch", "command", "evaluation", "grid", "import", "scoring", "simulation", "stream", "subject", "totals", "training",
+                "workflow",
+            ],
             app.All.Keys.Order());
 
     [Fact]

@@ -31,6 +31,11 @@ public sealed class ModelVerbTests : IDisposable
         await File.WriteAllTextAsync(_folder["old.csv"], "age,deck\n25,1\n90,2\n");
         Assert.Contains(
             "Warning: 1 of 2 rows had", (await RunAsync(0, "predict", "passengers", "old.csv")).Error, StringComparison.Ordinal);
+        var evaluated = await RunAsync(0, "evaluate", "passengers", "passengers.csv", "--metric", "accuracy", "-o", "csv");
+        Assert.Matches(@"^model,accuracy,.*\s+passengers/1,1\b.*\s+baseline,0\.666667,", evaluated.Out);
+        Assert.Contains("was trained on this dataset", evaluated.Error, StringComparison.Ordinal);
+        var explained = await RunAsync(0, "predict", "passengers", "new.csv", "--explain", "--probability-of", "1", "-o", "csv");
+        Assert.Matches(@"probability_1,explanation\s+,1,1,.*deck \+0\..*\s+,2,0,.*deck -0\.", explained.Out);
         await RunAsync(0, "models", "promote", "passengers/1");
         Assert.Matches(@"passengers .* promoted: 1 .* accuracy 100\.00 % \(baseline 66\.67 %\)", (await RunAsync(0, "models")).Out);
         await RunAsync(ExitCode.NotFound, "predict", "passengers/2", "new.csv");

@@ -152,6 +152,34 @@ public sealed class ModelTests : IDisposable
     }
 
     [Fact]
+    public async Task Publish_AfterDeletions_NeverReusesAVersion()
+    {
+        var models = _training.Get<ModelStore>();
+        await PublishAsync("a");
+        await PublishAsync("b");
+
+        await models.DeleteAsync("moons", 2, s_ct);
+        Assert.Equal(3, await PublishAsync("c"));
+        await models.DeleteAsync("moons", null, s_ct);
+        Assert.Equal(4, await PublishAsync("d"));
+
+        async Task<int> PublishAsync(string id) => (await _training.PublishAsync(MoonSpec.Of(epochs: 1), id)).Published.Version;
+    }
+
+    [Fact]
+    public async Task Publish_AfterAnotherLabelHasTakenTheName_Fails()
+    {
+        var job = await _training.StartAsync(
+            """{ "kind": "training", "name": "moons", "data": { "dataset": "moons", "label": "height" }, "epochs": 1 }""", "slow");
+        await _training.EpochAsync(job, 1);
+        await _training.PublishAsync(MoonSpec.Of(epochs: 1));
+
+        var published = await _training.Activities.PublishModel(new EpochEnd("slow", "run", 1, job.Index.Rounds, 0, 0, 1, 0), s_ct);
+
+        Assert.Contains("predicts 'class', not 'height'", published.Error!.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Delete_AModelThatAStreamGoesOnWith_IsRefused()
     {
         await _training.PublishAsync(MoonSpec.Of(epochs: 1));

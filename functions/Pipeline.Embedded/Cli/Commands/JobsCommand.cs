@@ -11,7 +11,7 @@ internal sealed class JobsCommand : Verb
     private const int MostTop = 10_000;
     private const int PageSize = 1_000; // the most that the app gives at once
 
-    private static readonly string[] s_kinds = ["batch", "command", "grid", "scoring", "simulation", "training"];
+    private static readonly string[] s_kinds = ["batch", "command", "evaluation", "grid", "scoring", "simulation", "training"];
 
     private readonly Option<string?> _kind = new("--kind") { Description = "Only jobs of this kind, e.g. batch", HelpName = "KIND" };
     private readonly Option<JobStatus?> _status = new("--status") { Description = $"Only jobs with this status: {string.Join(", ", Enum.GetNames<JobStatus>())}", HelpName = "STATUS" };

@@ -9,7 +9,7 @@ internal sealed class ModelsCommand : Verb
 {
     private readonly Argument<string?> _model = new("MODEL")
     {
-        Description = "Show the versions of this model, with their metrics",
+        Description = "Show the versions of this model, with their metrics, features and settings",
         Arity = ArgumentArity.ZeroOrOne,
     };
 

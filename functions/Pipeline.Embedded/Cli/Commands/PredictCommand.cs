@@ -13,7 +13,7 @@ internal sealed class PredictCommand : Verb
 {
     private readonly Argument<string> _model = new("MODEL") { Description = "The model, or a version such as passengers/2" };
     private readonly Argument<string> _file = new("FILE") { Description = "A table file, a folder or quoted glob of them, or a dataset" };
-    private readonly Option<string?> _as = new("--as") { Description = "The new column's name [default: prediction]", HelpName = "COLUMN" };
+    private readonly SpecOptions _score;
     private readonly ResultOutput _output = new();
     private readonly TableOptions _table = new();
 
@@ -22,13 +22,23 @@ internal sealed class PredictCommand : Verb
     {
         Arguments.Add(_model);
         Arguments.Add(_file);
-        Options.Add(_as);
+        _score = new SpecOptions(this);
+        _score.Add("--as", "COLUMN", "as", "The new column's name [default: prediction]");
+        _score.Add("--probability-of", "CLASS", "probabilityOf", "Add the probability of this class");
+        _score.AddFlag("--probabilities", "probabilities", "Add the probability of each class");
+        _score.AddFlag("--explain", "explain", "Add the features that moved each prediction most");
+        _score.Add("--on-drift", "ACTION", "onDrift", "If the rows differ from the training rows: warn, notify or fail [default: warn]");
+        _score.Add("--drift-tolerance", "SHARE", "driftTolerance",
+            "The allowed increase in a column's share of unusual values [default: 0.05]", SpecOptions.NumberOrText);
         _output.AddTo(this);
         _table.AddTo(this, briefly: true);
     }
 
     public override IReadOnlyList<(string Line, string Meaning)> Examples =>
-        [("predict passengers new.csv --save scored.csv", "write the rows of new.csv with their predictions")];
+    [
+        ("predict passengers new.csv --save scored.csv", "write the rows of new.csv with their predictions"),
+        ("predict passengers new.csv --probability-of 1 --explain", "show how likely the class 1 is, and why"),
+    ];
 
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
@@ -38,7 +48,7 @@ internal sealed class PredictCommand : Verb
         var model = await ModelsCommand.FindAsync(app.Client, parsed.GetRequiredValue(_model), context.Interrupted);
         var version = ModelText.InUse(model).Version;
         var document = JsonObject.Create(rows.Document)!;
-        document["score"] = new JsonObject { ["model"] = model.Name, ["version"] = version, ["as"] = parsed.GetValue(_as) ?? "prediction" };
+        document["score"] = _score.ApplyTo(new JsonObject { ["model"] = model.Name, ["version"] = version }, parsed);
         var json = Encoding.UTF8.GetBytes(document.ToJsonString());
         var spec = rows with { Json = json, Document = SpecJson.Parse(json), Updates = DataUpdates.None };
 
@@ -52,7 +62,7 @@ internal sealed class PredictCommand : Verb
 
     // The types of a text file are detected from its values. In a few new rows, strings may all look like numbers, and an empty
     // column looks like strings: such a file is read again, with the model's types.
-    private static async Task MatchTypesAsync(CliContext context, PipelineClient client, SpecFile spec, JsonObject model)
+    public static async Task MatchTypesAsync(CliContext context, PipelineClient client, SpecFile spec, JsonObject model)
     {
         if (spec.LocalTables is not [var (dataset, local)] || !local.Files.All(file => TableFile.Is(file.Path)))
             return;

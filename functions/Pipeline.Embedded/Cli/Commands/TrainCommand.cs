@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Embedded.Cli.Uploads;
@@ -31,6 +32,7 @@ internal sealed class TrainCommand : Verb
     private readonly Option<int?> _epochs =
         CommonArguments.Number("--epochs", "N", "A network's passes over the data [default: automatic]", 1, 100_000);
     private readonly TableOptions _table = new();
+    private readonly SpecOptions _fields;
 
     public TrainCommand()
         : base("train", "Train a model that predicts one column of a file from the others, and show its metrics")
@@ -41,6 +43,11 @@ internal sealed class TrainCommand : Verb
             Options.Add(option);
         foreach (var option in new Option[] { _rounds, _text, _sample, _seed })
             Options.Add(option);
+        _fields = new SpecOptions(this);
+        _fields.Add("--class-weights", "balanced", "classWeights", "Give rare classes as much weight as frequent ones");
+        _fields.Add("--threshold", "[CLASS=]RULE", "threshold",
+            "When to predict one of two classes: a probability, or f1 or balanced-accuracy to choose it", Threshold);
+        _fields.AddFlag("--replace-label", "replaceLabel", "Let an existing model predict another label from now on");
         _table.AddTo(this, briefly: true);
     }
 
@@ -59,7 +66,7 @@ internal sealed class TrainCommand : Verb
         var name = parsed.GetValue(_name) ?? ModelName.From(stem);
         if (ModelName.Fault(name) is { } fault)
             throw new CliException(CliFault.Usage(fault));
-        var json = Encoding.UTF8.GetBytes(Spec(parsed, name, rows.Datasets()[0]).ToJsonString());
+        var json = Encoding.UTF8.GetBytes(_fields.ApplyTo(Spec(parsed, name, rows.Datasets()[0]), parsed).ToJsonString());
         var spec = rows with { Json = json, Document = SpecJson.Parse(json), IsQuery = false };
 
         await using var app = await context.ConnectAsync();
@@ -132,6 +139,14 @@ internal sealed class TrainCommand : Verb
         return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var fraction) && fraction is > 0 and <= 1
             ? fraction
             : throw new CliException(CliFault.Usage("--sample must be a fraction above 0 and up to 1, such as 0.1."));
+    }
+
+    private static JsonObject Threshold(string text)
+    {
+        var separator = text.LastIndexOf('=');
+        var rule = SpecOptions.NumberOrText(text[(separator + 1)..]);
+        var field = rule.GetValueKind() == JsonValueKind.Number ? "probability" : "maximize";
+        return Given((field, rule), ("class", separator < 0 ? null : text[..separator]));
     }
 
     private static JsonObject Given(params (string Name, JsonNode? Value)[] fields) =>

@@ -7,6 +7,8 @@ namespace Pipeline.Embedded.Cli.Rendering;
 /// <summary>Models in each of the formats.</summary>
 internal static class ModelText
 {
+    private const int MaxFeatures = 15;
+
     /// <summary>The version that is used if none is specified.</summary>
     public static ModelVersionView InUse(ModelView model) =>
         model.Versions.FirstOrDefault(v => v.Version == model.Promoted) ?? (model.Versions is [var newest, ..] ? newest
@@ -22,28 +24,68 @@ internal static class ModelText
             [
                 m.Model.Name, Shown.Number(m.Model.Versions.Count), Version(m.Model, m.Used),
                 Shown.Moment(m.Used.CreatedAt, context.Time.LocalTimeZone), Scores(m.Used).FirstOrDefault("")
-            ]).WithOptional(3, "owner", [.. models.Where(m => m.Versions.Count > 0).Select(m => m.Owner)]),
+            ]).WithOptional(3, "owner", [.. models.Where(m => m.Versions.Count > 0).Select(m => m.Owner)])
+            .WithOptional(1, "label", [.. models.Where(m => m.Versions.Count > 0).Select(m => InUse(m).Label)]),
         "There are no models. Try: train FILE --label COLUMN");
 
     /// <summary>Writes the versions of a model as the answer, and notes the warnings of the one in use.</summary>
     public static void Answer(CliContext context, ModelView model)
     {
-        context.Answer(model, CliJson.Readable.ModelView, (writer, one) => WriteCsv(writer, [one]), one => context.WriteTable(TextTable.Of(
-            [new("version", true), new("created"), new("metric"), new("value", true), new("baseline", true)],
-            one.Versions.SelectMany(v => Names(v).Select((name, i) => (Version: v, Name: name, IsFirst: i == 0))),
-            row =>
-            [
-                row.IsFirst ? Version(one, row.Version) : "",
-                row.IsFirst ? Shown.Moment(row.Version.CreatedAt, context.Time.LocalTimeZone) : "",
-                Metrics.Title(row.Name), Show(row.Version.Metrics, row.Name), Show(row.Version.Baseline, row.Name)
-            ])));
+        context.Answer(model, CliJson.Readable.ModelView, (writer, one) => WriteCsv(writer, [one]), one =>
+        {
+            context.WriteTable(MetricsTable(one, context.Time.LocalTimeZone));
+            foreach (var line in one.Versions.SelectMany(Describe))
+                context.Out.WriteLine(Shown.Text(line));
+            WriteImportance(context, InUse(one));
+        });
         Warn(context, InUse(model));
+    }
+
+    /// <summary>A job's notices, with those of drift marked as warnings.</summary>
+    public static List<string> MarkDriftWarnings(JobOutput? output)
+    {
+        var drift = DriftCounts.WarningsOf(output?.Drift);
+        return [.. (output?.Warnings ?? []).Select(notice => drift.Contains(notice) ? $"Warning: {notice}" : notice)];
+    }
+
+    private static TextTable MetricsTable(ModelView model, TimeZoneInfo zone) => TextTable.Of(
+        [new("version", true), new("created"), new("metric"), new("value", true), new("baseline", true)],
+        model.Versions.SelectMany(v => Names(v).Select((name, i) => (Version: v, Name: name, IsFirst: i == 0))),
+        row =>
+        [
+            row.IsFirst ? Version(model, row.Version) : "", row.IsFirst ? Shown.Moment(row.Version.CreatedAt, zone) : "",
+            Metrics.Title(row.Name), Show(row.Version.Metrics, row.Name), Show(row.Version.Baseline, row.Name)
+        ]);
+
+    private static IEnumerable<string> Describe(ModelVersionView version)
+    {
+        if (version.Features is { } features)
+        {
+            var more = features.Count > MaxFeatures ? $" and {features.Count - MaxFeatures} more" : "";
+            var action = version.Label is null ? "was imported, and reads" : $"predicts {version.Label} from";
+            yield return $"Version {version.Version} {action} {string.Join(", ", features.Take(MaxFeatures))}{more}";
+        }
+        if (version.Settings is { } settings)
+            yield return $"  {string.Join(" · ", settings.Select(setting => $"{setting.Key}: {setting.Value}"))}";
+    }
+
+    private static void WriteImportance(CliContext context, ModelVersionView version)
+    {
+        if (version.Importance is not { Count: > 0 } importance)
+            return;
+        var shown = importance.Count > MaxFeatures ? $"the top {MaxFeatures} features" : "the features";
+        context.Out.WriteLine($"Importance of {shown} of version {version.Version}:");
+        context.WriteTable(TextTable.Of(
+            [new("feature"), new($"{version.ImportanceMetric} lost if shuffled", true)],
+            importance.OrderByDescending(feature => feature.Value).Take(MaxFeatures),
+            feature => [feature.Key, feature.Value.ToString("0.0000;-0.0000;0.0000", CultureInfo.InvariantCulture)]));
     }
 
     /// <summary>Notes the metrics and warnings of the model that a job has trained, or scored with.</summary>
     public static async Task NoteAsync(CliContext context, PipelineClient client, JobView job)
     {
-        if (job.Output?.Statistics.GetValueOrDefault("rowsOutsideRange") is > 0 and var outside)
+        // A model with a profile has warnings by column instead.
+        if (job.Output is { Drift: null } && job.Output.Statistics.GetValueOrDefault("rowsOutsideRange") is > 0 and var outside)
         {
             context.Note($"Warning: {Shown.Number(outside)} of {Shown.Count(job.Output.Rows, "row")} had a number or a date outside the "
                 + "range that the model was trained on. Their predictions are less reliable; train on rows like them.");

@@ -76,6 +76,7 @@ run '{ "kind": "training", "id": "training-federated", "name": "places-apart", "
     "strategy": { "type": "federated", "shardBy": "state", "fraction": 0.05, "localEpochs": 1, "deadlineSeconds": 60 },
     "model": { "layers": ["linear"] }, "loss": "huber", "optimizer": { "type": "sgd", "learningRate": 0.001, "momentum": 0 } }'
 run '{ "kind": "scoring", "id": "scoring", "name": "scoring", "model": "places", "dataset": "airports", "output": "said" }'
+run '{ "kind": "evaluation", "id": "evaluation", "name": "evaluation", "models": ["places"], "dataset": "airports", "promote": true }'
 # A part of a larger scoring job, over the files of this one. Later versions score in batch jobs.
 task=$(sqlite3 root/taskhub-pipeline.db "select h.data from history h join instances i on i.key = h.key where i.id = 'scoring' and h.name = 'ScoreRows'")
 [ -z "$task" ] || post durable 'runtime/webhooks/durabletask/orchestrators/ScoringChunk/scoring-chunk?timeout=60' "{ \"First\": $task, \"Count\": 1 }"

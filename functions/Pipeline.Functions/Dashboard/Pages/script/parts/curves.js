@@ -2,9 +2,10 @@
 
 import { call, path } from "../api.js";
 import { h } from "../dom.js";
-import { count, percent } from "../format.js";
+import { count } from "../format.js";
 import { lines } from "./chart.js";
 import { card } from "./common.js";
+import { metricsTable, warningBox } from "./model-quality.js";
 
 /** The confusion matrix as a table: rows are what it is, columns what the network says. */
 export const matrix = ({ classes, counts }) => {
@@ -20,7 +21,7 @@ export const matrix = ({ classes, counts }) => {
 };
 
 /** Charts of runs with the same label: [{ name, epochs, colour }]. One of the losses, one a metric. */
-export const curves = runs => {
+export const curves = (runs, step = "epoch") => {
   const metrics = [...new Set(runs.flatMap(run => Object.keys(run.epochs[0]?.metrics ?? {})))].slice(0, 3);
   const alone = runs.length === 1;
   const series = pick =>
@@ -28,12 +29,23 @@ export const curves = runs => {
   const losses = alone
     ? [{ name: "training", points: runs[0].epochs.map(epoch => [epoch.epoch, epoch.trainLoss]) }, { name: "validation", points: runs[0].epochs.map(epoch => [epoch.epoch, epoch.loss]) }]
     : series(epoch => epoch.loss);
-  const options = { x: "epoch", whole: true, height: 220, legend: true, none: "The first epoch has not finished yet." };
+  const options = { x: step, whole: true, height: 220, legend: true, none: "The first epoch has not finished yet." };
   return h("div", { class: "columns" },
     h("div", { class: metrics.length ? "half" : null }, card(alone ? "Loss" : "Validation loss", null, h("div", { class: "body" }, lines(losses, { ...options, label: "Loss by epoch", zero: true })))),
     metrics.map((metric, i) => h("div", { class: "half", key: metric }, card(metric, "validation", h("div", { class: "body" }, lines(series(epoch => epoch.metrics[metric]), { ...options, label: `${metric} by epoch` })))))
   );
 };
+
+const keptModel = ({ model, version, epochs, kept, baseline, warnings, confusion }, step) => h("div", { class: "stack", key: "model" },
+  warningBox(warnings),
+  h("div", { class: "columns" },
+    h("div", { class: "half" },
+      card(`Model ${model}/${version}`, `kept from ${step} ${count(kept.epoch)} of ${count(epochs.at(-1)?.epoch)}`,
+        metricsTable("Metrics of the model", kept.metrics, baseline),
+        h("div", { class: "body" },
+          h("a", { class: "button primary", href: `#/training/${path(model)}?version=${version}` }, `Try ${model} ${version}`)))),
+    confusion && h("div", { class: confusion.classes.length <= 4 ? "half" : null },
+      card("Confusion matrix", "rows: actual class · columns: predicted class", h("div", { class: "body" }, matrix(confusion))))));
 
 /** The panel of a training in the view of its job. */
 export default (id, context, draw) => {
@@ -46,13 +58,8 @@ export default (id, context, draw) => {
     },
     nodes(job) {
       if (!found) return null;
-      const last = found.epochs.at(-1);
-      return [
-        curves([{ name: job.name, epochs: found.epochs }]),
-        last && h("p", { class: "hint", key: "last" }, `After ${count(last.epoch)} ${last.epoch === 1 ? "epoch" : "epochs"}: ${Object.entries(last.metrics).map(([name, value]) => `${name} ${value >= 0 && value <= 1 ? percent(value) : value.toPrecision(4)}`).join(" · ")}`),
-        found.confusion && card("Confusion matrix", "rows: actual class · columns: predicted class", h("div", { class: "body" }, matrix(found.confusion))),
-        found.model && h("div", { class: "actions", key: "model" }, h("a", { class: "button primary", href: `#/training/${path(found.model)}` }, `Try ${found.model} ${found.version}`)),
-      ];
+      const step = { trees: "round", linear: "step" }[found.algorithm] ?? "epoch";
+      return [found.kept && keptModel(found, step), curves([{ name: job.name, epochs: found.epochs }], step)];
     },
   };
 };

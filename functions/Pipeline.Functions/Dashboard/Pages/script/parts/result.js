@@ -52,7 +52,7 @@ export const resultBody = (label, name, result, source = {}) => {
       state.loading = false;
     }
   };
-  const table = rowsView(label, columns, rows, more);
+  const table = rowsView(label, columns, rows, more, source.showsLastColumns);
   [table.key, table.keep] = ["rows", true];
 
   // Dates and many numbers are a line, all else is bars.

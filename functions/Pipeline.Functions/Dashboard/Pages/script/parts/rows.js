@@ -39,7 +39,7 @@ const widths = (columns, rows) => {
 };
 
 /** The table. `rows` may grow: `more` is called when the last ones come into sight, and the answer's `grown` shows what came. */
-export const rowsView = (label, columns, rows, more = () => {}) => {
+export const rowsView = (label, columns, rows, more = () => {}, showsLastColumns = false) => {
   const made = new Map();
   let frame = 0;
   const space = () => h("tr", { "aria-hidden": "true" }, h("td", { colspan: columns.length, class: "space" }));
@@ -56,6 +56,7 @@ export const rowsView = (label, columns, rows, more = () => {}) => {
   const paint = () => {
     frame = 0;
     if (!root.isConnected) return;
+    if (showsLastColumns && made.size === 0) root.scrollLeft = root.scrollWidth;
     const height = parseFloat(getComputedStyle(root).getPropertyValue("--cell"));
     const first = Math.max(0, Math.floor(root.scrollTop / height) - BEYOND), end = Math.min(rows.length, Math.ceil((root.scrollTop + (root.clientHeight || 440)) / height) + BEYOND);
     for (const [index, row] of made) if (index < first || index >= end) { row.remove(); made.delete(index); }

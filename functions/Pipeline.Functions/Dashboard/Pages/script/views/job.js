@@ -8,6 +8,7 @@ import { dag } from "../parts/dag.js";
 import { logLines, timeline } from "../parts/job-log.js";
 import { json, pretty } from "../parts/json.js";
 import { memberTasks } from "../parts/member-tasks.js";
+import { driftCard } from "../parts/model-quality.js";
 import { ofJob, resultBody } from "../parts/result.js";
 import { elapsed, share, tone } from "./jobs.js";
 
@@ -48,8 +49,12 @@ export default async (root, context, { id }) => {
     all.filter(stage => stage.figures).map(({ name, figures: of }) => h("tr", { key: name }, h("td", {}, name),
       [compact(of.rowsRead), compact(of.rowsWritten), bytes(of.bytesRead), bytes(of.bytesWritten), bytes(of.bytesSpilled), duration(of.milliseconds), duration(of.slowestMilliseconds)].map(value => h("td", { class: "num" }, value)))));
 
+  // A training's progress is that of its last epoch, out of all that early stopping may have saved.
+  const hasTrained = job => job.kind === "training" && job.status === "Completed";
+  const hasScored = job => (job.kind === "batch" || job.kind === "scoring") && job.output.statistics?.version > 0;
+
   const figures = job => facts(
-    job.progress?.tasksTotal > 0
+    job.progress?.tasksTotal > 0 && !hasTrained(job)
     && [job.kind === "workflow" ? "Steps" : "Tasks", `${compact(job.progress.tasksDone)} / ${compact(job.progress.tasksTotal)}`],
     ["Duration", duration(elapsed(job))],
     job.progress?.stage && !hasEnded(job.status) && ["Stage", job.progress.stage, job.progress.stages > 0 ? `${job.progress.stageNumber} of ${job.progress.stages}` : null],
@@ -96,9 +101,12 @@ export default async (root, context, { id }) => {
       h("div", { class: "stack" },
         known.failure && fault(known.failure),
         job.error && h("div", { class: "fault", role: "alert" }, h("strong", {}, job.error.message), job.error.task && h("p", {}, "Task ", h("code", {}, job.error.task)), job.error.blob && h("p", {}, "Object ", h("code", {}, job.error.blob)), job.error.advice && h("p", {}, h("b", {}, "What to do: "), job.error.advice)),
-        h("section", { class: "card", "aria-label": "Progress" }, h("div", { class: "body stack" }, figures(job), bar(share(job), tone(job)), job.progress?.note && h("p", { class: "hint" }, job.progress.note))),
-        job.output?.warnings && card("Warnings", null,
+        h("section", { class: "card", "aria-label": "Progress" },
+          h("div", { class: "body stack" }, figures(job), bar(share(job), tone(job)),
+            !hasTrained(job) && job.progress?.note && h("p", { class: "hint" }, job.progress.note))),
+        job.output?.warnings && card(job.kind === "evaluation" ? "Notes" : "Warnings", null,
           h("div", { class: "body" }, h("ul", { class: "hint" }, job.output.warnings.map(warning => h("li", {}, warning))))),
+        driftCard(job.output?.drift),
         known.panel?.nodes(job),
         all && card("Plan", known.plan?.summary, dag(all, job.status, failedStage(job, all)), did(all), known.plan?.notes?.length ? h("div", { class: "body" }, h("ul", { class: "hint" }, known.plan.notes.map(note => h("li", {}, note)))) : null),
         h("div", { class: "columns", key: "outcome" },
@@ -150,7 +158,8 @@ export default async (root, context, { id }) => {
       await refreshMembers();
       if (job.output && !known.result) {
         const result = await ask(`${address}/result?top=${TOP}`);
-        Object.assign(known, { result, rows: resultBody(`Result of ${job.name}`, job.name || job.id, result, ofJob(address, result, context.signal)) });
+        const source = { ...ofJob(address, result, context.signal), showsLastColumns: hasScored(job) };
+        Object.assign(known, { result, rows: resultBody(`Result of ${job.name}`, job.name || job.id, result, source) });
         draw();
       }
       if (known.spec === null) {

@@ -8,7 +8,7 @@ import { JobsList } from "../parts/jobs-list.js";
 import { schedules } from "../parts/schedules.js";
 
 const BEYOND = 8;
-const kinds = ["batch", "training", "scoring", "simulation", "grid", "command", "workflow"];
+const kinds = ["batch", "training", "scoring", "evaluation", "simulation", "grid", "command", "workflow"];
 const statuses = ["Pending", "Running", "Suspended", "Completed", "Failed", "Canceled"];
 
 export const tone = job => job.status === "Completed" ? "good" : job.status === "Failed" ? "bad" : job.status === "Canceled" ? "off" : "";
@@ -18,6 +18,7 @@ export const share = job => job.status === "Completed" ? 1 : job.progress?.tasks
 /** How far a job is, in words. */
 export const standing = job => {
   if (job.status === "Failed") return job.error?.message ?? "failed";
+  if (job.kind === "training" && job.output?.statistics?.version) return `version ${job.output.statistics.version}`;
   if (job.status === "Completed") return job.output ? `${compact(job.output.rows)} ${job.output.rows === 1 ? "row" : "rows"}` : "done";
   if (!job.progress) return job.status === "Pending" ? "waiting to start" : "";
   const tasks = job.progress.tasksTotal > 0 ? ` · ${compact(job.progress.tasksDone)}/${compact(job.progress.tasksTotal)}` : "";

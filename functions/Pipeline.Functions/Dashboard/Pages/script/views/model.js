@@ -4,19 +4,24 @@ import { call, path } from "../api.js";
 import { h, morph } from "../dom.js";
 import { ago, count, measure, percent } from "../format.js";
 import { act, bar, card, empty, fault, head, table, toast } from "../parts/common.js";
+import { featureBars, importanceCard, metricName, metricValue, metricsTable, warningBox } from "../parts/model-quality.js";
 import { pad } from "../parts/pad.js";
 
-export default async (root, context, { id }) => {
+// With more categories, a field suggests them as one types.
+const MAX_CHOICES = 50;
+
+export default async (root, context, { id, query }) => {
   const address = `api/models/${path(id)}`;
-  const known = { model: null, document: null, answer: null, failure: null, refused: null };
+  const known = { model: null, document: null, answer: null, drift: null, failure: null, refused: null };
   const ask = (where, options = {}) => call(where, { ...options, signal: context.signal });
   let place = null, turn = 0;
 
   const predict = async row => {
     const mine = ++turn;
     try {
-      const answer = await ask(`${address}/predict`, { method: "POST", json: row });
-      if (mine === turn) [known.answer, known.refused] = [answer.predictions[0], null];
+      const { version, profile } = known.document;
+      const answer = await ask(`${address}/predict?version=${version}&explain=${profile ? 1 : 0}`, { method: "POST", json: row });
+      if (mine === turn) Object.assign(known, { answer: answer.predictions[0], drift: answer.drift, refused: null });
     } catch (error) {
       if (error.name === "AbortError") return;
       [known.answer, known.refused] = [null, error];
@@ -37,6 +42,32 @@ export default async (root, context, { id }) => {
       h("ol", { class: "guess" }, likely.map(([name, probability]) => h("li", { key: name }, h("b", {}, name), bar(probability, "", `Probability of ${name}`), h("span", { class: "hint" }, percent(probability))))));
   };
 
+  const explanation = () => {
+    const effects = known.answer?.explanation ?? {};
+    const signed = effect => `${effect > 0 ? "+" : ""}${measure(Number(effect.toPrecision(3)))}`;
+    return Object.keys(effects).length > 0 && [
+      h("p", { class: "hint" }, `What moved this ${known.answer.label === undefined ? "value" : "probability"} most:`),
+      featureBars("Effect", effects, signed, Math.abs),
+    ];
+  };
+
+  // One unknown category is no significant drift if the training had some, but here it is probably a typo.
+  const inputWarnings = () => (known.drift ?? []).filter(entry => entry.warning || entry.kind === "unseen")
+    .map(entry => entry.warning ?? `The model does not know this category of '${entry.column}'.`);
+
+  const field = ({ name, type }, index) => {
+    const feature = known.document.data.features.find(one => one.column.toLowerCase() === name.toLowerCase());
+    const categories = feature?.categories ?? [], fieldId = `column-${index}`;
+    const options = categories.map(value => h("option", { value }, value));
+    const placeholder = feature?.min === undefined ? null : `${measure(feature.min)} to ${measure(feature.max)}`;
+    const control = categories.length > 0 && categories.length <= MAX_CHOICES
+      ? h("select", { id: fieldId, name }, h("option", { value: "" }, "(missing)"), options)
+      : [h("input", { id: fieldId, name, placeholder, autocomplete: "off", list: options.length > 0 && `${fieldId}-values` }),
+        h("datalist", { id: `${fieldId}-values` }, options)];
+    return h("div", { class: "field", keep: true, key: `${known.document.version}/${name}` },
+      h("label", { for: fieldId }, `${name} (${type})`), control);
+  };
+
   const tryIt = () => {
     const { data, columns } = known.document;
     if (data.image) {
@@ -50,8 +81,9 @@ export default async (root, context, { id }) => {
       event.preventDefault();
       predict(Object.fromEntries([...new FormData(event.target)].map(([name, value]) => [name, value === "" ? null : value])));
     } },
-    h("div", { class: "half stack" }, columns.map(column => h("div", { class: "field" }, h("label", { for: `column-${column.name}` }, `${column.name} (${column.type})`), h("input", { id: `column-${column.name}`, name: column.name, autocomplete: "off" }))), h("div", {}, h("button", { type: "submit", class: "primary" }, "Predict"))),
-    h("div", { class: "half", "aria-live": "polite" }, verdict()));
+    h("div", { class: "half stack" }, columns.map(field), h("div", {}, h("button", { type: "submit", class: "primary" }, "Predict"))),
+    h("div", { class: "half", "aria-live": "polite" },
+      h("div", { class: "stack" }, verdict(), known.answer && warningBox(inputWarnings()), explanation())));
   };
 
   const promote = version => act(async () => {
@@ -60,47 +92,78 @@ export default async (root, context, { id }) => {
     await load();
   });
 
-  const scores = ({ metrics, baseline, warnings }) => [
-    ...Object.entries(metrics).map(([name, value]) => [
-      h("span", { class: "tag" }, `${name === "f1" ? "f1 (macro)" : name} ${measure(value)}`), " ",
-      baseline ? h("span", { class: "hint" }, `baseline ${measure(baseline[name])} `) : null]),
-    ...(warnings ?? []).map(warning => h("p", { class: "hint" }, `Warning: ${warning}`)),
-  ];
+  const inUse = () => known.model.promoted ?? known.model.versions[0].version;
+
+  const versionRow = version => {
+    const [metric, value] = Object.entries(version.metrics)[0] ?? [];
+    const number = version.version, title = `version ${number}`;
+    return h("tr", { key: number },
+      h("td", { class: "keep" },
+        number === known.document.version ? h("b", {}, title) : h("a", { href: `#/training/${path(id)}?version=${number}` }, title),
+        h("span", { class: "small" }, number === inUse() && "in use · ", ago(version.createdAt))),
+      h("td", {}, version.label ?? "imported"),
+      h("td", {}, version.settings?.algorithm ?? "–"),
+      h("td", { class: "num", title: version.features?.join(", ") }, count(version.features?.length)),
+      h("td", { class: "keep" }, metricName(metric)),
+      [value, version.baseline?.[metric]].map(one => h("td", { class: "num keep" }, metricValue(metric, one))),
+      h("td", {}, known.model.promoted === number ? h("span", { class: "pill good" }, "promoted")
+        : h("button", { type: "button", class: "quiet", onclick: promote(number) }, "Promote")));
+  };
+
+  const versions = () => card("Versions", "each measured on its own validation rows", table("Versions",
+    [{ text: "Version" }, { text: "Label" }, { text: "Algorithm" }, { text: "Features", num: true }, { text: "Metric" },
+      { text: "Value", num: true }, { text: "Baseline", num: true }, { text: "" }],
+    known.model.versions.map(versionRow), "tall"));
+
+  const describeLayer = layer => {
+    const sizes = Object.entries(layer)
+      .filter(([name, value]) => typeof value === "number" && value !== 0 && !(name === "stride" && value === 1))
+      .map(([name, value]) => `${name} ${value}`);
+    return sizes.length > 0 ? `${layer.type} (${sizes.join(", ")})` : layer.type;
+  };
+
+  const settings = version => {
+    const layers = known.document.model.layers?.map(describeLayer).join(" → ");
+    const all = { label: version.label, features: version.features?.join(", "), ...version.settings, layers };
+    return card("Settings", version.jobId && h("a", { href: `#/jobs/${path(version.jobId)}` }, "Its job"),
+      h("dl", { class: "body settings" },
+        Object.entries(all).filter(([, value]) => value).map(([name, value]) => [h("dt", {}, name), h("dd", {}, value)])));
+  };
+
+  const details = version => {
+    const cards = [
+      !known.document.imported && card("Metrics", "on validation rows", metricsTable("Metrics", version.metrics, version.baseline)),
+      version.importance && importanceCard(version),
+      settings(version),
+    ].filter(Boolean);
+    return h("div", { class: "columns" }, cards.map(one => h("div", { class: cards.length === 3 ? "third" : "half" }, one)));
+  };
 
   const draw = () => {
     const { model, document: made } = known;
+    const shown = model?.versions.find(version => version.version === made?.version);
     const owner = model?.owner ? ` · by ${model.owner}` : "";
     morph(root, [
       h("p", { class: "crumb" }, h("a", { href: "#/training" }, "Training")),
       head(id,
-        made ? `version ${made.version} of ${count(model.versions.length)} · ${made.imported ? "ONNX" : made.loss}${owner}` : known.failure ? null : "Loading",
+        made ? `version ${made.version} · ${made.imported ? "ONNX" : `predicts ${made.data.label.column}`}${owner}`
+          : !known.failure && "Loading",
         made && h("a", { class: "button primary", href: `#/training/+score?model=${encodeURIComponent(id)}` }, "Score a dataset")),
       known.failure && (known.failure.status === 404 ? h("div", { class: "card" }, empty("training", "Model not found", known.failure.message)) : fault(known.failure)),
-      made && h("div", { class: "stack" },
-        card(made.data.image ? "Draw and predict" : "Try it", null, h("div", { class: "body" }, tryIt())),
-        h("div", { class: "columns" },
-          h("div", { class: "two-thirds" }, card("Versions", null,
-            table("Versions", [{ text: "Version" }, { text: "Loss", num: true }, { text: "Metrics" }, { text: "Created" }, { text: "" }],
-            model.versions.map(version => h("tr", { key: version.version },
-            h("td", {}, version.jobId ? h("a", { href: `#/jobs/${path(version.jobId)}` }, `version ${version.version}`)
-              : `version ${version.version}`),
-            h("td", { class: "num" }, version.jobId ? measure(version.loss) : "imported"),
-            h("td", {}, scores(version)), h("td", { class: "keep" }, ago(version.createdAt)),
-            h("td", {}, model.promoted === version.version ? h("span", { class: "pill good" }, "promoted")
-              : h("button", { type: "button", class: "quiet", onclick: promote(version.version) }, "Promote")))))) ),
-          h("div", { class: "third" }, card("Layers", `${count(made.outputs)} ${made.outputs === 1 ? "output" : "outputs"}`,
-            table("Layers", [{ text: "Layer" }, { text: "Parameters" }],
-            (made.model.layers ?? []).map(layer => h("tr", {}, h("td", {}, h("b", {}, layer.type)),
-            h("td", { class: "hint wrap" }, Object.entries(layer)
-              .filter(([name, value]) => typeof value === "number" && value !== 0 && !(name === "stride" && value === 1))
-              .map(([name, value]) => `${name} ${value}`).join(", ")))), "tall"))))),
+      shown && h("div", { class: "stack" },
+        warningBox(shown.warnings),
+        made.data.image && card("Draw and predict", null, h("div", { class: "body" }, tryIt())),
+        versions(),
+        details(shown),
+        !made.data.image && card("Try it", null, h("div", { class: "body" }, tryIt()))),
     ]);
   };
 
   const load = async () => {
     try {
       known.model = await ask(address);
-      known.document = await ask(`${address}/${known.model.promoted ?? known.model.versions[0].version}`);
+      const version = known.document?.version ?? query.get("version") ?? inUse();
+      known.document = await ask(`${address}/${encodeURIComponent(version)}`);
       known.failure = null;
     } catch (error) {
       if (error.name === "AbortError") throw error;

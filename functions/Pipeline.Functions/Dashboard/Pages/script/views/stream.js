@@ -5,6 +5,7 @@ import { h, morph } from "../dom.js";
 import { ago, bytes, compact, count, measure, moment } from "../format.js";
 import { lines } from "../parts/chart.js";
 import { act, card, confirm, empty, facts, fault, head, pill, table, tabs, toast } from "../parts/common.js";
+import { driftCard } from "../parts/model-quality.js";
 import { json } from "../parts/json.js";
 import { firstRows, numeric } from "../parts/rows.js";
 
@@ -113,6 +114,7 @@ export default (root, context, { id }) => {
       state && h("div", { class: "stack" },
         alarms(state).map(({ kind, message, since, times }) => h("div", { class: "fault", role: "alert", key: kind + message }, h("strong", {}, kind, times > 1 && ` in ${times} partitions`), h("p", {}, message), h("p", { class: "hint" }, `since ${moment(since)}`))),
         state.warnings?.map(warning => h("div", { class: "fault warn", role: "status", key: warning }, h("p", {}, warning))),
+        driftCard(state.drift),
         h("section", { class: "card", "aria-label": "Current metrics" },
           h("div", { class: "body" }, facts(["Throughput", measure(state.eventsPerSecond), "events/s"],
           ["Lag", compact(state.lag), "events"], ["Watermark", state.watermark ? ago(state.watermark) : "–"],

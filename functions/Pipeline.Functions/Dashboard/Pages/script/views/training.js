@@ -6,6 +6,7 @@ import { ago, count, duration, measure, plural } from "../format.js";
 import { colour } from "../parts/chart.js";
 import { bar, card, empty, fault, hasEnded, head, pill, table } from "../parts/common.js";
 import { curves } from "../parts/curves.js";
+import { metricName, metricValue } from "../parts/model-quality.js";
 import { elapsed, share, standing, tone } from "./jobs.js";
 
 const RUNS = 50, FIRST = 3;
@@ -38,16 +39,28 @@ export default (root, context, { query }) => {
   const charts = () => [...Map.groupBy(runs(), run => run.target)].map(([target, alike]) =>
     h("section", { class: "stack", key: target, "aria-label": target }, h("h2", {}, target), curves(alike)));
 
+  const firstMetric = metrics => Object.entries(metrics).slice(0, 1)
+    .map(([name, value]) => `${metricName(name)} ${metricValue(name, value)}`);
+
+  const modelRow = ({ name, promoted, versions }) => {
+    const used = versions.find(one => one.version === promoted) ?? versions[0];
+    return h("tr", { key: name },
+      h("td", {}, h("a", { href: `#/training/${path(name)}` }, h("b", {}, name))), h("td", {}, used.label ?? "imported"),
+      h("td", { class: "num" }, count(versions.length)), h("td", { class: "keep" }, promoted ? `version ${promoted}` : "latest"),
+      h("td", { class: "num keep" }, firstMetric(used.metrics)), h("td", { class: "keep" }, ago(used.createdAt)));
+  };
+
   const row = job => {
     const at = chosen.filter(id => jobs.some(other => other.id === id)).length ? jobs.filter(other => chosen.includes(other.id)).indexOf(job) : -1;
-    const last = histories.get(job.id)?.epochs.at(-1);
+    const kept = models?.flatMap(model => model.versions).find(version => version.jobId === job.id);
+    const last = kept ?? histories.get(job.id)?.epochs.at(-1);
     return h("tr", { key: job.id },
       h("td", {}, h("label", { class: "check" }, h("input", { type: "checkbox", checked: chosen.includes(job.id), onchange: () => toggle(job.id), "aria-label": `Show the curves of ${job.name} ${job.id}` }), h("span", { class: "dot", "aria-hidden": "true", css: { background: at >= 0 ? colour(at) : "transparent" } }))),
       h("td", {}, h("a", { href: `#/jobs/${path(job.id)}` }, h("b", {}, job.name)), h("span", { class: "small mono" }, job.id)),
       h("td", {}, pill(job.status)),
       h("td", {}, hasEnded(job.status) ? standing(job) : [h("span", { class: "small" }, job.progress?.note ?? standing(job)), bar(share(job), tone(job), `Progress of ${job.name}`)]),
       h("td", { class: "num" }, last ? measure(last.loss) : "–"),
-      h("td", { class: "num" }, last ? Object.entries(last.metrics).slice(0, 1).map(([name, value]) => `${name} ${measure(value)}`) : "–"),
+      h("td", { class: "num" }, last ? firstMetric(last.metrics) : "–"),
       h("td", { class: "num" }, duration(elapsed(job))));
   };
 
@@ -60,14 +73,16 @@ export default (root, context, { query }) => {
       empty("training", "No training jobs yet",
       "A training job trains a network on a dataset, with as many workers as you like. This one recognises handwritten digits:",
       h("p", {}, h("code", {}, "dotnet run --project functions/Pipeline.Embedded -- run samples/digits/digits.json")))),
-    jobs?.length > 0 && h("div", { class: "stack" },
-      runs().length ? charts() : h("p", { class: "card body hint" }, "Select runs below to compare their curves."),
-      card("Runs", "select runs to compare",
-        table("Runs", [{ text: "Plot" }, { text: "Run" }, { text: "Status" }, { text: "Progress" }, { text: "Loss", num: true },
-        { text: "Metric", num: true }, { text: "Duration", num: true }], jobs.map(row)))),
-    models?.length ? h("div", { class: "stack", key: "models", css: { "margin-top": "1rem" } }, card("Models", null, table("Models", [{ text: "Model" }, { text: "Versions", num: true }, { text: "In use" }, { text: "Latest metrics" }, { text: "Created" }], models.map(model => h("tr", {},
-      h("td", {}, h("a", { href: `#/training/${path(model.name)}` }, h("b", {}, model.name))), h("td", { class: "num" }, count(model.versions.length)), h("td", {}, model.promoted ? `version ${model.promoted}` : "latest"),
-      h("td", {}, Object.entries(model.versions[0]?.metrics ?? {}).map(([name, value]) => [h("span", { class: "tag" }, `${name} ${measure(value)}`), " "])), h("td", {}, model.versions[0] ? ago(model.versions[0].createdAt) : "–")))))) : null,
+    h("div", { class: "stack", key: "lists" },
+      models?.length > 0 && card("Models", null, table("Models",
+        [{ text: "Model" }, { text: "Label" }, { text: "Versions", num: true }, { text: "In use" }, { text: "Metric", num: true },
+          { text: "Created" }], models.filter(model => model.versions.length > 0).map(modelRow), "tall")),
+      jobs?.length > 0 && [
+        card("Runs", "select runs to compare their curves",
+          table("Runs", [{ text: "Plot" }, { text: "Run" }, { text: "Status" }, { text: "Progress" }, { text: "Loss", num: true },
+          { text: "Metric", num: true }, { text: "Duration", num: true }], jobs.map(row), "tall")),
+        charts(),
+      ]),
   ]);
 
   const turn = context.every(2000, async () => {

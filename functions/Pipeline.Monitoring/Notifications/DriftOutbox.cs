@@ -1,0 +1,32 @@
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Monitoring;
+
+/// <summary>Holds notifications of drift until they are sent. Their jobs complete, so no poll for failures would find them.</summary>
+internal sealed class DriftOutbox(NotificationSettings settings, IObjectStore store, TimeProvider time) : IDriftNotifier
+{
+    private const string Folder = "drift/";
+
+    public bool IsConfigured => settings.Target is not null || settings.Error is not null;
+
+    public Task EnqueueAsync(JobRun run, string model, string message, CancellationToken ct)
+    {
+        var id = Fingerprint.Of($"drift/{run.JobId}/{run.Run}");
+        var text = $"Pipeline job {run.JobId} scored rows that differ from the training rows of model {model}.";
+        var details = DataFlow.Current is { IsConfidential: true } ? ConfidentialErrors.Message : message;
+        var notification = new Notification(id, "job.drift", time.GetUtcNow(), text, run.JobId, "drift", details);
+        return store.WriteJsonAsync($"{Folder}{id}.json", notification, ct);
+    }
+
+    /// <summary>Sends each notification, and then deletes it.</summary>
+    public async Task DrainAsync(Func<Notification, Task> send, CancellationToken ct)
+    {
+        foreach (var file in await store.ListAsync(MonitoringServices.Container, Folder, ct).ToListAsync(ct))
+        {
+            if (await store.ReadOrDefaultAsync<Notification>(file.Path, ct) is { } notification)
+                await send(notification);
+            await store.DeleteAsync(MonitoringServices.Container, file.Path, ct);
+        }
+    }
+}
