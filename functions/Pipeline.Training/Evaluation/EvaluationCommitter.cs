@@ -11,7 +11,7 @@ internal sealed class EvaluationCommitter(
 {
     private const string ComparisonName = "comparison";
 
-    public async Task<JobOutput> CommitAsync(EvaluationPlan plan, JobRun run, CancellationToken ct)
+    public async Task<JobOutput> CommitAsync(EvaluationPlan plan, JobRun run, Owner? owner, CancellationToken ct)
     {
         var counts = new List<EvaluationCounts>();
         for (var task = 0; task < plan.Tasks.Count; task++)
@@ -33,7 +33,7 @@ internal sealed class EvaluationCommitter(
             notices.Insert(0, decision.Summary);
             if (decision.Promote is { } winner)
             {
-                await PromoteAsync(plan, run, winner, ct);
+                await PromoteAsync(plan, run, winner, owner, ct);
                 statistics["promoted"] = winner.Version;
             }
         }
@@ -115,9 +115,10 @@ internal sealed class EvaluationCommitter(
         static string Rows(long count) => count == 1 ? "1 row" : string.Create(CultureInfo.InvariantCulture, $"{count:N0} rows");
     }
 
-    private async Task PromoteAsync(EvaluationPlan plan, JobRun run, ModelReference winner, CancellationToken ct)
+    private async Task PromoteAsync(EvaluationPlan plan, JobRun run, ModelReference winner, Owner? owner, CancellationToken ct)
     {
-        // The job's admission does not tell the audit log whether a version was promoted.
+        // Checks the owner's grants again, and tells the audit log that the job does promote a version.
+        owner?.ToCaller().Enter();
         await policy.EnsureAsync(plan.Spec.Use(DataFlow.OfJob(run.JobId)) with { Action = "PROMOTE" }, ct);
         if (!await models.TryPromoteAsync(winner.Name, winner.Version, plan.Promoted, ct))
             throw new TrainingException($"Another version of '{winner.Name}' was promoted during the evaluation.", "Evaluate it again.");

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,6 +13,16 @@ namespace Pipeline.Training;
 /// <param name="Output">The job's output, from its last activity.</param>
 /// <param name="Error">Why it failed, if a retry cannot help.</param>
 public sealed record EvaluationReport(int Tasks = 0, long Milliseconds = 0, JobOutput? Output = null, JobError? Error = null);
+
+/// <summary>The input of an evaluation's last activity.</summary>
+/// <param name="JobId">The job.</param>
+/// <param name="Run">The run of the job.</param>
+public sealed record EvaluationCommit(string JobId, string Run)
+{
+    /// <summary>Who promotes; null if the job has no owner.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Owner? Owner { get; init; }
+}
 
 /// <summary>The orchestrator and the activities of an evaluation job: plan, score in parallel, compare.</summary>
 public sealed class EvaluationFunctions(IServiceProvider services, JobSpecs specs, JobPlans plans, IObjectStore store, TimeProvider time)
@@ -39,7 +50,8 @@ public sealed class EvaluationFunctions(IServiceProvider services, JobSpecs spec
         Check(scored);
 
         Show(progress with { Stage = "compare", StageNumber = 3 });
-        var output = Check(await CallAsync(nameof(CommitEvaluation), run with { StartedAt = null })).Output!;
+        var commit = new EvaluationCommit(run.JobId, run.Run) { Owner = job.Owner };
+        var output = Check(await CallAsync(nameof(CommitEvaluation), commit)).Output!;
         Show(progress with { BytesRead = output.Statistics.GetValueOrDefault("bytesRead") });
         return output;
 
@@ -96,11 +108,13 @@ public sealed class EvaluationFunctions(IServiceProvider services, JobSpecs spec
 
     /// <summary>Compares the versions, and may promote one.</summary>
     [Function(nameof(CommitEvaluation))]
-    public Task<EvaluationReport> CommitEvaluation([ActivityTrigger] JobRun run, CancellationToken cancellationToken) =>
-        GuardAsync(run.JobId, "compare", async ct =>
+    public Task<EvaluationReport> CommitEvaluation([ActivityTrigger] EvaluationCommit commit, CancellationToken cancellationToken) =>
+        GuardAsync(commit.JobId, "compare", async ct =>
         {
+            var run = new JobRun(commit.JobId, commit.Run);
             var plan = await plans.ReadAsync<EvaluationPlan>(run, ct);
-            return new EvaluationReport(Output: await services.GetRequiredService<EvaluationCommitter>().CommitAsync(plan, run, ct));
+            var output = await services.GetRequiredService<EvaluationCommitter>().CommitAsync(plan, run, commit.Owner, ct);
+            return new EvaluationReport(Output: output);
         }, cancellationToken);
 
     private Task<EvaluationReport> GuardAsync(

@@ -98,7 +98,7 @@ public sealed class NewcomerTests(DashboardSite site)
         await tab.GoAsync("/training/sample-deliveries");
         await DashboardPage.SeesAsync(Field(tab, "Importance: km"));
         var depot = await Field(tab, "depot (VARCHAR)").SelectOptionAsync(new SelectOptionValue { Index = 1 });
-        await Field(tab, "km (DOUBLE)").FillAsync("9000");
+        await Field(tab, "km (BIGINT)").FillAsync("9000");
         await Button(tab, "Predict").ClickAsync();
         await tab.SeesAsync("The row had a value of 'km' outside the training range");
         await DashboardPage.SeesAsync(Field(tab, "Effect: km"));

@@ -123,7 +123,7 @@ public sealed class ModelTrustTests(ClaimsApp app) : IClassFixture<ClaimsApp>
         var records = await app.Team.RecordsOfAsync(() => RetrainAsync(""" "amount" """, expected: 2));
         await RetrainAsync(""" "age" """, expected: 2);
 
-        Assert.Contains(records, record => record is { Action: "PROMOTE", Allowed: true });
+        Assert.Contains(records, record => record is { Action: "PROMOTE", Who: "user:operator", Allowed: true });
         await AssertMetricsAsync(await app.RunAsync(Evaluation("cost")), 0, """
             select sqrt(avg((prediction - cost) ** 2)), avg(abs(prediction - cost)), 1 - avg((prediction - cost) ** 2) / var_pop(cost)
             from costs
