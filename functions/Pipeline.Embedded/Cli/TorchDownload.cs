@@ -38,8 +38,15 @@ internal static class TorchDownload
             return spec.Steps.Prepend(spec).Any(TrainsNetwork);
         if ((await client.ListModelsAsync(ct)).FirstOrDefault(model => model.Name == spec.ScoringModel) is not { } scoring)
             return false;
-        var document = await client.GetModelVersionAsync(scoring.Name, ModelText.InUse(scoring).Version, ct);
-        return document["imported"] is null && document["model"]?["algorithm"] is null;
+        try
+        {
+            var document = await client.GetModelVersionAsync(scoring.Name, ModelText.InUse(scoring).Version, ct);
+            return document["imported"] is null && document["model"]?["algorithm"] is null;
+        }
+        catch (CliException e) when (e.Fault.Status == 403)
+        {
+            return false;
+        }
     }
 
     private static bool TrainsNetwork(SpecFile spec) =>

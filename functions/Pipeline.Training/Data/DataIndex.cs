@@ -52,7 +52,7 @@ public sealed record DataIndex(
         var validation = Enumerable.Range(0, ValidationParts).Select(i => new DataShard(Name(i), Pieces(reports, r => r.Validation, Name(i)))).Where(s => s.Count() > 0).ToList();
 
         if (spec.Data.Sample is not null && shards.Sum(s => (long)s.Count()) < spec.Slices)
-            throw new TrainingException($"The sample has only {shards.Sum(s => s.Count())} training rows.", "Raise data.sample (--sample).");
+            throw new TrainingException("The sample has too few training rows.", "Raise data.sample (--sample).");
         if (shards.Count == 0 || shards.TrueForAll(s => s.Count() == 0))
             throw new TrainingException("There are no training samples.", "Check data.where and data.validation: they exclude all rows.");
         if (shards.Count > MostShards)

@@ -144,7 +144,7 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
 
         private void Count(Samples samples, int index)
         {
-            for (var f = 0; f < spec.Data.Features.Count; f++)
+            for (var f = 0; f < _texts.Length; f++)
             {
                 var value = samples.Numbers[(index * samples.Width) + f];
                 if (_texts[f] is { } texts)

@@ -103,7 +103,7 @@ internal sealed class SampleReader(DataSpec data, bool withLabel)
         var value = reader.IsDBNull(column) ? double.NaN : reader.GetDouble(column);
         if (IsFilled(feature, value))
             return double.NaN;
-        if (reader.IsDBNull(column))
+        if (double.IsNaN(value) && reader.IsDBNull(column))
             throw Wrong(row, where, $"feature '{feature.Column}' is missing (null)");
         if (!float.IsFinite((float)value))
             throw Wrong(row, where, $"feature '{feature.Column}' is {value.ToString(CultureInfo.InvariantCulture)}");

@@ -145,21 +145,23 @@ internal static class Metrics
         var areas = new List<double>();
         for (var c = predictions.Outputs == 2 ? 1 : 0; c < predictions.Outputs; c++)
         {
-            var order = Enumerable.Range(0, predictions.Count).Select(i => (Score: predictions.OddsOf(i, c), Is: (int)predictions.Labels[i] == c)).OrderBy(s => s.Score).ToArray();
-            var positives = order.Count(s => s.Is);
-            if (positives == 0 || positives == order.Length)
+            var isPositive = Array.ConvertAll(predictions.Labels, label => (int)label == c);
+            var positives = isPositive.AsSpan().Count(true);
+            if (positives == 0 || positives == isPositive.Length)
                 continue;
+            var odds = Enumerable.Range(0, predictions.Count).Select(i => predictions.OddsOf(i, c)).ToArray();
+            Array.Sort(odds, isPositive);
             var ranks = 0.0;
-            for (var first = 0; first < order.Length;)
+            for (var first = 0; first < odds.Length;)
             {
                 var last = first;
-                while (last + 1 < order.Length && order[last + 1].Score == order[first].Score)
+                while (last + 1 < odds.Length && odds[last + 1] == odds[first])
                     last++;
                 for (var i = first; i <= last; i++)
-                    ranks += order[i].Is ? ((first + last) / 2.0) + 1 : 0;
+                    ranks += isPositive[i] ? ((first + last) / 2.0) + 1 : 0;
                 first = last + 1;
             }
-            areas.Add((ranks - (positives * (positives + 1.0) / 2)) / ((double)positives * (order.Length - positives)));
+            areas.Add((ranks - (positives * (positives + 1.0) / 2)) / ((double)positives * (odds.Length - positives)));
         }
         return areas.Count == 0 ? 0.5 : areas.Average();
     }

@@ -51,6 +51,8 @@ internal sealed record Predictions(int Outputs, float[] Labels, float[] Values, 
     public double OddsOf(int sample, int label)
     {
         var scores = Of(sample);
+        if (scores.Length == 2)
+            return (double)scores[label] - scores[1 - label];
         var (most, sum) = (double.NegativeInfinity, 0.0);
         for (var c = 0; c < scores.Length; c++)
             most = c == label ? most : Math.Max(most, scores[c]);
@@ -66,7 +68,7 @@ internal sealed record Predictions(int Outputs, float[] Labels, float[] Values, 
         {
             "cross-entropy" => new Predictions(outputs, targets, values, loss),
             // One score that speaks for the second class is two that speak for either.
-            "bce" => new Predictions(2, targets, [.. values.SelectMany(v => new[] { -v / 2, v / 2 })], loss),
+            "bce" => new Predictions(2, targets, BothClasses(values), loss),
             _ => new Predictions(1, Array.ConvertAll(targets, Unscaled), Array.ConvertAll(values, Unscaled), loss) { Origin = scaling.LabelMean },
         };
 
@@ -97,6 +99,17 @@ internal sealed record Predictions(int Outputs, float[] Labels, float[] Values, 
         var predictions = new Predictions(outputs, reader.ReadFloats(count), reader.ReadFloats(count * outputs), loss);
         // Version 1.0.0 wrote none, and counted from 0.
         return reader.BaseStream.Position == reader.BaseStream.Length ? predictions : predictions with { Origin = reader.ReadDouble() };
+    }
+
+    private static float[] BothClasses(float[] logOdds)
+    {
+        var scores = new float[2 * logOdds.Length];
+        for (var i = 0; i < logOdds.Length; i++)
+        {
+            scores[2 * i] = -logOdds[i] / 2;
+            scores[(2 * i) + 1] = logOdds[i] / 2;
+        }
+        return scores;
     }
 
     private float[] From(double origin, float[] quantities) => origin == Origin ? quantities : Array.ConvertAll(quantities, q => (float)(q + Origin - origin));

@@ -8,7 +8,8 @@ namespace Pipeline.Training;
 /// <param name="slots">Its share of the activity slots.</param>
 /// <param name="progress">Its status.</param>
 /// <param name="best">The best estimator of an earlier history; null for none.</param>
-internal sealed class EstimatorOrchestrator(TaskOrchestrationContext context, JobSlots slots, TrainingProgress progress, TrainingCursor? best)
+internal sealed class EstimatorOrchestrator(
+    TaskOrchestrationContext context, JobSlots slots, TrainingProgress progress, TrainingCursor? best)
 {
     private readonly List<(TrainingCursor At, Task<EpochOutcome> Outcome)> _running = [];
 

@@ -21,7 +21,9 @@ internal abstract class TrainedModel : IDisposable
         var file = await blobs.ReadAsync(job.Run.EpochState(epoch), cancellationToken) ?? [];
         try
         {
-            return job.Spec.Model.IsEstimator ? new TrainedEstimator(job, epoch, file) : new TrainedNetwork(job, TrainState.FromBytes(file));
+            return job.Spec.Model.IsEstimator
+                ? new TrainedEstimator(job, epoch, file)
+                : new TrainedNetwork(job, TrainState.FromBytes(file));
         }
         catch (Exception e) when (e is InvalidDataException or EndOfStreamException)
         {

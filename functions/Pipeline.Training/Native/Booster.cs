@@ -51,7 +51,7 @@ internal sealed partial class Booster : IDisposable
         return loss;
     }
 
-    /// <summary>The value or probability of each validation row; with more than two classes, all rows for one class after another.</summary>
+    /// <summary>The value or probability of each validation row; with more than two classes, class by class.</summary>
     public double[] ValidationPredictions()
     {
         Check(LGBM_BoosterGetNumPredict(_handle, ValidationData, out var count));

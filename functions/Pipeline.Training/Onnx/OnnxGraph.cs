@@ -151,7 +151,12 @@ internal sealed class OnnxGraph(Network? network, float[] weights, float[] buffe
         int number => new AttributeProto { Name = attribute.Name, Type = AttributeType.Int, I = number },
         float number => new AttributeProto { Name = attribute.Name, Type = AttributeType.Float, F = number },
         int[] numbers => new AttributeProto { Name = attribute.Name, Type = AttributeType.Ints, Ints = { numbers.Select(n => (long)n) } },
-        string[] texts => new() { Name = attribute.Name, Type = AttributeType.Strings, Strings = { texts.Select(ByteString.CopyFromUtf8) } },
+        string[] texts => new()
+        {
+            Name = attribute.Name,
+            Type = AttributeType.Strings,
+            Strings = { texts.Select(ByteString.CopyFromUtf8) },
+        },
         double[] numbers => new()
         {
             Name = attribute.Name,

@@ -55,7 +55,7 @@ public sealed record FeatureSpec(string Column, int? OneHot)
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool MayBeText { get; init; }
 
-    /// <summary>The terms of a text feature, which has no categories; empty until the data has been read. Null for other features.</summary>
+    /// <summary>The terms of a text feature, which has no categories; empty until the data has been read. Otherwise null.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Vocabulary? Text { get; init; }
 

@@ -29,7 +29,7 @@ internal sealed class QualityBenchmark : IBenchmark
 
         var report = new MarkdownTable(["table", "rows", "metric", .. s_models, "against the best peer, by seed", "kept"]);
         var means = new List<Dictionary<string, double>>();
-        foreach (var table in s_tables)
+        foreach (var table in run.Quick ? s_tables[..2] : s_tables)
         {
             var results = new List<Result>();
             for (var seed = 1; seed <= (run.Quick ? 1 : 3); seed++)
@@ -43,7 +43,7 @@ internal sealed class QualityBenchmark : IBenchmark
             [
                 table, $"{results[0].Rows:N0}", results[0].Metric,
                 .. s_models.Select(model => mean.TryGetValue(model, out var score) ? $"{score:0.000}" : ""),
-                string.Join(", ", results.Select(result => $"{Lead(result.Scores):+0.000;-0.000}")),
+                string.Join(", ", results.Select(result => $"{Lead(result.Scores):0.000}")),
                 string.Join(", ", results.Select(result => result.Kept)),
             ]);
         }

@@ -10,8 +10,10 @@ internal sealed class TreesBenchmark : IBenchmark
     public const string Variable = "PIPELINE_LIGHTGBM_PYTHON";
     public const string Packages = "lightgbm, scikit-learn, pandas and pyarrow";
 
+    // As many rounds as LightGBM makes by default.
     private const string Spec = """
-        { "kind": "training", "name": "trees", "data": { "dataset": "rows", "label": "label" }, "model": "trees" }
+        { "kind": "training", "name": "trees", "data": { "dataset": "rows", "label": "label" },
+          "model": { "preset": "trees", "rounds": 100 } }
         """;
 
     private static readonly (string Key, string Activity)[] s_stages =
@@ -24,10 +26,11 @@ internal sealed class TreesBenchmark : IBenchmark
     public async Task<Figures> RunAsync(Run run, CancellationToken cancellationToken)
     {
         using var folder = new TemporaryFolder();
-        await using var peer = await PythonPeer.StartAsync(Variable, Packages, "trees.py", folder.Path, cancellationToken, "1000000")
+        var rows = run.Quick ? "250000" : "1000000";
+        await using var peer = await PythonPeer.StartAsync(Variable, Packages, "trees.py", folder.Path, cancellationToken, rows)
             ?? throw new BenchmarkException($"Set {Variable} to a Python that has {Packages}.");
         await using var app = await JobsApp.StartAsync(cancellationToken);
-        await app.UploadAsync("rows", folder.Path, cancellationToken);
+        await app.UploadAsync("rows", Path.Combine(folder.Path, "rows"), cancellationToken);
         var measured = new Samples();
         for (var repeat = 0; repeat < (run.Quick ? 1 : 3); repeat++)
         {

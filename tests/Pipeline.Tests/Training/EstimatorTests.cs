@@ -59,7 +59,8 @@ public sealed class EstimatorTests : IDisposable
     [InlineData(Linear)]
     public async Task Train_NoisyLabels_StopsEarlyAndPublishesTheBestStep(string model)
     {
-        _training.Write("d", "select i % 2 as x, 'k' || hash(i) % 97 as z, sin(i * i) as w, i % 2 + cos(i * i * i) as y from range(400) r(i)");
+        _training.Write("d",
+            "select i % 2 as x, 'k' || hash(i) % 97 as z, sin(i * i) as w, i % 2 + cos(i * i * i) as y from range(400) r(i)");
 
         var (job, _) = await _training.PublishAsync(Spec(model));
 

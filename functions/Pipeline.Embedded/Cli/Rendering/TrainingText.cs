@@ -12,7 +12,8 @@ internal static class TrainingText
     {
         if (context.Settings.Quiet)
             return;
-        var result = await client.GetResultAsync(job.Id, ResultOutput.RowsForPeople, null, context.Interrupted);
+        if (await IfAllowedAsync(context, client.GetResultAsync(job.Id, Algorithms.All.Count, null, context.Interrupted)) is not { } result)
+            return;
         var names = result.Columns.Select(column => column.Name.Replace('_', '-')).ToList();
         var metrics = names[names.IndexOf("loss")..names.IndexOf("chosen")];
         var table = TextTable.Of(
@@ -31,12 +32,27 @@ internal static class TrainingText
     public static async Task NoteTrainedAsync(CliContext context, PipelineClient client, JobView job, string name)
     {
         var version = (int)job.Output!.Statistics["version"];
-        var document = await client.GetModelVersionAsync(name, version, context.Interrupted);
-        var texts = document["data"]!["features"]!.AsArray().Where(feature => feature!["text"] is not null)
+        var document = await IfAllowedAsync(context, client.GetModelVersionAsync(name, version, context.Interrupted));
+        var texts = document?["data"]!["features"]!.AsArray().Where(feature => feature!["text"] is not null)
             .Select(feature => Shown.Text((string)feature!["column"]!)).ToList();
-        if (texts.Count > 0)
+        if (texts is { Count: > 0 })
             context.Note($"Used as text: {string.Join(", ", texts)}");
-        var steps = Shown.Count(job.Output.Statistics["epochs"], Algorithms.StepName((string?)document["model"]!["algorithm"]));
+        var steps = Shown.Count(job.Output.Statistics["epochs"], Algorithms.StepName((string?)document?["model"]!["algorithm"]));
         context.Note($"Trained {name}/{version} in {steps}. See: result {job.Id}");
+    }
+
+    // A residency policy may let a user train on data whose results they cannot read from here.
+    private static async Task<T?> IfAllowedAsync<T>(CliContext context, Task<T> request)
+        where T : class
+    {
+        try
+        {
+            return await request;
+        }
+        catch (CliException e) when (e.Fault.Status == 403)
+        {
+            context.Note($"Some details are not shown: {Shown.Text(e.Message)}");
+            return null;
+        }
     }
 }

@@ -6,7 +6,7 @@ import { toast } from "../parts/common.js";
 import { jobForm, noData, shellWord, slug, submitStep } from "../parts/job-form.js";
 
 const models = [
-  ["best", "Try all three, and keep the best"], ["trees", "Gradient-boosted trees"], ["linear", "Linear model"], ["mlp", "Neural network"],
+  ["best", "Best of trees, linear and network"], ["trees", "Gradient-boosted trees"], ["linear", "Linear model"], ["mlp", "Neural network"],
 ];
 
 export default async (root, context, { query }) => {
