@@ -25,6 +25,8 @@ internal sealed class PooledDatabase : IDisposable
 
     public DuckDbDatabase Database { get; }
 
+    public PlanningConnections Connections { get; } = new();
+
     public long OpenedAt { get; } = Stopwatch.GetTimestamp();
 
     /// <summary>When it was last taken or returned.</summary>
@@ -32,6 +34,7 @@ internal sealed class PooledDatabase : IDisposable
 
     public void Dispose()
     {
+        Connections.Dispose();
         Database.Dispose();
         Folder?.Dispose();
     }

@@ -19,6 +19,7 @@ public sealed partial class DuckDbSession
     };
 
     private readonly OrderedDictionary<string, Func<string>> _pendingViews = new(StringComparer.OrdinalIgnoreCase);
+    private readonly List<(string Name, string Sql)> _created = [];
     private PooledDatabase? _pooled;
     private DuckDbDatabase? _database;
     private DuckDBConnection? _connection;
@@ -85,6 +86,13 @@ public sealed partial class DuckDbSession
         }
 
         _database = _pooled!.Database;
+        _connection = _pooled.Connections.Take(views);
+        if (_connection is not null)
+        {
+            _created.AddRange(views);
+            return [];
+        }
+
         _connection = _database.Connection.Duplicate();
         _connection.Open();
         // The optimizer takes longer than the little that planning runs.
@@ -152,7 +160,9 @@ public sealed partial class DuckDbSession
             return;
         }
 
-        _connection?.Dispose();
+        if (_options.IsForPlanning && _isReusable && _connection is not null) _pooled.Connections.Return(_created, _connection);
+        else _connection?.Dispose();
+
         if (!_isReusable) _pooled.Dispose();
         else if (_pooled.Folder is { HasPartitions: true }) ThreadPool.UnsafeQueueUserWorkItem(DatabasePool.Return, _pooled, false);
         else DatabasePool.Return(_pooled);

@@ -138,6 +138,9 @@ public sealed partial class DuckDbSession : IDisposable
         var sql = $"CREATE OR REPLACE {(_pooled is null ? "" : "TEMP ")}{kind} {SqlText.Name(name)} AS {query}";
         _isReusable &= IsOneStatement(sql);
         ExecuteLocal(sql);
+        if (!_options.IsForPlanning) return;
+        _created.RemoveAll(view => view.Name == name);
+        _created.Add((name, query));
     }
 
     /// <inheritdoc/>

@@ -54,6 +54,33 @@ public sealed class RentedSessionTests : IDisposable
     }
 
     [Fact]
+    public async Task PlanningSessions_OneAfterAnother_SeeOnlyTheirOwnTables()
+    {
+        var random = new Random(7);
+        for (var i = 0; i < 60; i++)
+        {
+            using var session = DuckDbSession.RentForPlanning();
+            var tables = new SortedDictionary<string, string>(StringComparer.Ordinal);
+            for (var step = random.Next(3); step >= 0; step--)
+            {
+                if (random.Next(4) > 0)
+                {
+                    var name = $"t{random.Next(2)}";
+                    tables[name] = $"c{random.Next(2)}";
+                    session.AddEmptyTable(name, [new(tables[name], "INTEGER")]);
+                }
+
+                foreach (var name in (string[])["t0", "t1"])
+                {
+                    var columns = session.DescribeAsync($"FROM {name}", default);
+                    if (tables.TryGetValue(name, out var column)) Assert.Equal(column, Assert.Single(await columns).Name);
+                    else await Assert.ThrowsAsync<SqlException>(() => columns);
+                }
+            }
+        }
+    }
+
+    [Fact]
     public async Task Sessions_OneAfterAnother_ShareDatabasesAndReadTheirOwnRows()
     {
         const int Sessions = 10;
