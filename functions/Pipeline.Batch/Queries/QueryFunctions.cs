@@ -114,7 +114,8 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         var isStatement = isBatch && spec.Once(BatchSpec.Read) is { Statement: not null } or { Export: not null };
         if (AnalystJobs.IsAnalyst && (!isBatch || isStatement || use.Outputs.Count + use.LeavesBy.Count > 0))
             await DenyAsync(use, cancellationToken);
-        var responder = new QueryResponder(queries, jobs, datasets.Store, spec);
+        var responder = new QueryResponder(
+            queries, client is null ? null : id => jobs.GetAsync(client, id, cancellationToken), datasets.Store, spec);
         // The admission of its job decides, and records the decision.
         if (isStatement && !IsDescribe(request)) return await SubmitAsync();
         var audited = Task.CompletedTask;
@@ -130,7 +131,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         {
             if (IsDescribe(request)) return new RowsAnswer(new JobResult(await queries.DescribeAsync(spec, cancellationToken), [], 0, []));
             var usesCache = Responses.Number(request.Query, "cache", 0, 1) != 0;
-            return await responder.TryAnswerAsync(form, usesCache, client, cancellationToken) is { } rows
+            return await responder.TryAnswerAsync(form, usesCache, cancellationToken) is { } rows
                 ? rows with { Warnings = ReadWarnings.Join(null, [.. notices, .. rows.Warnings ?? []]) } : null;
         }
 

@@ -1,4 +1,3 @@
-using Microsoft.DurableTask.Client;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -7,22 +6,22 @@ namespace Pipeline.Batch;
 
 /// <summary>Finds the cheapest way to the rows of one admitted query: the cache, the result of an earlier job, or running it.</summary>
 /// <param name="queries">Runs it.</param>
-/// <param name="jobs">Finds the earlier job.</param>
+/// <param name="getJob">Finds the earlier job; null where there is no task hub.</param>
 /// <param name="store">Has its tables.</param>
 /// <param name="spec">The query.</param>
-internal sealed class QueryResponder(DirectQueries queries, JobService jobs, IObjectStore store, JobSpec spec)
+internal sealed class QueryResponder(DirectQueries queries, Func<string, Task<JobView>>? getJob, IObjectStore store, JobSpec spec)
 {
     private QueryKey? _key;
 
     private QueryKey? KeyToStore => spec.Find<BatchPlan>() is { IsDeterministic: true } ? _key : null;
 
     /// <summary>The rows; null if the query has to become a job.</summary>
-    public async Task<QueryAnswer?> TryAnswerAsync(AnswerForm form, bool usesCache, DurableTaskClient? client, CancellationToken ct)
+    public async Task<QueryAnswer?> TryAnswerAsync(AnswerForm form, bool usesCache, CancellationToken ct)
     {
         var warnings = ReadWarnings.Collect();
         if (await queries.LowerAsync(spec, ct) is not { } job) return null;
         _key = usesCache ? queries.Cache?.KeyOf(job) : null;
-        if (_key is not null && (queries.Cache!.Find(_key, form) ?? await ReadEarlierJobAsync(_key, form, client, ct)) is { } cached)
+        if (_key is not null && (queries.Cache!.Find(_key, form) ?? await ReadEarlierJobAsync(_key, form, ct)) is { } cached)
         {
             await EnsureReadableAsync(job, ct);
             return cached;
@@ -49,12 +48,12 @@ internal sealed class QueryResponder(DirectQueries queries, JobService jobs, IOb
         if (isFixed && KeyToStore is { } key) queries.Cache!.AddJob(key, jobId);
     }
 
-    private async Task<QueryAnswer?> ReadEarlierJobAsync(QueryKey key, AnswerForm form, DurableTaskClient? client, CancellationToken ct)
+    private async Task<QueryAnswer?> ReadEarlierJobAsync(QueryKey key, AnswerForm form, CancellationToken ct)
     {
-        if (client is null || queries.Results is not { } results || queries.Cache!.FindJob(key) is not { } id) return null;
+        if (getJob is null || queries.Results is not { } results || queries.Cache!.FindJob(key) is not { } id) return null;
         try
         {
-            if ((await jobs.GetAsync(client, id, ct)).Output is not { Bytes: <= QueryCache.MaxEntryBytes } output) return null;
+            if ((await getJob(id)).Output is not { Bytes: <= QueryCache.MaxEntryBytes } output) return null;
             var answer = form.Format is { } format
                 ? QueryAnswer.Of(await results.ExportAsync(output, format, form.IsForExcel, form.Top, ct), format)
                 : new RowsAnswer(await results.ReadAsync(output, (int)form.Top!, ct) with { Files = [], ContinuationToken = null });
