@@ -68,6 +68,7 @@ internal sealed class JobNode
                 query, [.. StepTemplate.ParametersOf(query).Select(name => KeyValuePair.Create(name, "NULL"))], ct);
             var output = Statement is null ? DatasetOf(Json["output"]) : DatasetOf(Statement.Target);
             var parents = (Json["checks"] as JsonArray ?? []).Select(TextOf).OfType<string>()
+                .Concat((Statement as ViewStatement)?.Checks ?? [])
                 .Select(check => DataCheck.Parse(check).Parent);
             return [.. names.Union(parents.OfType<string>().Where(parent => !NameScope.Same(DatasetOf(parent), output ?? "")))];
         }

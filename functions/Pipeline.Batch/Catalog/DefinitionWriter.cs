@@ -48,7 +48,8 @@ internal static class DefinitionWriter
         var log = dataset.Version is null ? null : await datasets.Log.FindAsync(dataset.Name, ct);
         var definition = log is null ? TableDefinition.Of(table.Schema.Columns) : TableDefinition.Of(log);
         var layout = Clause("PARTITIONED BY", dataset.PartitionColumns) + Clause("CLUSTER BY", dataset.ClusterColumns);
-        if (ViewState.Of(log) is { } state) return Script("MATERIALIZED VIEW", name, $"{layout} AS\n{state.Query}", definition);
+        if (ViewState.Of(log) is { } state)
+            return Script("MATERIALIZED VIEW", name, $"{layout}{ViewChecks.ToSql(state)} AS\n{state.Query}", definition);
         var foreign = (log is null ? [] : TableRules.ForeignConstraints(log))
             .Select(check => new CheckConstraint(check.Key[TableConstraints.DeltaPrefix.Length..], [], check.Value ?? ""));
         var constraints = definition.Constraints.All.Concat(foreign).Select(own => $"CONSTRAINT {SqlText.Name(own.Name)} {own.ToSql()}");

@@ -12,6 +12,7 @@ internal sealed record PlannedChecks(string Dataset, IReadOnlyList<string> Check
     /// <summary>Reads a spec's checks; null if it has none. Errors are added to <paramref name="faults"/>.</summary>
     public static PlannedChecks? Read(BatchSpec spec, IReadOnlyList<string> texts, List<SpecFault> faults)
     {
+        if (spec.Statement is ViewStatement view) texts = [.. texts, .. view.Checks];
         if (texts.Count == 0 || spec.Query.Length == 0) return null;
         if (spec.Output is null || spec.Statement is CatalogStatement || spec.Sink is not null)
         {

@@ -64,8 +64,8 @@ internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
         if (job.Statement is ViewStatement { Query: null } refresh
             && await FindMaterializedAsync(await resolver.ResolveAsync(job.DatasetOf(refresh.Target), ct), ct) is { } state)
         {
-            foreach (var source in state.Sources.Where(source => !ViewDefinition.IsSourceName(source.Table) && !job.Maps(source.Table)))
-                tables[source.Table] = source.Dataset;
+            foreach (var input in state.Inputs().Where(input => !ViewDefinition.IsSourceName(input.Key) && !job.Maps(input.Key)))
+                tables[input.Key] = input.Value;
         }
 
         // Beside other tables, a name that is no dataset's is most likely a misspelling of one of those.

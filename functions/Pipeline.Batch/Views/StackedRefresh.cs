@@ -30,7 +30,7 @@ internal sealed class StackedRefresh(BatchExpander views, ViewStatement refresh)
         _steps.Add(new JsonObject
         {
             ["name"] = view,
-            ["tables"] = new JsonObject(state.Sources.Select(source => KeyValuePair.Create(source.Table, (JsonNode?)source.Dataset))),
+            ["tables"] = new JsonObject(state.Inputs().Select(input => KeyValuePair.Create(input.Key, (JsonNode?)input.Value))),
             ["query"] = $"REFRESH MATERIALIZED VIEW {SqlText.Name(view)}{(refresh.Action == ViewAction.RefreshFull ? " FULL" : "")}",
         });
     }

@@ -36,7 +36,8 @@ internal sealed class ViewLowering(DatasetCatalog datasets, DatasetPseudonyms ps
             (query, var refresh) = stored is not null && statement.Action == ViewAction.CreateIfNotExists
                 ? (query.WithoutWork(), new PlannedRefresh(PlannedRefresh.None, "the view already exists"))
                 : await RefreshAsync(query, statement, view, stored, ct);
-            return query with { Statement = new PlannedStatement(statement.Operation) { Refresh = refresh } };
+            var notices = ViewChecks.Removals(name, stored, refresh.State);
+            return query with { Statement = new PlannedStatement(statement.Operation) { Refresh = refresh, Notices = notices } };
         }
         catch (SqlException e)
         {
@@ -51,16 +52,21 @@ internal sealed class ViewLowering(DatasetCatalog datasets, DatasetPseudonyms ps
             throw new StorageException($"There is no materialized view '{name}'. Create it with CREATE MATERIALIZED VIEW … AS SELECT ….");
         // Policies judge a job by the tables in its spec.
         var listed = job.Tables.Select(table => (table.Schema.Name.ToUpperInvariant(), job.Spec.DatasetOf(table.Schema.Name))).ToHashSet();
-        if (stored.Sources.FirstOrDefault(source => !ViewDefinition.IsSourceName(source.Table)
-            && !listed.Contains((source.Table.ToUpperInvariant(), source.Dataset))) is { } missing)
+        foreach (var (table, dataset) in stored.Inputs())
         {
-            throw new StorageException($"The view '{name}' reads dataset '{missing.Dataset}' as '{missing.Table}'. "
+            if (ViewDefinition.IsSourceName(table) || listed.Contains((table.ToUpperInvariant(), dataset))) continue;
+            throw new StorageException($"The view '{name}' reads dataset '{dataset}' as '{table}'. "
                 + "Add that to 'tables', or leave 'tables' out.");
         }
 
         return job with
         {
-            Spec = job.Spec with { Query = stored.Query, Output = job.Spec.Output with { PartitionBy = view!.Metadata.PartitionColumns } },
+            Spec = job.Spec with
+            {
+                Query = stored.Query,
+                Output = job.Spec.Output with { PartitionBy = view!.Metadata.PartitionColumns },
+                Checks = ViewChecks.OfRefresh(name, stored, job.Spec.Checks),
+            },
             Explain = e => $"The query of view '{name}' no longer fits its sources: {e.Reason}",
         };
     }
@@ -98,17 +104,24 @@ internal sealed class ViewLowering(DatasetCatalog datasets, DatasetPseudonyms ps
             [.. tables.Concat(views).Select(table => SourceChanges.Record(table, spec.DatasetOf(table.Schema.Name)))];
         await PlainViews.EnsureNoCycleAsync(output.Dataset, sources.Select(source => source.Dataset), datasets, [], ct);
 
-        var fullBecause = stored is null ? "the view is new"
-            : statement.Action == ViewAction.Replace ? "the view is replaced"
-            : statement.Action == ViewAction.RefreshFull ? "FULL was requested"
-            : stored.Query != spec.Query || !Mapping(stored.Sources).SetEquals(Mapping(sources))
-                || !view!.Metadata.PartitionColumns.SequenceEqual(output.PartitionBy, StringComparer.OrdinalIgnoreCase)
-                ? "its definition has changed"
-            : sources.Skip(tables.Count).Except(stored.Sources).FirstOrDefault() is { } replaced
-                ? $"the view '{replaced.Dataset}' has changed"
-            : (await pseudonyms.FindAsync(output.Dataset, ct)).Columns.Count > 0 ? "the view has pseudonymised columns of its own"
-            : null;
-        return await refreshes.PlanAsync(query with { Tables = tables }, new ViewState(spec.Query, sources, false), view, fullBecause, ct);
+        var checks = statement.Query is null ? ViewChecks.OfRefresh(output.Dataset, stored!, own: null) : spec.Checks;
+        var state = ViewChecks.AddTo(new ViewState(spec.Query, sources, false), checks);
+        return await refreshes.PlanAsync(query with { Tables = tables }, state, view, await WhyFullAsync(), ct);
+
+        async Task<string?> WhyFullAsync()
+        {
+            if (stored is null) return "the view is new";
+            if (statement.Action == ViewAction.Replace) return "the view is replaced";
+            if (statement.Action == ViewAction.RefreshFull) return "FULL was requested";
+            if (stored.Query != spec.Query || !Mapping(stored.Sources).SetEquals(Mapping(sources))
+                || !view!.Metadata.PartitionColumns.SequenceEqual(output.PartitionBy, StringComparer.OrdinalIgnoreCase))
+                return "its definition has changed";
+            if (!ViewChecks.AreSame(stored, state)) return "its checks have changed";
+            if (sources.Skip(tables.Count).Except(stored.Sources).FirstOrDefault() is { } replaced)
+                return $"the view '{replaced.Dataset}' has changed";
+            var hasPseudonyms = (await pseudonyms.FindAsync(output.Dataset, ct)).Columns.Count > 0;
+            return hasPseudonyms ? "the view has pseudonymised columns of its own" : null;
+        }
 
         DatasetSnapshot Latest(OpenTable table) => query.Tables.Last(other => other.Dataset.Name == table.Dataset.Name).Dataset;
 

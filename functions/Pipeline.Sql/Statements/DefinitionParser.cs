@@ -98,11 +98,19 @@ internal sealed class DefinitionParser(SqlTokens tokens)
     {
         var target = tokens.TableName(TableRole.Created);
         var partitionBy = PartitionBy();
+        var checks = new List<string>();
+        while (tokens.Accept("CHECK"))
+        {
+            tokens.Expect("(");
+            checks.Add(tokens.Until("a condition").Text);
+            tokens.Expect(")");
+        }
+
         var options = tokens.At("WITH (") ? new StreamPart(StreamPartKind.View, new WithOptions(tokens).Read()) : null;
         var query = Query();
         if (tokens.At("WITH NO DATA")) throw tokens.Unsupported("WITH NO DATA", "A materialized view always has its rows. Remove it.");
         tokens.Accept("WITH DATA");
-        return new ViewStatement(target, action, query, partitionBy) { Stream = options };
+        return new ViewStatement(target, action, query, partitionBy) { Stream = options, Checks = checks };
     }
 
     private CatalogStatement CreateView(bool orReplace) => Head(orReplace) with { Query = AsQuery(ColumnNames()) };

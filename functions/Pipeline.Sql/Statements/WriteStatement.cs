@@ -44,7 +44,11 @@ internal sealed record CreateStatement(string Target, string Query, IReadOnlyLis
 /// <param name="Query">The SELECT; null for REFRESH, which takes the stored one.</param>
 /// <param name="PartitionBy">Its partition columns.</param>
 internal sealed record ViewStatement(string Target, ViewAction Action, SqlFragment? Query, IReadOnlyList<string> PartitionBy)
-    : WriteStatement("REFRESH", Target);
+    : WriteStatement("REFRESH", Target)
+{
+    /// <summary>The rules of its CHECK clauses.</summary>
+    public IReadOnlyList<string> Checks { get; init; } = [];
+}
 
 /// <summary>The forms of a <see cref="ViewStatement"/>.</summary>
 internal enum ViewAction

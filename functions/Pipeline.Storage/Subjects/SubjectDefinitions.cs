@@ -13,6 +13,7 @@ internal static class SubjectDefinitions
         var definition = TableDefinition.Of(table);
         List<(string Part, string? Text)> parts = [("the query", ViewState.Of(table)?.Query), ("the comment", definition.Comment)];
         parts.Add(("the query", StreamingViews.Of(table)?.Query));
+        parts.AddRange(ViewState.Of(table)?.Checks?.Select(check => ("a check", (string?)check)) ?? []);
         parts.AddRange(definition.Constraints.Checks.Select(check => ($"the constraint '{check.Name}'", (string?)check.ToSql())));
         foreach (var column in definition.Columns)
         {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Pipeline.Storage;
 
@@ -19,6 +20,18 @@ internal sealed record ViewState(string Query, IReadOnlyList<ViewSource> Sources
 
     /// <summary>Identifies that refresh.</summary>
     public string Run { get; init; } = "";
+
+    /// <summary>The rules that its rows must pass at every refresh, as they were written; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Checks { get; init; }
+
+    /// <summary>The dataset behind each table that the checks reference, except for the view itself, which may be renamed.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Referenced { get; init; }
+
+    /// <summary>The tables that a refresh reads, each once, with their datasets.</summary>
+    public IEnumerable<KeyValuePair<string, string>> Inputs() => Sources.Select(source => KeyValuePair.Create(source.Table, source.Dataset))
+        .UnionBy(Referenced?.AsEnumerable() ?? [], input => input.Key, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The state of a table; null if it is no view.</summary>
     /// <exception cref="DeltaException">Another program has damaged it.</exception>

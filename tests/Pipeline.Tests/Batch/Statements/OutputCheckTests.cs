@@ -64,6 +64,27 @@ public sealed class OutputCheckTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [InlineData("(3, 7, 'paid')", "", "1 row: customer = 7")]
+    [LongData("(1, 1, 'paid')", "full", "1 key: id = 1")]
+    [LongData("(3, 1, 'lost')", "", "status = lost")]
+    public async Task View_WithChecksInItsSpecAndItsSql_HasThemAtEveryRefresh(string row, string option, string expected)
+    {
+        await _bed.SqlAsync(
+            "create materialized view m check (unique (id)) check (customer references c (id)) as from t", new { checks = s_checks[2..3] });
+        await _bed.SqlAsync((await _bed.SqlAsync("show create view m")).Replace("CREATE", "CREATE OR REPLACE", StringComparison.Ordinal));
+        await _bed.RefreshAsync("m", "full");
+        await _bed.SqlAsync($"insert into t values {row}");
+
+        Assert.Contains(expected, await _bed.RefreshAsync("m", option), StringComparison.Ordinal);
+        Assert.Equal(Good, await _bed.SqlAsync("from m"));
+
+        var run = await _bed.BeginAsync("create or refresh materialized view m as from t");
+        var redefined = await _bed.Activities.RunFinalTask(run, default);
+        Assert.Contains("m: The new definition removes the check 'unique (id)'.", redefined.Report.Warnings!);
+        Assert.Equal(await _bed.SqlAsync("from t"), await _bed.SqlAsync("from m"));
+    }
+
+    [Theory]
     [InlineData("create table u as from t", "unique (nothing)", "/checks/0: ")]
     [InlineData("create table u as from t", "id > 0) or (true", "/checks/0: Invalid SQL: expected the end of the check")]
     [InlineData("create table u as from t", "id references \"../x\"", "/checks/0: ")]
