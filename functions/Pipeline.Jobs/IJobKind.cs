@@ -40,6 +40,8 @@ internal static class JobKinds
     /// <param name="orchestration">The orchestration, with its input.</param>
     public static IJobKind? Of(this IEnumerable<IJobKind> kinds, OrchestrationMetadata orchestration)
     {
+        if (Same(RejectedJobOrchestrator.Name, orchestration.Name))
+            return kinds.FirstOrDefault(kind => kind.Kind == orchestration.ReadInputAs<JobInput>()?.Kind);
         IJobKind? first = null;
         foreach (var kind in kinds.Where(k => Same(k.Orchestrator, orchestration.Name) || Same(k.FormerOrchestrator, orchestration.Name)))
         {

@@ -29,5 +29,9 @@ public sealed record JobInput(string Id, string Name, DateTimeOffset? SubmittedA
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int FirstWindow { get; init; }
 
+    /// <summary>For <see cref="RejectedJobOrchestrator"/>: why the job could not start.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal JobError? Rejection { get; init; }
+
     internal JobShare? Share => JobSlots.ShareOf(FirstWindow > 0, Id, Owner, Priority);
 }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.DurableTask;
@@ -11,9 +10,6 @@ namespace Pipeline.Jobs;
 /// orchestration's.</summary>
 public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObjectStore store, IDataPolicy policy, TimeProvider time)
 {
-    // Before the first release there were no jobs; the search for older ones ends here.
-    private static readonly DateTimeOffset Beginning = new(2024, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
     // How long a cancellation waits for the orchestration to end, which tells whether the job was done first; and an event for its start.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
@@ -91,17 +87,23 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             spec.Keep(resumed);
         var now = time.GetUtcNow();
         var use = await AdmissionOf(spec).ValidateAsync(DataFlow.OfJob(id), cancellationToken);
+        await StoreAsync(id, spec, json, use, now, cancellationToken);
+        if (resumed is not null)
+            await WorkflowFiles.WriteAsync(store, WorkflowFiles.Resumed(id), resumed, cancellationToken);
+        if (Observer is not null)
+            await Observer.AcceptedAsync(id, spec.Kind, cancellationToken);
+    }
 
+    /// <summary>Stores a job's spec and its owner.</summary>
+    internal async Task StoreAsync(
+        string id, JobSpec spec, ReadOnlyMemory<byte> json, DataUse use, DateTimeOffset now, CancellationToken cancellationToken)
+    {
         // The spec is the claim on the id. A claim without an orchestration is what a host leaves that died right here: the sender
         // was not answered and sends again, which must succeed, but only with the same spec.
         if (!await specs.AddAsync(id, spec, json, use, cancellationToken))
             throw Exists(id);
         await JobOwnerFile.WriteAsync(store, id, use, now, cancellationToken);
         await new JobDataAccess(this, store).MarkAsync(id, spec, cancellationToken);
-        if (resumed is not null)
-            await WorkflowFiles.WriteAsync(store, WorkflowFiles.Resumed(id), resumed, cancellationToken);
-        if (Observer is not null)
-            await Observer.AcceptedAsync(id, spec.Kind, cancellationToken);
     }
 
     /// <summary>The kind of a spec that was read here.</summary>
@@ -233,7 +235,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     {
         var after = continuationToken is null ? null : JobCursor.Parse(continuationToken);
         var jobs = new List<JobView>();
-        await foreach (var job in NewestFirstAsync(client, after, cancellationToken))
+        await foreach (var job in new JobListing(this, _kinds.Values, time).NewestFirstAsync(client, after, cancellationToken))
         {
             if ((kind is not null && job.Kind != kind) || (status is not null && job.Status != status))
                 continue;
@@ -359,34 +361,6 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         }
     }
 
-    // The hub lists by id; people want the newest. So we ask for windows of time that grow as they go back, and sort within each. The hub's
-    // time of creation is never before the job's own: what was submitted before a window waits for its turn.
-    private async IAsyncEnumerable<JobView> NewestFirstAsync(DurableTaskClient client, JobCursor? after, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        var width = TimeSpan.FromHours(1);
-        var waiting = new List<JobView>();
-        // Clocks differ, and one may have been ahead for a while: the first window has all that is to come.
-        var (from, until) = (time.GetUtcNow() - width, time.GetUtcNow().AddYears(100));
-        while (until > Beginning)
-        {
-            var query = new OrchestrationQuery(CreatedFrom: from, CreatedTo: until, PageSize: 1000, FetchInputsAndOutputs: true);
-            await foreach (var metadata in client.GetAllInstancesAsync(query).WithCancellation(cancellationToken))
-            {
-                // The window's end is excluded, so that no job shows in two windows.
-                if (metadata.CreatedAt < until && _kinds.Values.Of(metadata) is not null && !(SubmittedAt(metadata) > after?.CreatedAt)
-                    && await ViewAsync(metadata, cancellationToken) is { } job && after?.Precedes(job) != false)
-                    waiting.Add(job);
-            }
-            waiting.Sort(JobCursor.NewestFirst);
-            var ready = waiting.TakeWhile(job => job.CreatedAt >= from || from <= Beginning).ToList();
-            waiting.RemoveRange(0, ready.Count);
-            foreach (var job in ready)
-                yield return job;
-            width *= 4;
-            (from, until) = (from - width, from);
-        }
-    }
-
     private JobAdmission AdmissionOf(JobSpec spec) => new(KindOf(spec), spec, policy, Access);
 
     private static async Task RefuseExistingAsync(DurableTaskClient client, string id, CancellationToken cancellationToken)
@@ -410,7 +384,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     private static ConflictException Exists(string id) =>
         new($"A job with the id '{id}' already exists. Choose another id, or omit it to generate one.");
 
-    private static DateTimeOffset SubmittedAt(OrchestrationMetadata metadata) =>
+    internal static DateTimeOffset SubmittedAt(OrchestrationMetadata metadata) =>
         metadata.ReadInputAs<JobInput>()?.SubmittedAt is { } at && at < metadata.CreatedAt ? at : metadata.CreatedAt;
 
     /// <summary>A job as the task hub has it; null for an orchestration that is not a job.</summary>

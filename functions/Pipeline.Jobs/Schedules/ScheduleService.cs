@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.Logging;
 using Pipeline.Storage;
@@ -249,11 +250,39 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
             LogNotStarted(e, schedule.Name, at);
             // What is wrong with the spec or its data would be so in a minute, too; anything else may pass.
             var isRefused = e is SpecException or DataPolicyException or StorageException { MayHeal: false };
+            if (isRefused && await TryRecordRejectionAsync(client, schedule, id, at, e, cancellationToken))
+                return (new ScheduledRun(at, id), true);
             if (isRefused)
                 PipelineMeter.JobsFailed.Add(1, new KeyValuePair<string, object?>("kind", schedule.Kind));
             return (new ScheduledRun(at, null, JobStatus.Failed, e.Message), isRefused);
         }
         return (new ScheduledRun(at, id), true);
+    }
+
+    private async Task<bool> TryRecordRejectionAsync(
+        DurableTaskClient client, StoredSchedule schedule, string id, DateTimeOffset at, Exception reason, CancellationToken ct)
+    {
+        schedule.Owner?.ToCaller().Enter();
+        try
+        {
+            var (spec, json) = await jobs.ExpandAsync(jobs.Read(await specs.FindAsync(id, ct) ?? Json(schedule), at), ct);
+            var now = time.GetUtcNow();
+            await jobs.StoreAsync(id, spec, json, jobs.KindOf(spec).Use(spec, DataFlow.OfJob(id)), now, ct);
+            var advice = "Fix the cause and restart this job, or submit a corrected schedule.";
+            var error = new JobError(reason.Message, RejectedJobOrchestrator.TaskName, Advice: advice) { Code = ErrorCodes.Of(reason) };
+            var input = new JobInput(id, spec.Name, now, spec.Kind)
+            {
+                Owner = schedule.Owner,
+                Rejection = JobOrchestration.Truncate(error),
+            };
+            await client.ScheduleNewOrchestrationInstanceAsync(RejectedJobOrchestrator.Name, input, new StartOrchestrationOptions(id), ct);
+            return true;
+        }
+        catch (Exception e) when (e is SpecException or DataPolicyException or ConflictException or StorageException { MayHeal: false })
+        {
+            // Grants cannot protect a spec whose inputs are unknown, and a policy may forbid storing it. The schedule shows the error.
+            return false;
+        }
     }
 
     private async Task<ScheduleView> ViewAsync(DurableTaskClient client, StoredSchedule schedule, CancellationToken cancellationToken)

@@ -30,6 +30,17 @@ internal sealed record Notification(
         Fingerprint.Of($"job/{job.Id}/{job.UpdatedAt.UtcTicks}"), "job.failed", job.UpdatedAt, $"Pipeline job {job.Id} failed.",
         job.Id, job.Kind, job.Error?.Message, job.Name);
 
+    public static Notification OfFailure(JobView job)
+    {
+        if (job is not { Progress.Stage: RejectedJobOrchestrator.TaskName, Error.Task: RejectedJobOrchestrator.TaskName, Tasks: null })
+            return Of(job);
+        // The id of a scheduled job is its schedule's name and a time.
+        var schedule = job.Id[..job.Id.LastIndexOf('-')];
+        return new Notification(
+            Of(job).Id, "schedule.failed", job.UpdatedAt, $"Pipeline schedule {schedule} could not start its job {job.Id}.", schedule,
+            job.Kind, job.Error.Message);
+    }
+
     public static Notification Of(ScheduleView schedule, ScheduledRun run) => new(
         Fingerprint.Of($"schedule/{schedule.Name}/{run.Time.UtcTicks}"), "schedule.failed", run.Time,
         $"Pipeline schedule {schedule.Name} could not start its job.", schedule.Name, schedule.Kind, run.Error);

@@ -97,7 +97,7 @@ internal sealed partial class Notifier(
     private async Task AddJobsAsync(
         Dictionary<string, Notification> found, DurableTaskClient client, IEnumerable<JobView> failed, CancellationToken cancellationToken)
     {
-        foreach (var failure in failed.Select(Notification.Of))
+        foreach (var failure in failed.Select(Notification.OfFailure))
             found[failure.Id] = failure;
         foreach (var schedule in (await schedules.ListAsync(client, cancellationToken)).Schedules)
         {

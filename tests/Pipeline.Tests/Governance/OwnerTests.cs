@@ -74,6 +74,26 @@ public sealed class OwnerTests(TeamApp app) : IClassFixture<TeamApp>
     }
 
     [Fact]
+    public async Task Schedule_WhoseJobCannotStart_LeavesAFailedJobThatCanBeRestarted()
+    {
+        await app.RunAsync("operator", "create or replace table rooms as select 1 as desk");
+        await app.SendAsync("submitter", "POST jobs", Created, Yearly("by-desk", "select desk from rooms"));
+        await app.RunAsync("operator", "create or replace table rooms as select 1 as seat");
+
+        var id = (await MakeDueAsync("by-desk")).Last!.JobId;
+
+        var failed = await Poll.UntilAsync(() => app.ReadAsync<JobPage>("jobs?status=failed"), page => page.Jobs.Count > 0);
+        var job = Assert.Single(failed.Jobs);
+        Assert.Equal((id, "batch", "user:submitter"), (job.Id, job.Kind, job.Owner));
+        Assert.Contains("desk", job.Error!.Message, StringComparison.Ordinal);
+        Assert.True(Pipeline.Monitoring.Notification.OfFailure(job) is { Type: "schedule.failed", Subject: "by-desk" });
+
+        await app.RunAsync("operator", "create or replace table rooms as select 1 as desk");
+        using var restarted = JsonDocument.Parse(await app.SendAsync("submitter", $"POST jobs/{id}/restart", Accepted));
+        await app.CompletedAsync(restarted.RootElement.GetProperty("id").GetString()!);
+    }
+
+    [Fact]
     public async Task Schedule_OfADemotedOperator_PausesOnlyIfItNeedsThatRole()
     {
         await app.AddUserAsync("demoted", "operator");

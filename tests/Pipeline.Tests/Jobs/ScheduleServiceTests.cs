@@ -155,11 +155,14 @@ public sealed class ScheduleServiceTests
         _kind.Setup(k => k.ValidateAsync(It.IsAny<JobSpec>(), It.IsAny<CancellationToken>())).ThrowsAsync(new SpecException("/tables/sales", "There is no dataset 'sales'."));
         await StartDueAsync("2026-12-21T05:00Z");
 
-        Assert.Equal(new ScheduledRun(At("2026-12-21T05:00Z"), null, JobStatus.Failed, "/tables/sales: There is no dataset 'sales'."), (await GetAsync()).Last);
+        Assert.Equal("daily-20261221T0500Z", (await GetAsync()).Last?.JobId);
+        _client.Verify(c => c.ScheduleNewOrchestrationInstanceAsync(
+            RejectedJobOrchestrator.Name, It.Is<JobInput>(job => job.Rejection!.Message == "/tables/sales: There is no dataset 'sales'."),
+            It.IsAny<StartOrchestrationOptions>(), It.IsAny<CancellationToken>()));
 
         _kind.Setup(k => k.ValidateAsync(It.IsAny<JobSpec>(), It.IsAny<CancellationToken>())).Returns(Task.CompletedTask);
         await StartDueAsync("2026-12-22T05:00Z");
-        Assert.Equal(["daily-20261222T0500Z"], Started);
+        Assert.Equal(["daily-20261221T0500Z", "daily-20261222T0500Z"], Started);
     }
 
     [Fact]
