@@ -24,6 +24,10 @@ public sealed record BatchOutcome(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<ColumnDrift>? Drift { get; init; }
 
+    /// <summary>Whether the job has committed, but storage failed afterwards. A statement then has no result.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsUnfinished { get; init; }
+
     /// <summary>In released histories: this many tasks must rewrite files, and then the final task runs again.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Rewrites { get; init; }

@@ -86,6 +86,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
             }
         }
 
+        CommitTracker.MarkCommitted();
         await target.AfterCommitAsync(this, cancellationToken);
         await store.WriteAsync(DatasetFolders.Container, $"{output.Dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, cancellationToken);
 

@@ -92,7 +92,7 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
         switch (command)
         {
             case { Statement.Drops: true }:
-                await new DroppedRelation(statement.Target, command.TableId).DeleteAsync(tables, ct);
+                await new DroppedRelation(statement.Target, command.TableId).DeleteAsync(tables, ct, CommitTracker.MarkCommitted);
                 return nothing;
             case { View: { } view }:
                 await Views.RunAsync(statement, view, ct);

@@ -36,6 +36,7 @@ internal sealed class ChangePublisher(
         var changes = FileChanges.Sum([.. done.OfType<FileChanges>()]);
         var table = await tables.CommitAsync(
             plan.Output!.Dataset, async latest => await checks.GuardAsync(plan, await ChangeAsync(plan, run, changes, latest, ct), ct), ct);
+        CommitTracker.MarkCommitted();
         if (changes.Added.Count + changes.Removed.Count > 0)
         {
             await store.WriteAsync(

@@ -11,8 +11,8 @@ internal sealed record DroppedRelation(string Name, string? TableId)
     public static DroppedRelation Of(Relation relation) => new(relation.Name, relation.Table?.Metadata.Id);
 
     /// <summary>Deletes it. A late attempt must not delete what has been created under that name since.</summary>
-    public Task DeleteAsync(TableCommitter tables, CancellationToken ct) =>
-        tables.DeleteAsync(Name, table => table?.IsDeleted == true || table?.Metadata.Id == TableId, ct);
+    public Task DeleteAsync(TableCommitter tables, CancellationToken ct, Action? onHidden = null) =>
+        tables.DeleteAsync(Name, table => table?.IsDeleted == true || table?.Metadata.Id == TableId, ct, onHidden);
 }
 
 /// <summary>Decides what happens to the views that read what a statement drops or renames. Views find their sources by name.</summary>

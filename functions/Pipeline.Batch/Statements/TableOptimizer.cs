@@ -47,6 +47,7 @@ internal sealed class TableOptimizer(DatasetCatalog datasets, TableCommitter tab
     {
         var (dataset, compaction) = (DatasetOf(plan), await ReadAsync(run, ct));
         if (compaction.Files.Count > 0 && !await steps.CommitAsync(dataset, compaction, ct)) throw new WriteConflictException(dataset);
+        CommitTracker.MarkCommitted();
         var table = await tables.FindLogAsync(dataset, ct);
         var added = compaction.Files.Count(path => table?.Files.ContainsKey((DeltaPath.FromObject(dataset, path), null)) == true);
         var removed = compaction.Targets.Sum(target => target.Sources.Count) + compaction.Sorts.Sum(sort => sort.Sources.Count);

@@ -21,6 +21,7 @@ internal static class StatementSummary
     public static async Task WriteAsync(
         IObjectStore store, JobRun run, IReadOnlyList<ColumnSchema> columns, string[] values, CancellationToken ct)
     {
+        CommitTracker.MarkCommitted();
         using var folder = TaskFolder.Create();
         var path = folder.File("result.parquet");
         using (var session = DuckDbSession.Rent())

@@ -1,4 +1,5 @@
 using Pipeline.Jobs;
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Batch;
@@ -10,35 +11,28 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
 
     public async Task<BatchOutcome> RunAsync(BatchPlan plan, JobRun run, CancellationToken ct)
     {
-        var target = plan.Target;
-        var returnsCounts = target.SummaryColumns.Count > 0;
         ReadWarnings.Add(plan.Warnings);
         ReadWarnings.Add(plan.Statement?.Notices);
-        if (returnsCounts && await EndStatementAsync(plan, run, new TaskReport(), ct) is { } ended)
-            return ended with { Drift = await driftCheck.RunAsync(plan, run, ct) };
-        var hasQuery = !plan.StatesAreResult && target.NeedsRows;
-        var report = hasQuery ? await queries.RunFinalQueryAsync(plan, run, ct) : new TaskReport();
-        var drift = await driftCheck.RunAsync(plan, run, ct);
-        if (returnsCounts)
+        var summary = plan.Target.SummaryColumns;
+        var outcome = new BatchOutcome(new TaskReport(), [.. summary.Select(column => new ResultColumn(column.Name, column.Type))], []);
+        var commit = CommitTracker.Start();
+        try
         {
-            await target.CommitAsync(publisher, plan, run, ct);
-            return (await EndStatementAsync(plan, run, report, ct))! with { Drift = drift };
+            if (summary.Count > 0) return await RunStatementAsync(plan, run, ct);
+            outcome = await WriteResultAsync(plan, run, ct);
+            await plan.Target.CommitAsync(publisher, plan, run, ct);
+            if (plan.Target is not ResultTarget) CommitTracker.MarkCommitted();
+            if (plan.LeavesFiles) await RemoveAsync(JobFiles.Container, run.Folder, ct);
+            return outcome;
         }
-
-        var files = plan.ResultFiles(run);
-        var (rows, bytes) = await inputs.MeasureAsync(plan.Container(), files, ct);
-        var columns =
-            await ResultSchemas.OffloadAsync(store, run.JobId, [.. plan.Written().Select(c => new ResultColumn(c.Name, c.Type))], ct);
-        await target.CommitAsync(publisher, plan, run, ct);
-        if (plan.LeavesFiles)
-            await RemoveAsync(JobFiles.Container, run.Folder, ct);
-        return new BatchOutcome(
-            report with { Rows = rows, Bytes = bytes }, columns, [.. files.Take(BatchOutcome.MaxFiles)], plan.Container(),
-            plan.Score?.Model.Version, plan.StatesAreResult)
+        catch (Exception e) when (commit.HasCommitted && e is StorageException or IOException or SqlExecutionException)
         {
-            FileCount = files.Count,
-            Drift = drift,
-        };
+            // The error's own message may quote data, and advises to try again.
+            var cause = e is StorageFullException ? "the storage was full" : "the storage or the temporary folder failed";
+            ReadWarnings.Add([$"The job has committed, so do not run it again. Afterwards {cause}: "
+                + "its result may be missing, subscribers may not be notified, and old files may remain."]);
+            return outcome with { IsUnfinished = true };
+        }
     }
 
     /// <summary>Deletes what a job that failed has written.</summary>
@@ -49,10 +43,41 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
         await plan.Target.AbandonAsync(publisher, run.JobId, mayStillRun: false, ct);
     }
 
+    private async Task<TaskReport> RunQueryAsync(BatchPlan plan, JobRun run, CancellationToken ct) =>
+        !plan.StatesAreResult && plan.Target.NeedsRows ? await queries.RunFinalQueryAsync(plan, run, ct) : new TaskReport();
+
+    private async Task<BatchOutcome> WriteResultAsync(BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        var report = await RunQueryAsync(plan, run, ct);
+        var drift = await driftCheck.RunAsync(plan, run, ct);
+        var files = plan.ResultFiles(run);
+        var (rows, bytes) = await inputs.MeasureAsync(plan.Container(), files, ct);
+        var columns =
+            await ResultSchemas.OffloadAsync(store, run.JobId, [.. plan.Written().Select(c => new ResultColumn(c.Name, c.Type))], ct);
+        return new BatchOutcome(
+            report with { Rows = rows, Bytes = bytes }, columns, [.. files.Take(BatchOutcome.MaxFiles)], plan.Container(),
+            plan.Score?.Model.Version, plan.StatesAreResult)
+        {
+            FileCount = files.Count,
+            Drift = drift,
+        };
+    }
+
+    private async Task<BatchOutcome> RunStatementAsync(BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        if (await EndStatementAsync(plan, run, new TaskReport(), ct) is { } ended)
+            return ended with { Drift = await driftCheck.RunAsync(plan, run, ct) };
+        var report = await RunQueryAsync(plan, run, ct);
+        var drift = await driftCheck.RunAsync(plan, run, ct);
+        await plan.Target.CommitAsync(publisher, plan, run, ct);
+        return (await EndStatementAsync(plan, run, report, ct))! with { Drift = drift };
+    }
+
     // The rows of a statement's query are in the table by now. Its result is their number.
     private async Task<BatchOutcome?> EndStatementAsync(BatchPlan plan, JobRun run, TaskReport report, CancellationToken ct)
     {
         if (await StatementSummary.FindAsync(store, run, plan.Target.SummaryColumns, report, ct) is not { } outcome) return null;
+        CommitTracker.MarkCommitted();
         await RemoveAsync(JobFiles.Results, $"{BatchFiles.Parts(run)}part-", ct);
         if (plan.LeavesFiles) await RemoveAsync(JobFiles.Container, run.Folder, ct);
         return outcome;

@@ -57,7 +57,7 @@ internal sealed class ViewCommands(DatasetCatalog datasets, TableCommitter table
             if (await datasets.Log.FindAsync(newName, ct) is not null
                 || !await ViewFiles.TryWriteAsync(datasets.Store, newName, view, replaces: false, ct))
                 throw TableRename.Taken(newName);
-            await new DroppedRelation(name, null).DeleteAsync(tables, ct);
+            await new DroppedRelation(name, null).DeleteAsync(tables, ct, CommitTracker.MarkCommitted);
             return;
         }
 

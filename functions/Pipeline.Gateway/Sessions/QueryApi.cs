@@ -158,8 +158,8 @@ internal sealed class QueryApi : IDisposable
         {
             id = (await ReadAsync<JobAccepted>(SendAsync("api/query", BodyOf(sql), timeout.Token), timeout.Token)).Id;
             await CompleteAsync(id, ct);
-            using var resultTimeout = new CancellationTokenSource(s_timeout);
-            var result = await GuardAsync(_client.GetResultAsync(id, cancellationToken: resultTimeout.Token));
+            var result = await TryReadSummaryAsync(id) ?? throw new PgException(SqlState.CompletionUnknown,
+                $"The statement has committed as job {id}, but its row count cannot be read. Do not run it again.");
             return result.Columns.Zip(result.Rows.Take(1).SelectMany(row => row.EnumerateArray()))
                 .Where(cell => cell.Second.ValueKind == JsonValueKind.Number && cell.Second.TryGetInt64(out _))
                 .ToDictionary(cell => cell.First.Name, cell => cell.Second.GetInt64());
@@ -168,6 +168,20 @@ internal sealed class QueryApi : IDisposable
         {
             throw new PgException(SqlState.CompletionUnknown, $"{(e is PgException ? e.Message : "The statement was cancelled.")} "
                 + $"It may have committed: check {(id is null ? "" : $"job {id} and ")}the table's history.");
+        }
+    }
+
+    private async Task<JobResult?> TryReadSummaryAsync(string id)
+    {
+        using var timeout = new CancellationTokenSource(s_timeout);
+        try
+        {
+            var result = await GuardAsync(_client.GetResultAsync(id, cancellationToken: timeout.Token));
+            return result.Rows.Count > 0 ? result : null;
+        }
+        catch (PgException)
+        {
+            return null;
         }
     }
 

@@ -54,7 +54,9 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
         }
 
         var copied = copy.Transactions[AppId + run].Version;
-        await tables.DeleteAsync(dataset, old => old?.IsDeleted == true || (old?.Metadata.Id == tableId && old.Version == copied), ct);
+        await tables.DeleteAsync(
+            dataset, old => old?.IsDeleted == true || (old?.Metadata.Id == tableId && old.Version == copied), ct,
+            CommitTracker.MarkCommitted);
         if ((await datasets.Log.FindAsync(dataset, ct))?.Metadata.Id != tableId) return copy;
         await tables.DeleteAsync(name, mine => mine?.Metadata.Id == copy.Metadata.Id && mine.Version == 0, ct);
         throw Changed(dataset);

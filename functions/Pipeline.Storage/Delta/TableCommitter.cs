@@ -159,7 +159,7 @@ public sealed class TableCommitter(
     internal Task<bool> DeleteAsync(string dataset, CancellationToken ct) => DeleteAsync(dataset, _ => true, ct);
 
     /// <summary>The same, if its latest version passes a test. The version of a folder without a log is null.</summary>
-    internal async Task<bool> DeleteAsync(string dataset, Func<DeltaSnapshot?, bool> isMeant, CancellationToken ct)
+    internal async Task<bool> DeleteAsync(string dataset, Func<DeltaSnapshot?, bool> isMeant, CancellationToken ct, Action? onHidden = null)
     {
         ObjectName.CheckSegment(dataset);
         for (var attempt = 1; attempt <= Attempts; attempt++)
@@ -185,6 +185,7 @@ public sealed class TableCommitter(
             if (table?.IsDeleted == true) _deletion.EnsureIsOver(table);
             if (table?.IsDeleted == false) await catalog.Access.BeforeDeleteAsync(DataUse.Dataset(dataset), ct);
             if (await _deletion.MarkAsync(dataset, table, ct) is not { } mine) continue; // Somebody has just written to it.
+            onHidden?.Invoke();
             await _deletion.RemoveAsync(mine, SettlesFor, ct);
             return true;
         }

@@ -27,6 +27,23 @@ public class BatchOrchestratorTests
         Assert.Equal(1, output.Statistics["tasks"]);
     }
 
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(9, 0)]
+    public async Task Run_StorageFailsAfterTheCommit_CompletesWithOrWithoutItsResult(int failures, int files)
+    {
+        var attempts = 0;
+        Plan(new BatchShape([], 8, 1));
+        Activity(_ => attempts++ switch
+        {
+            0 => new BatchOutcome(new TaskReport(), [], []) { IsUnfinished = true },
+            var attempt when attempt < failures => throw new TaskFailedException("RunFinalTask", 1, new IOException()),
+            _ => new BatchOutcome(new TaskReport(), [], ["summary"]),
+        }, false, null);
+
+        Assert.Equal(files, (await RunAsync()).FileCount);
+    }
+
     [Fact]
     public async Task Run_ReleasedHistoryOfALargeMerge_RunsTheStageThatItsPlanLacks()
     {
