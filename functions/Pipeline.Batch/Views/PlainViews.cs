@@ -13,7 +13,8 @@ internal static class PlainViews
     {
         if (!query.Tables.Any(table => table.View is not null)) return (query, []);
         var (sql, names) = await ViewInliner.InlineAsync(
-            query.Spec.Query, name => Find(name)?.View, name => Find(name)?.HiddenFrom is not null, ct);
+            query.Spec.Query, name => Find(name)?.View, name => Find(name)?.HiddenFrom is not null,
+            isDefinition: query.Spec.Statement is CatalogStatement { IsDefinition: true }, ct);
         // Policies judge a job by the tables in its spec.
         if (names.Any(name => ViewDefinition.IsSourceName(name) && Find(name) is null))
             throw new StorageException("A view of the query has been replaced since the job was submitted. Submit it again.");

@@ -28,16 +28,27 @@ internal sealed class ViewInliner
     /// Gives the view of a name; null for a table. A view's tables have their <see cref="ViewDefinition.SourceName"/>.
     /// </param>
     /// <param name="isHidden">Whether the user may read the table of a name only through its view.</param>
+    /// <param name="isDefinition">Whether the query defines a view, which itself counts towards the limits of its readers.</param>
     /// <param name="ct">Cancels the work.</param>
     /// <exception cref="SqlException">It is not valid, or the views are nested too deeply.</exception>
     public static async Task<(string Sql, IReadOnlySet<string> Tables)> InlineAsync(
-        string sql, Func<string, ViewDefinition?> find, Func<string, bool> isHidden, CancellationToken ct)
+        string sql, Func<string, ViewDefinition?> find, Func<string, bool> isHidden, bool isDefinition, CancellationToken ct)
     {
         using var binder = new QueryBinder([]);
         var inliner = new ViewInliner(binder, find, isHidden);
-        var query = await inliner.ExpandAsync(sql, null, 0, ct);
-        return (inliner._references == 0 ? sql : await binder.Parser.PrintAsync(query, ct), inliner._tables);
+        var query = await inliner.ExpandAsync(sql, null, isDefinition ? 1 : 0, ct);
+        if (inliner._references > 0) sql = await binder.Parser.PrintAsync(query, ct);
+        if (isDefinition)
+        {
+            if (inliner._references == MaxReferences) throw TooMany();
+            await binder.Parser.ParseGeneratedAsync($"SELECT * FROM (\n{await binder.Parser.PrintAsync(query, ct)}\n)", ct);
+        }
+
+        return (sql, inliner._tables);
     }
+
+    private static SqlException TooMany() => new(SqlErrorKind.TooLarge,
+        $"A query can refer to views {MaxReferences} times, {MaxDepth} levels deep. Make some of them materialized views.");
 
     // Such a name would read a view's source directly, or put a CTE in its place.
     private static void EnsureNamesNoSource(JsonObject query)
@@ -73,12 +84,7 @@ internal sealed class ViewInliner
             if (_find(name) is not { } view) continue;
             if (table["at_clause"] is not null)
                 throw new SqlException(SqlErrorKind.Binding, $"The view {alias} has no versions. Use AT on the tables that it reads.");
-            if (++_references > MaxReferences || depth == MaxDepth)
-            {
-                throw new SqlException(SqlErrorKind.TooLarge,
-                    $"A query can refer to views {MaxReferences} times, {MaxDepth} levels deep. Make some of them materialized views.");
-            }
-
+            if (++_references > MaxReferences || depth == MaxDepth) throw TooMany();
             var definition = await QueryOfAsync(view, ct);
             var subquery = (await ExpandAsync($"SELECT * FROM (\n{definition}\n)", view, depth + 1, ct)).Object("from_table")!.Copy();
             (subquery["alias"], subquery["sample"]) = (alias, table["sample"]?.DeepClone());

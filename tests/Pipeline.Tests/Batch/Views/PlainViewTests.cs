@@ -18,6 +18,17 @@ public sealed class PlainViewTests : IAsyncLifetime, IDisposable
 
     public void Dispose() => _bed.Dispose();
 
+    [Fact]
+    [Trait("Tier", "Long")]
+    public async Task Create_AViewTooDeepToBeRead_IsRejected()
+    {
+        await _bed.SqlAsync("create view v1 as from t where id = 1");
+        for (var level = 2; level <= 32; level++) await _bed.SqlAsync($"create view v{level} as from v{level - 1}");
+
+        Assert.Equal("1", await _bed.SqlAsync("from v32"));
+        Assert.Contains("32 levels deep", await _bed.RejectionAsync("create view v33 as from v32"), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("select big.id from BIG", "3 4 9")]
     [InlineData("select b.n from big b(n) join t on n = t.id + 1", "3 4")]
