@@ -26,6 +26,26 @@ public sealed record ProgramPlan(Func<SimulationProgram> Create, long Supersteps
     /// <summary>The fields that lie on the lower edges of the cells along an axis, with that axis's name.</summary>
     internal IReadOnlyDictionary<string, string> Staggered { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>The time at which the spec wants the run to end; null if it gives the steps instead.</summary>
+    internal TargetTime? Target { get; init; }
+
     /// <summary>The vector of the final state that is the program's result; null if the diagnostics are.</summary>
     internal string? Solution { get; init; }
+}
+
+/// <summary>A time from which a plan's steps were counted, as if the run started at 0.</summary>
+/// <param name="Parameter">The parameter that gives it.</param>
+/// <param name="End">The time, in seconds.</param>
+/// <param name="Step">The time step, in seconds.</param>
+internal sealed record TargetTime(string Parameter, double End, double Step)
+{
+    /// <summary>Why a run that continues from a checkpoint would end at another time; null if it would not.</summary>
+    public string? FindMismatch(long step, double time, int innerSteps)
+    {
+        if (Math.Abs((step * Step) - time) < Step / 2) return null;
+        if (time >= End) return $"The checkpoint is already at or beyond the end of this job. Raise '{Parameter}'.";
+        var steps = step + ((long)Math.Ceiling((End - time) / (Step * innerSteps)) * innerSteps);
+        return $"The checkpoint was reached with another time step, so '{Parameter}' does not tell the number of steps. "
+            + $"To end at that time, remove '{Parameter}' and set \"steps\": {steps}.";
+    }
 }

@@ -95,6 +95,17 @@ public sealed class SimulationEngine
         var step = last.Superstep * last.InnerSteps;
         if (step % spec.InnerSteps != 0)
             return $"The checkpoint of job '{from}' is at step {step}, not a multiple of {spec.InnerSteps} inner steps.";
+        try
+        {
+            if (spec.Plan.Target is { } target
+                && await _checkpoints.ReadAsync(from, last.Run, last.Superstep, cancellationToken) is { Time: var time }
+                && target.FindMismatch(step, time, spec.InnerSteps) is { } mismatch)
+                return mismatch;
+        }
+        catch (LostException e)
+        {
+            return e.Message;
+        }
         return step >= spec.Plan.Supersteps * spec.InnerSteps ? $"Job '{from}' already reached step {step}, at or beyond the end of this job. Use more steps." : null;
     }
 

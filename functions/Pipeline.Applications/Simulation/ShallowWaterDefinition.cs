@@ -61,6 +61,7 @@ internal sealed class ShallowWaterDefinition : ProgramDefinition
         return new ProgramPlan(() => new ShallowWaterProgram(sphere, flow, timeStep, inner), supersteps,
             [string.Create(CultureInfo.InvariantCulture, $"{sphere.Rows} × {sphere.Columns} cells, time step {timeStep:g6} s, stability limit {largest:g6} s, {supersteps * inner * timeStep / SecondsPerDay:g4} days")])
         {
+            Target = days is { } end ? new TargetTime("days", end * SecondsPerDay, timeStep) : null,
             Rows = new FieldAxis("latitude", sphere.Latitude(0) * degrees, sphere.LatitudeStep * degrees),
             Columns = new FieldAxis("longitude", sphere.Longitude(0) * degrees, sphere.LongitudeStep * degrees),
             Frame = new FrameStyle("height", MapProjection.Mollweide) { ScalesEachFrame = flow is InterpolatedFlow },

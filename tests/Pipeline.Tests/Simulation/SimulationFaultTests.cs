@@ -260,6 +260,22 @@ public sealed class SimulationFaultTests
     }
 
     [Fact]
+    public async Task From_AJobWithAnotherTimeStep_NamesTheStepsThatReachItsDays()
+    {
+        await _hub.RunAsync(Flow("0.0625", 300, ""), "first");
+        await _hub.RunAsync(Flow("0.125", 300, """, "from": "first" """), "same");
+
+        var e = await Assert.ThrowsAsync<JobFailedException>(() => _hub.RunAsync(Flow("0.125", 100, """, "from": "first" """)));
+
+        Assert.Contains($"\"steps\": {(5_400 / 300) + (5_400 / 100)}.", e.Message, StringComparison.Ordinal);
+
+        static string Flow(string days, int timeStep, string more) => $$"""
+            { "kind": "simulation", "name": "flow", "program": "shallow-water" {{more}},
+              "parameters": { "rows": 16, "columns": 32, "days": {{days}}, "timeStep": {{timeStep}} } }
+            """;
+    }
+
+    [Fact]
     public async Task From_AJobWithoutACheckpoint_IsRefused()
     {
         var e = await Assert.ThrowsAsync<JobFailedException>(() => _hub.RunAsync(Spec.Replace("\"ranks\"", "\"from\": \"nobody\", \"ranks\"", StringComparison.Ordinal)));
