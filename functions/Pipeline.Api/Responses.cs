@@ -76,6 +76,9 @@ public static class Responses
         DataPolicyException { Rule: DataAccess.Rule } e => ProblemOf(e, ProblemTypes.Forbidden, StatusCodes.Status403Forbidden),
         DataPolicyException e => ProblemOf(e, ProblemTypes.Policy, StatusCodes.Status403Forbidden),
         StorageFullException e => ProblemOf(e, ProblemTypes.StorageFull, StatusCodes.Status507InsufficientStorage),
+        // The store reports its own disk, so this is the other one that requests write to.
+        _ when StorageFullException.IsCauseOf(exception) => Problem(ProblemTypes.StorageFull, StatusCodes.Status507InsufficientStorage,
+            $"The temporary folder {Path.GetTempPath()} is full. Free up space, or set TMPDIR to a larger folder."),
         StorageException e when e.MayHeal || e.IsUnavailable => new Later(
             Text(ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable, e.Message, null, ErrorCodes.Unavailable)),
         ICodedError { Code: ErrorCodes.Busy } => new Later(

@@ -11,6 +11,15 @@ public sealed class StorageFullException : StorageException
         : base($"{what} could not be written: {where} is full or over its quota. Free up space and try again; " +
                "existing data is unchanged.", innerException) => MayHeal = true;
 
+    /// <summary>Whether an error of .NET, of DuckDB or of a store is that of a full disk.</summary>
+    internal static bool IsCauseOf(Exception error) => error switch
+    {
+        StorageFullException => true,
+        IOException io => IsDiskFull(io),
+        Sql.SqlExecutionException { MayHeal: true } => error.Message.Contains("No space left on device", StringComparison.Ordinal),
+        _ => false,
+    };
+
     // ENOSPC, EFBIG and EDQUOT as .NET passes them on (Linux; macOS numbers its EDQUOT 69), and the two codes of Windows.
     internal static bool IsDiskFull(IOException exception) => OperatingSystem.IsWindows()
         ? (uint)exception.HResult is 0x80070070 or 0x80070027

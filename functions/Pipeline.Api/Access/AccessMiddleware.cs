@@ -8,7 +8,9 @@ namespace Pipeline.Api;
 
 /// <summary>Lets a request through to its function if the caller has the role that the function asks for. What says nothing of roles
 /// is refused.</summary>
-internal sealed class AccessMiddleware(Callers callers, AccessSettings settings, IRequestAudit audit, ILogger<AccessMiddleware> logger) : IFunctionsWorkerMiddleware
+internal sealed class AccessMiddleware(
+    Callers callers, AccessSettings settings, IRequestAudit audit, ILogger<AccessMiddleware> logger, DiskReserve? reserve = null)
+    : IFunctionsWorkerMiddleware
 {
     public async Task Invoke(FunctionContext context, FunctionExecutionDelegate next)
     {
@@ -50,6 +52,8 @@ internal sealed class AccessMiddleware(Callers callers, AccessSettings settings,
         else
         {
             caller.SetOn(http);
+            if (HttpMethods.IsDelete(http.Request.Method) && caller.Has(Role.Operator))
+                reserve?.MakeRoom();
             using var access = AccessContext.Current;
             var what = rule.DefersAudit && denials is not null ? null : rule.Audit;
             if (role == Role.Volunteer || rule.AnswersInOutage

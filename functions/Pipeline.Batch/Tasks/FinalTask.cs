@@ -28,7 +28,7 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
         catch (Exception e) when (commit.HasCommitted && e is StorageException or IOException or SqlExecutionException)
         {
             // The error's own message may quote data, and advises to try again.
-            var cause = e is StorageFullException ? "the storage was full" : "the storage or the temporary folder failed";
+            var cause = StorageFullException.IsCauseOf(e) ? "a disk was full" : "the storage or the temporary folder failed";
             ReadWarnings.Add([$"The job has committed, so do not run it again. Afterwards {cause}: "
                 + "its result may be missing, subscribers may not be notified, and old files may remain."]);
             return outcome with { IsUnfinished = true };

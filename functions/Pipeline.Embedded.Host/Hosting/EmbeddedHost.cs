@@ -64,7 +64,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
         HostConfiguration.Fill(builder.Configuration, options);
         _settings = new HostSettings(builder.Configuration);
         HostLogging.Add(builder.Logging, options, _settings);
-        builder.Services.AddSingleton(options.TimeProvider);
+        builder.Services.AddSingleton(options.TimeProvider).AddSingleton(new DiskReserve(options.Root));
         _scheduling = new JobScheduling(() => _hub as TaskHub);
         var capacity = new InstanceCapacity(Resources.OfMachine, HubOptions().MaxConcurrentActivities);
         builder.Services.AddSingleton<ITaskQueue>(_scheduling).AddSingleton(capacity);

@@ -29,6 +29,8 @@ internal sealed class BlobListener(
 
     private const int MaxConcurrent = 8;
 
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(10);
+
     // A file of this age or less may still be being written by a program that does not rename it into place.
     private static readonly TimeSpan s_settleTime = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_directoryPause = TimeSpan.FromSeconds(1);
@@ -184,6 +186,8 @@ internal sealed class BlobListener(
             catch (Exception e)
             {
                 logger.LogError(e, "{Function} could not process {Path}; it will be retried", function.Name, path);
+                // A full disk would fail it again at once, and flood the log.
+                await Task.Delay(s_retryDelay, time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             finally
             {

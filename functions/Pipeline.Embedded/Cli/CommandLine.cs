@@ -100,6 +100,10 @@ internal sealed class CommandLine
         {
             return Fail(CliFault.InvalidInput(e.Message));
         }
+        catch (Exception e) when (Storage.StorageFullException.IsCauseOf(e))
+        {
+            return Fail(CliFault.Unexpected($"A disk is full. {e.Message}", "Free up space, and try again."));
+        }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // With its trace: nobody expected it, so only that can tell what it was.

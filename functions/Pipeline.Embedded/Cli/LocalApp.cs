@@ -84,6 +84,8 @@ internal sealed class LocalApp : IAsyncDisposable
     /// <exception cref="CliException">It cannot start: its folder or its port is in use, or a setting is wrong.</exception>
     public static async Task<LocalApp> StartAsync(EmbeddedHostOptions options, Action<string> onWait, CancellationToken cancellationToken)
     {
+        var reserve = new DiskReserve(options.Root);
+        reserve.MakeRoom();
         var claim = await RootClaim.TakeAsync(options.Root, onWait, cancellationToken);
         try
         {
@@ -93,6 +95,7 @@ internal sealed class LocalApp : IAsyncDisposable
             Backups.FolderSnapshot.DeleteAbandoned(options.Root);
             var store = HostConfiguration.StoreOf(options);
             FileTimes.Restore(store);
+            reserve.Refill();
             return new LocalApp(claim, await EmbeddedHost.StartAsync(WithPasses(options), cancellationToken), store);
         }
         catch (Exception e) when (IsOfTheSettings(e))

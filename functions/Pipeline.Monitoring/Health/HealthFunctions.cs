@@ -9,17 +9,21 @@ namespace Pipeline.Monitoring;
 /// <summary>The health check for load balancers and uptime monitors.</summary>
 public sealed class HealthFunctions(IServiceProvider services)
 {
-    /// <summary>Returns 200, or 503 while the store or the task hub is unavailable. It needs no key and gives no details.</summary>
+    /// <summary>Returns 200, or 503 while the store, the task hub or the temporary folder is full or unavailable.</summary>
     [Function("GetHealth")]
     [OpenToAll]
     [Answers(200, typeof(HealthView))]
     [MayFail(ProblemTypes.StorageUnavailable)]
     public async Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Anonymous, "get", "head", Route = "api/health")] HttpRequest request,
-        [DurableClient] DurableTaskClient client) =>
-        await services.GetRequiredService<HealthProbe>().IsHealthyAsync(client)
+        [DurableClient] DurableTaskClient client)
+    {
+        var probe = services.GetRequiredService<HealthProbe>();
+        return await probe.IsHealthyAsync(client)
             ? Responses.Ok(new HealthView("Healthy"))
-            : Responses.Problem(ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable, "Unhealthy. See the app's log.");
+            : Responses.Problem(ProblemTypes.StorageUnavailable, StatusCodes.Status503ServiceUnavailable,
+                $"Unhealthy. {probe.LastFailure} See the app's log.");
+    }
 }
 
 /// <summary>The answer of a healthy app.</summary>

@@ -26,42 +26,55 @@ internal sealed partial class HealthProbe(IObjectStore store, TimeProvider time,
     private readonly SharedResult<bool> _result = new(time, MaxAge);
     private long? _failedAt;
 
+    /// <summary>What was wrong at the last failed check. It has no path or message, so anybody may see it.</summary>
+    public string LastFailure { get; private set; } = "";
+
     public Task<bool> IsHealthyAsync(DurableTaskClient client) => _result.GetAsync(async () =>
     {
         using var timeout = new CancellationTokenSource(Timeout, time);
         var token = timeout.Token;
-        bool[] results = await Task.WhenAll(
+        string?[] results = await Task.WhenAll(
             // On Azure, data and working state are in two accounts. Only a write notices a full or read-only disk.
             CheckAsync("store", () => store.FindAsync(JobFiles.Container, Probe, token), token),
             CheckAsync("store", () => store.WriteAsync(
                 MonitoringServices.Container, Probe, new MemoryStream([1]), WriteCondition.None, token), token),
+            CheckAsync("temporary folder", () => WriteTemporaryFileAsync(token), token),
             CheckAsync("task hub", () => client.GetInstanceAsync(Probe, token), token),
             CheckAsync("task hub's queue", () => queues?.CheckQueuesAsync(token) ?? Task.CompletedTask, token));
-        if (results.Contains(false))
+        if (results.OfType<string>().Distinct().ToList() is { Count: > 0 } failures)
+        {
             _failedAt = time.GetTimestamp();
+            LastFailure = string.Join(' ', failures);
+        }
         return _failedAt is not { } failed || time.GetElapsedTime(failed) >= Recovery;
     });
 
-    // The second attempt starts when the first has failed, or has used half the time.
-    private async Task<bool> CheckAsync(string part, Func<Task> check, CancellationToken timeout)
+    // The second attempt starts when the first has failed, or has used half the time. Returns what is wrong, or null.
+    private async Task<string?> CheckAsync(string part, Func<Task> check, CancellationToken timeout)
     {
         var first = AttemptAsync(check, timeout);
         await ((Task)first.WaitAsync(Timeout / 2, time, timeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (first.IsCompleted && await first is null)
-            return true;
-        string? reason = null;
+            return null;
+        Exception? error = null;
         await foreach (var attempt in Task.WhenEach(first, AttemptAsync(check, timeout)))
         {
-            if ((reason = await attempt) is null)
-                return true;
+            if ((error = await attempt) is null)
+                return null;
         }
 
-        LogUnavailable(part, reason);
-        return false;
+        LogUnavailable(part, error is OperationCanceledException ? "It did not answer in time." : error!.Message);
+        return StorageFullException.IsCauseOf(error) ? $"The {part} is full." : $"The {part} is unavailable.";
+    }
+
+    private static async Task WriteTemporaryFileAsync(CancellationToken timeout)
+    {
+        using var folder = TaskFolder.Create();
+        await File.WriteAllTextAsync(folder.File(Probe), Probe, timeout);
     }
 
     // Returns why it failed; null if it did not.
-    private static async Task<string?> AttemptAsync(Func<Task> check, CancellationToken timeout)
+    private static async Task<Exception?> AttemptAsync(Func<Task> check, CancellationToken timeout)
     {
         try
         {
@@ -70,7 +83,7 @@ internal sealed partial class HealthProbe(IObjectStore store, TimeProvider time,
         }
         catch (Exception e)
         {
-            return e is OperationCanceledException ? "It did not answer in time." : e.Message;
+            return e;
         }
     }
 

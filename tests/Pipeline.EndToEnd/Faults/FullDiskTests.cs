@@ -36,6 +36,27 @@ public sealed class FullDiskTests(ITestOutputHelper output) : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
+    public async Task Dataset_OnAFullDisk_CanBeDeleted()
+    {
+        SmallDisk.RequireSupport();
+        using var sales = new SalesSpecs();
+        var disk = new SmallDisk(_folder.CreateSubdirectory("disk").FullName);
+        var root = Path.Combine(_folder.FullName, "disk", "root");
+        await using var store = await HostStore.OpenAsync(false, root);
+        await using var host = ServedHost.Start(root, store, disk, 64);
+        using var http = await host.ConnectAsync(() => Path.Combine(disk.Seen(host.Process), "root"), default);
+        await sales.UploadAsync(http, default);
+        disk.Fill(host.Process, leaving: 0);
+
+        using var health = await http.GetAsync(new Uri("api/health", UriKind.Relative));
+        using var deleted = await http.DeleteAsync(new Uri("api/datasets/sales", UriKind.Relative));
+
+        Assert.Contains("The store is full.", await health.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.True(deleted.IsSuccessStatusCode, await deleted.Content.ReadAsStringAsync());
+    }
+
+    [SkippableFact]
     public async Task TaskHub_KilledWhileItsDiskIsFull_LosesNothingThatItAcknowledged()
     {
         SmallDisk.RequireSupport();
