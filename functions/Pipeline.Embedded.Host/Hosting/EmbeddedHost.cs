@@ -192,13 +192,13 @@ public sealed class EmbeddedHost : IAsyncDisposable
 
     /// <summary>Writes what is hosted, as a start shows it: each function with its trigger, and keys that were made now.</summary>
     /// <param name="writer">Where to.</param>
-    public void WriteFunctions(TextWriter writer) => WriteFunctions(writer, showKey: true);
+    public void WriteFunctions(TextWriter writer) => WriteFunctions(writer, showKey: true, listsFunctions: true);
 
     /// <summary>The same, with new keys only if <paramref name="showKey"/> is set.</summary>
-    internal void WriteFunctions(TextWriter writer, bool showKey)
+    internal void WriteFunctions(TextWriter writer, bool showKey, bool listsFunctions)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        var functions = Functions;
+        var functions = listsFunctions ? Functions : [];
         var width = functions.Select(function => function.Name.Length).DefaultIfEmpty().Max();
         foreach (var kind in functions.GroupBy(function => function.Trigger))
         {

@@ -52,6 +52,9 @@ internal sealed class CommandLine
     /// <summary>The names of all verbs.</summary>
     public static IReadOnlyList<string> Verbs => [.. new CommandLine(CliEnvironment.OfProcess(CancellationToken.None))._root.Subcommands.Select(verb => verb.Name)];
 
+    /// <summary>All commands, with their arguments and options.</summary>
+    public static Command Root => new CommandLine(CliEnvironment.OfProcess(CancellationToken.None))._root;
+
     /// <summary>Reads a command line without doing what it says.</summary>
     /// <returns>What is wrong with it; null for nothing.</returns>
     public static CliFault? Check(IReadOnlyList<string> args)
@@ -113,7 +116,8 @@ internal sealed class CommandLine
         int Fail(CliFault fault)
         {
             var error = context?.Error ?? new Terminal(_environment.Error, _environment.ErrorIsTerminal, _environment.Width, color: false);
-            FaultText.Write(error, fault, _globals.Format(parsed));
+            var format = _globals.Format(parsed);
+            FaultText.Write(error, format == OutputFormat.Json ? fault : CommandWording.Apply(fault, verb.Name), format);
             return fault.ExitCode;
         }
     }

@@ -295,6 +295,8 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         if (ExpectedMissing.Value?.Contains(name) == true) return new DatasetNotFoundException($"There is no dataset '{name}'.");
         var known = (await ListAsync(ct)).Select(d => d.Name).ToList();
         var hint = known.Count == 0 ? " There are no datasets yet: upload one." : NearestName.Hint(name, known);
+        if (Path.GetExtension(name).ToLowerInvariant() is ".csv" or ".tsv" or ".json" or ".jsonl" or ".parquet" or ".xlsx")
+            hint += $" To query a file from the command line, quote its name: FROM '{name}'.";
         return new DatasetNotFoundException($"There is no dataset '{name}'.{hint}");
     }
 

@@ -11,17 +11,15 @@ public sealed class ServeTests(ServedFolder served) : IClassFixture<ServedFolder
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [SkippableFact]
-    public async Task Serve_FirstStartIntoAPipe_ListsTheFunctionsAndSaysWhereTheKeyIs()
+    public async Task Serve_FirstStartIntoAPipe_PrintsAFewLinesAndSaysWhereTheKeyIs()
     {
         Requires.That(!OperatingSystem.IsWindows(), "This test sends signals.");
         await using var app = await ServedApp.StartAsync(_folder);
         app.Command.Terminate();
         var outcome = (await app.Command.EndAsync()).Expect(0);
-        Assert.Matches($@"(?m)^  SubmitJob +\[POST\] {app.Url}api/jobs$", outcome.Out);
-        Assert.Contains("Orchestration:", outcome.Out, StringComparison.Ordinal);
+        Assert.InRange(outcome.Out.Split('\n').Length, 2, 20);
         Assert.DoesNotContain(app.Key, outcome.Out + outcome.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("#token=", outcome.Out, StringComparison.Ordinal);
-        // What a person clicks on comes before the long list.
         Assert.Matches($@"^Dashboard: {app.Url}\nSign in with the key .*keys\.json", outcome.Out);
         Assert.Contains("Stopping", outcome.Error, StringComparison.Ordinal);
     }

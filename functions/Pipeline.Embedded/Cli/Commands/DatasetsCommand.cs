@@ -25,10 +25,13 @@ internal sealed class DatasetsCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         await using var app = await context.ConnectAsync();
-        if (parsed.GetValue(_dataset) is { } name)
+        if (parsed.GetValue(_dataset) is { } name && (name != "list" || await ExistsAsync(name)))
             DatasetText.AnswerColumns(context, await app.Client.GetDatasetAsync(name, context.Interrupted));
         else
             DatasetText.Answer(context, await app.Client.ListDatasetsAsync(context.Interrupted));
+
+        async Task<bool> ExistsAsync(string dataset) =>
+            (await app.Client.ListDatasetsAsync(context.Interrupted)).Any(one => one.Name == dataset);
     }
 }
 

@@ -26,10 +26,13 @@ internal sealed class SchedulesCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         await using var app = await context.ConnectAsync();
-        if (parsed.GetValue(_schedule) is { } name)
+        if (parsed.GetValue(_schedule) is { } name && (name != "list" || await ExistsAsync(name)))
             ScheduleText.Answer(context, await app.Client.GetScheduleAsync(name, context.Interrupted));
         else
             ScheduleText.Answer(context, await app.Client.ListSchedulesAsync(context.Interrupted));
+
+        async Task<bool> ExistsAsync(string schedule) =>
+            (await app.Client.ListSchedulesAsync(context.Interrupted)).Schedules.Any(one => one.Name == schedule);
     }
 
     private static ActionCommand Act(string verb, string description, string done, Func<PipelineClient, string, CancellationToken, Task> act) =>

@@ -83,7 +83,7 @@ internal sealed class ServeCommand : Verb
         if (!context.Settings.Quiet)
         {
             WriteSignIn(context, app.Host);
-            app.Host.WriteFunctions(context.Out.Writer, showKey: context.Environment.OutIsTerminal);
+            app.Host.WriteFunctions(context.Out.Writer, showKey: context.Environment.OutIsTerminal, context.Settings.Verbose);
             if (app.Host.Member is { } joined)
                 context.Out.WriteLine($"Joined the cluster as {joined.Name}, with roles {string.Join(", ", joined.Roles.Names())}.");
             context.Out.WriteLine($"Serving {context.Settings.Root} at {app.Host.PublicAddress} (keys in {Path.Combine(context.Settings.Root, HostKeys.FileName)}; Ctrl-C stops)");
