@@ -35,6 +35,27 @@ public sealed class SchemaViewTests(DashboardSite site)
         await RunAsync("drop schema hr cascade");
     }
 
+    [SkippableFact]
+    public async Task QueryPage_RunsTheStatementsOfAStream()
+    {
+        await using var tab = await site.OpenAsync("/query");
+
+        await EnterAsync("create source visits (page string) with (hub = 'events')", "inserted");
+        await EnterAsync("show create source visits", "VARCHAR");
+        await EnterAsync("create materialized view per_page as select page, count(*) as n from visits group by page", "inserted");
+        await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Streams", Exact = true }).ClickAsync();
+
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "per_page" }).First).ToBeVisibleAsync();
+        await RunAsync("drop source visits cascade");
+
+        async Task EnterAsync(string sql, string expected)
+        {
+            await tab.Page.Locator(".sql textarea").FillAsync(sql);
+            await tab.Page.Keyboard.PressAsync("Control+Enter");
+            await tab.SeesAsync(expected);
+        }
+    }
+
     private async Task RunAsync(string query) =>
         await (await site.AppAsync()).RunAsync(JsonSerializer.Serialize(new { kind = "batch", name = "staff", query }));
 }
