@@ -80,9 +80,9 @@ internal sealed class ProgramLog(TaskLog log, string task)
             if (stream == TaskLog.Stderr && text.Length > 0)
                 _tail.Add(text);
             _lines = Math.Min(_lines + 1, MaxLines + 2);
-            return _lines <= MaxLines ? log.WriteAsync(task, stream, text)
-                : _lines == MaxLines + 1 ? NoteAsync($"Output after {MaxLines:N0} lines is not in the job's log.")
-                : Task.CompletedTask;
+            if (_lines <= MaxLines)
+                return log.WriteAsync(task, stream, text);
+            return _lines == MaxLines + 1 ? NoteAsync($"Output after {MaxLines:N0} lines is not in the job's log.") : Task.CompletedTask;
         }
     }
 }

@@ -68,7 +68,12 @@ internal sealed class WindowJoin(BoundStream query, PlanNode plan, bool isByEnd)
         var rows = StreamShape.Replace(plan, node => query.SourceOf(node) is var source and >= 0
             ? SqlNode.Scan((ScanNode)node,
                 $"(SELECT *, unnest({SizeGuards.Unguarded($"range({count})")}) FROM {block} WHERE {keys[^1].Name} = {source})",
-                name => name == Start ? pane : name == End ? end : keys[used.FindIndex(c => c.Source == source && c.Name == name)].Name)
+                name => name switch
+                {
+                    Start => pane,
+                    End => end,
+                    _ => keys[used.FindIndex(c => c.Source == source && c.Name == name)].Name,
+                })
             : null);
         var names = string.Join(", ", query.Result.Select((_, i) => SplitNames.Column(i)));
         var final = $"SELECT {pane} AS {Start}, {end} AS {End}, {names} FROM ({SqlNode.Result(rows)}) "

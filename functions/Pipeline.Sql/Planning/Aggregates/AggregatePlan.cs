@@ -119,13 +119,14 @@ internal sealed class AggregatePlan
             .Concat(WholeCalls.Select(whole => $"{_compiler.Print(whole.Expression)} AS {SplitNames.Whole(whole.Call)}")).ToList();
         var items = aggregate.Groups.Select((group, i) => $"{groups[i]} AS {group.Column}").ToList();
         var finals = new Queue<(int Index, JsonObject? Tree)>(Finals().Index());
-        foreach (var call in aggregate.Calls)
+        foreach (var call in aggregate.Calls) items.Add($"{ValueOf(call)} AS {call.Column}");
+
+        string ValueOf(Assignment call)
         {
-            var value = !GroupBinder.IsGrouping(call.Value) ? finals.Dequeue() is var (index, final) && final is not null
-                    ? _compiler.Print(final) : SplitNames.Whole(index)
-                : groupings.Count > 0 ? groups[aggregate.Groups.Count + groupings.IndexOf(call)]
-                : Grouping(call.Value);
-            items.Add($"{value} AS {call.Column}");
+            if (GroupBinder.IsGrouping(call.Value))
+                return groupings.Count > 0 ? groups[aggregate.Groups.Count + groupings.IndexOf(call)] : Grouping(call.Value);
+            var (index, final) = finals.Dequeue();
+            return final is null ? SplitNames.Whole(index) : _compiler.Print(final);
         }
 
         var grouped = SqlWriter.GroupBy(sets, i => groups[i]);
