@@ -23,7 +23,7 @@ internal sealed record AppFunction(string Name, string Room, TriggerBindingAttri
            select new AppFunction(function.Name, type.Namespace!.Split('.').ElementAtOrDefault(1) ?? "", trigger, method),
     ];
 
-    /// <summary>The kind of trigger, as the table of functions calls it.</summary>
+    /// <summary>The kind of trigger.</summary>
     public string Kind => Trigger switch
     {
         HttpTriggerAttribute => "HTTP",
@@ -33,7 +33,7 @@ internal sealed record AppFunction(string Name, string Room, TriggerBindingAttri
         EventHubTriggerAttribute => "event hubs",
         BlobTriggerAttribute => "blobs",
         TimerTriggerAttribute => "timers",
-        _ => throw new NotSupportedException($"{Name} has a trigger of an unknown kind, {Trigger.GetType().Name}. Say here what it is called in the table of functions."),
+        _ => throw new NotSupportedException($"{Name} has a trigger of an unknown kind, {Trigger.GetType().Name}. Add it here."),
     };
 
     /// <summary>The setting that tells how to connect to what sets it off; null where there is none to connect to.</summary>
