@@ -6,10 +6,9 @@ namespace Pipeline.Tests.Infra;
 
 /// <summary>A function of the app, as its attributes describe it.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="Room">The room that it belongs to.</param>
 /// <param name="Trigger">What sets it off.</param>
 /// <param name="Method">Its method.</param>
-internal sealed record AppFunction(string Name, string Room, TriggerBindingAttribute Trigger, MethodInfo Method)
+internal sealed record AppFunction(string Name, TriggerBindingAttribute Trigger, MethodInfo Method)
 {
     /// <summary>Every function of the app.</summary>
     public static IReadOnlyList<AppFunction> All { get; } =
@@ -20,7 +19,7 @@ internal sealed record AppFunction(string Name, string Room, TriggerBindingAttri
            where function is not null
            let trigger = method.GetParameters().SelectMany(parameter => parameter.GetCustomAttributes<TriggerBindingAttribute>()).Single()
            orderby function.Name
-           select new AppFunction(function.Name, type.Namespace!.Split('.').ElementAtOrDefault(1) ?? "", trigger, method),
+           select new AppFunction(function.Name, trigger, method),
     ];
 
     /// <summary>The kind of trigger.</summary>
