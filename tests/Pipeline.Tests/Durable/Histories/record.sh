@@ -105,6 +105,14 @@ if "$program" exec --help > /dev/null 2>&1; then
         "env": { "PATH": "'"$work"'/bin:/usr/bin:/bin" } }'
 fi
 
+# A schedule whose table is gone.
+"$program" query 'create table gone as select 1 as n' --root root --quiet
+echo '{ "kind": "batch", "name": "rejected", "schedule": "* * * * *", "query": "from gone" }' > spec.json
+"$program" submit spec.json --root root
+"$program" datasets delete gone --root root
+until "$program" schedules rejected --root root | grep Failed; do sleep 10; done
+"$program" schedules delete rejected --root root
+
 # A text that someone copies into a dataset becomes rows.
 mkdir -p root/store/datasets/copied
 printf 'name,size\nwren,10\nrook,45\n' > root/store/datasets/copied/birds.csv
