@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Time.Testing;
 using Pipeline.Embedded.Cli;
 using Pipeline.Embedded.Cli.Completion;
 using Pipeline.Tests.Storage;
@@ -135,7 +136,8 @@ public sealed class CompletionTests : IDisposable
 
     private async Task<IReadOnlyList<string>> SuggestAsync(string line)
     {
-        var run = await CliRun.OfAsync(e => e with { WorkingFolder = _folder.Path }, $"[suggest:{line.Length}]", line);
+        var run = await CliRun.OfAsync(
+            e => e with { WorkingFolder = _folder.Path, Time = new FakeTimeProvider() }, $"[suggest:{line.Length}]", line);
         Assert.Equal((0, ""), (run.ExitCode, run.Error));
         return [.. run.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(candidate => candidate.Split('\t')[0])];
     }

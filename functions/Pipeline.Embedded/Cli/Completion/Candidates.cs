@@ -62,7 +62,7 @@ internal sealed class Candidates(CliEnvironment environment, GlobalOptions globa
             if (Client(settings) is not { } client)
                 return [.. folder(settings.Root).Take(Most)];
             using (client)
-            using (var limit = new CancellationTokenSource(Patience))
+            using (var limit = new CancellationTokenSource(Patience, environment.Time))
                 return [.. Task.Run(() => app(client, limit.Token)).GetAwaiter().GetResult()];
         }
         catch (Exception e) when (e is not OutOfMemoryException)
