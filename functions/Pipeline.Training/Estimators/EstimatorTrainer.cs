@@ -85,7 +85,7 @@ internal sealed class EstimatorTrainer(SampleStore samples, TrainingBlobs blobs,
         (LearnerState State, Predictions Predictions) best = default;
         do
         {
-            var step = last is null ? 1 : NextStep(spec, last);
+            var step = last is null ? 1 : NextStep(spec, last, training.Targets.Length);
             var started = time.GetTimestamp();
             var state = learner.TrainTo(step, cancellationToken);
             var seconds = time.GetElapsedTime(started).TotalSeconds;
@@ -110,9 +110,11 @@ internal sealed class EstimatorTrainer(SampleStore samples, TrainingBlobs blobs,
     }
 
     // Later steps change less, so they are validated less often: about 50 times in 1,000 steps.
-    private static int NextStep(TrainingSpec spec, EpochReport last)
+    private static int NextStep(TrainingSpec spec, EpochReport last, int rows)
     {
-        var interval = Math.Clamp(last.Epoch / 8, 1, Math.Max(1, last.Best + spec.Stopping!.Patience - last.Epoch));
+        // On many rows, validation is expensive, and a few rounds too many do not overfit.
+        var minInterval = spec.Model.Trees is null ? 1 : Math.Min(rows / 100_000, 10);
+        var interval = Math.Clamp(Math.Max(minInterval, last.Epoch / 8), 1, Math.Max(1, last.Best + spec.Stopping!.Patience - last.Epoch));
         return Math.Min(last.Epoch + interval, spec.Epochs);
     }
 

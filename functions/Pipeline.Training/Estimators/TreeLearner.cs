@@ -7,6 +7,7 @@ internal sealed class TreeLearner(TrainingSpec spec, LabelledRows training, Labe
 {
     // On less data, threads spend more time waiting for each other than they save.
     private const int EntriesPerThread = 2_000_000;
+    private const int MinRowsPerInputByRow = 10_000;
     private const int MinRowsToSubsample = 200;
     private const double MinProbability = 1e-16;
 
@@ -42,12 +43,14 @@ internal sealed class TreeLearner(TrainingSpec spec, LabelledRows training, Labe
         };
         var fraction = training.Targets.Length < MinRowsToSubsample ? 1 : 0.8;
         var threads = Math.Clamp(training.Inputs.Values.Length / EntriesPerThread, 1, Environment.ProcessorCount);
+        // Rows suit a long, narrow table. LightGBM would choose by timing both ways, which a second attempt may not repeat.
+        var histograms = training.Targets.Length / training.Width >= MinRowsPerInputByRow ? "row" : "col";
         return string.Create(CultureInfo.InvariantCulture,
             $"objective={objective} learning_rate={trees.LearningRate} num_leaves={trees.Leaves} lambda_l2={trees.L2} "
             + $"min_data_in_leaf={trees.MinLeafRows} min_data_per_group={5 * trees.MinLeafRows} "
             + $"feature_fraction_bynode={fraction} bagging_fraction={fraction} bagging_freq=1 seed={spec.Seed % int.MaxValue} "
             + $"categorical_feature={string.Join(',', new TreeEncoder(spec.Data).CategoricalColumns())} "
-            + $"deterministic=true force_col_wise=true histogram_pool_size=128 num_threads={threads} verbosity=-1");
+            + $"deterministic=true force_{histograms}_wise=true histogram_pool_size=128 num_threads={threads} verbosity=-1");
     }
 
     // LightGBM returns probabilities, class by class.
