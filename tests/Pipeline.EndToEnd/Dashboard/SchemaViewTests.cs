@@ -41,7 +41,7 @@ public sealed class SchemaViewTests(DashboardSite site)
         await using var tab = await site.OpenAsync("/query");
 
         await EnterAsync("create source visits (page string) with (hub = 'events')", "inserted");
-        await EnterAsync("show create source visits", "VARCHAR");
+        await EnterAsync("show create source visits", "\"page\" string");
         await EnterAsync("create materialized view per_page as select page, count(*) as n from visits group by page", "inserted");
         await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Streams", Exact = true }).ClickAsync();
 

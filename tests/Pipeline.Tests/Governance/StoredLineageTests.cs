@@ -39,13 +39,15 @@ public sealed class StoredLineageTests : GovernedApp
         Assert.Equal("", Restricted());
     }
 
-    [Fact]
+    [Theory]
+    [InlineData("\"epochs\": 1")]
+    [InlineData("\"model\": \"trees\"")]
     [Trait("Tier", "Long")]
-    public async Task Policy_AfterAStreamAndATrainingAreDeleted_ReachesTheirOutputs()
+    public async Task Policy_AfterAStreamAndATrainingAreDeleted_ReachesTheirOutputs(string setting)
     {
         await SqlAsync("create table raw as select range as a, 2.5 * range as b from range(50)");
-        await App.RunAsync("run", App.Write("m.json", """
-            { "kind": "training", "name": "m", "data": { "dataset": "raw", "label": "b" }, "epochs": 1 }
+        await App.RunAsync("run", App.Write("m.json", $$"""
+            { "kind": "training", "name": "m", "data": { "dataset": "raw", "label": "b" }, {{setting}} }
             """));
         await App.RunAsync("stream", "apply", App.Write("s.json", """
             { "name": "s", "hub": "events", "from": "earliest", "columns": { "a": "BIGINT" }, "tables": { "raw": "raw" },

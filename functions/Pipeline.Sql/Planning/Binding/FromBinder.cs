@@ -33,7 +33,8 @@ internal sealed class FromBinder(PlanBuilder builder)
     // VALUES or a table function, whose arguments may name columns to its left.
     private BoundQuery BindGenerator(JsonObject from, NameScope? outer)
     {
-        if (from.Everything().Any(node => node.IsExpression("SUBQUERY"))) return BindVerbatim(from, outer, "a subquery in a table function");
+        if (from.Everything().Any(node => node.IsExpression("SUBQUERY")))
+            return BindVerbatim(from, outer, "a subquery in a table function");
         var expressions = new ExpressionBinder(builder, new NameScope([], [], outer));
         return builder.BindOpaque(SelectAll(from.Replace(node => node.IsExpression() ? expressions.Resolve(node) : null)), []);
     }
