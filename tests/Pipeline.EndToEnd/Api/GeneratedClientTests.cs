@@ -53,6 +53,7 @@ public sealed class GeneratedClientTests(ApiSite site)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task OpenApiTypeScript_MakesAClient_ThatCompilesAndRunsAJob()
     {
         await NodeTools.InstallAsync();

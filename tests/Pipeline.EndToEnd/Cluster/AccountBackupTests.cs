@@ -82,6 +82,7 @@ public sealed class AccountBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Restore_IntoTwoAccounts_KeepsVersionsAndPausesStreamsWithoutTheirHubs()
     {
         await NodeTools.InstallAsync();

@@ -57,6 +57,7 @@ public sealed class MembershipTests(HostedMembers members) : IClassFixture<Hoste
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Triggers_HolderCutOffFromStorage_StopBeforeAnotherMemberTakesOver()
     {
         var (first, second) = (new HostedMembers.Calls(), new HostedMembers.Calls());

@@ -36,6 +36,7 @@ public sealed class GangTests
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Gangs_OnTwoMembers_SurviveAKilledOne_AndLabelsChooseMembers()
     {
         using var programs = await NativePrograms.BuildAsync();

@@ -49,6 +49,7 @@ public sealed class ViewTests(DashboardSite site)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Audit_OfThisApp_ShowsWhoDidWhatAndFindsIt()
     {
         await using var tab = await site.OpenAsync("/audit");

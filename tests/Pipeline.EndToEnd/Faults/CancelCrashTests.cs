@@ -13,6 +13,7 @@ public sealed class CancelCrashTests : IDisposable
     [SkippableTheory]
     [InlineData(false)]
     [LongData(true)]
+    [Trait("Tier", "Long")]
     public async Task Cancel_HostKilledAtOnce_JobStaysCancelledAndItsFilesGo(bool overBlobs)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(3));

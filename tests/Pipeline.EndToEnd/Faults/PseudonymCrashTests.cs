@@ -15,6 +15,7 @@ public sealed class PseudonymCrashTests : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("pipeline-pseudonyms-");
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Import_HostKilledMidway_EndsAfterTheRestartAndLeavesNoOriginal()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(3));

@@ -15,6 +15,7 @@ public sealed class VolunteerCrashTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task Volunteer_KilledWhileItComputes_GoesOnFromItsCheckpointToTheSameResult()
     {
         await using var app = await RunningApp.StartAsync();

@@ -11,6 +11,7 @@ namespace Pipeline.EndToEnd.Interop;
 public sealed class MergeInteropTests(ITestOutputHelper output)
 {
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Merges_WithRandomClauses_EqualThoseOfDeltaRs()
     {
         using var engines = await DeltaEngines.StartAsync();

@@ -19,6 +19,7 @@ public sealed class OtlpTests
     private readonly ConcurrentQueue<(string Path, ByteString Body)> _exports = new();
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Job_SubmittedToOneMemberAndRunByAnother_IsOneTraceAndOneLog()
     {
         await NodeTools.InstallAsync();

@@ -154,6 +154,7 @@ public sealed class ConnectionFileTests(ConnectedApp site, ITestOutputHelper out
     }
 
     [Fact]
+    [Trait("Tier", "Long")]
     public async Task CsvFile_WhoseLaterRowsDoNotFit_FailsUntilItsTypeIsDeclared()
     {
         Write("late/a.csv", $"id,amount\n{string.Concat(Enumerable.Range(0, 600_000).Select(id => $"{id},1\n"))}600000,0.5\n");

@@ -50,6 +50,7 @@ public sealed class CompactionTests : IDisposable
     [LongData("SwitchCompaction", false)]
     [InlineData("FinishCompaction", false)]
     [LongData("WriteCompacted", true)]
+    [Trait("Tier", "Long")]
     public async Task Compact_ItsHostIsKilledInAStep_TheNextHostEndsIt(string activity, bool overBlobs)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(4));

@@ -246,6 +246,7 @@ public abstract class ObjectStoreContract
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Write_ManyLargeObjectsOfOneNameAtOnce_LeavesOneOfThemWhole()
     {
         await Task.WhenAll(Enumerable.Range(0, 4).Select(i => Task.Run(async () =>

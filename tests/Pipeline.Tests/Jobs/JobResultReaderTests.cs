@@ -86,6 +86,7 @@ public sealed class JobResultReaderTests : IDisposable
     [LongData(ResultFormat.Jsonl, 700_001)]
     [InlineData(ResultFormat.Parquet, null)]
     [LongData(ResultFormat.Arrow, 1_000_001)]
+    [Trait("Tier", "Long")]
     public async Task Export_OfALargeResult_IsFetchedAsItIsReadAndIsOneFile(ResultFormat format, int? top)
     {
         const int Rows = 1_100_000;
