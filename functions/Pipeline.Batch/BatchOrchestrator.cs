@@ -16,8 +16,6 @@ public static class BatchOrchestrator
 
     internal const string ChunkName = "BatchChunk";
 
-    private const int RetriesAfterCommit = 4;
-
     /// <summary>Runs the job.</summary>
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
@@ -96,7 +94,12 @@ public static class BatchOrchestrator
         {
             var final = await context.CallActivityAsync<BatchOutcome>(
                 nameof(BatchActivities.RunFinalTask), run, JobOrchestration.Retries);
-            if (final.IsUnfinished) final = await FinishAsync(context, run, final);
+            if (final.IsUnfinished)
+            {
+                final = await context.RetryAfterCommitAsync(
+                    nameof(BatchActivities.RunFinalTask), run, final, retried => retried is { IsUnfinished: false, Report.Error: null });
+            }
+
             progress.Done(name, (final.IsWrittenBefore ? final.Report with { Rows = 0, Bytes = 0 } : final.Report).Of(name));
             return final;
         }
@@ -104,26 +107,6 @@ public static class BatchOrchestrator
         {
             throw progress.Fail(JobOrchestration.ErrorOf(e, name));
         }
-    }
-
-    // Retries what follows the commit. Whatever becomes of that, the job has not failed.
-    private static async Task<BatchOutcome> FinishAsync(TaskOrchestrationContext context, JobRun run, BatchOutcome committed)
-    {
-        for (var retry = 0; retry < RetriesAfterCommit; retry++)
-        {
-            await context.CreateTimer(TimeSpan.FromSeconds(1 << retry), CancellationToken.None);
-            try
-            {
-                var outcome = await context.CallActivityAsync<BatchOutcome>(nameof(BatchActivities.RunFinalTask), run);
-                if (outcome is { IsUnfinished: false, Report.Error: null }) return outcome;
-            }
-            catch (TaskFailedException)
-            {
-                // Storage is still failing.
-            }
-        }
-
-        return committed;
     }
 
     // What is not removed now goes with the job.

@@ -41,7 +41,7 @@ public sealed class CommandActivities(IServiceProvider services, IObjectStore st
     /// <summary>Commits the outputs and writes the result, or says why the job has failed.</summary>
     [Function(nameof(CommitCommand))]
     public Task<CommandOutcome> CommitCommand([ActivityTrigger] CommandEnd end, CancellationToken cancellationToken) => GuardAsync(
-        end.Run, "commit", async (_, token) => new CommandOutcome(await Get<CommandCommitter>().CommitAsync(end, token)),
+        end.Run, "commit", (_, token) => Get<CommandCommitter>().CommitAsync(end, token),
         error => new CommandOutcome(null, error), cancellationToken);
 
     private T Get<T>()

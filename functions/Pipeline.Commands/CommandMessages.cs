@@ -153,4 +153,9 @@ public sealed record CommandEnd(JobRun Run, int Attempt, int Starts);
 /// <summary>A job's output.</summary>
 /// <param name="Output">The output.</param>
 /// <param name="Error">Why there is none.</param>
-public sealed record CommandOutcome(JobOutput? Output, JobError? Error = null);
+public sealed record CommandOutcome(JobOutput? Output, JobError? Error = null)
+{
+    /// <summary>Whether the job has committed, but storage failed afterwards.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsUnfinished { get; init; }
+}

@@ -34,6 +34,12 @@ public static class CommandOrchestrator
             var end = new CommandEnd(state.Run, state.Next - 1, state.Failures + state.Done);
             var outcome =
                 await context.CallActivityAsync<CommandOutcome>(nameof(CommandActivities.CommitCommand), end, JobOrchestration.Retries);
+            if (outcome.IsUnfinished)
+            {
+                outcome = await context.RetryAfterCommitAsync(
+                    nameof(CommandActivities.CommitCommand), end, outcome, retried => retried is { IsUnfinished: false, Error: null });
+            }
+
             context.SetCustomStatus(new JobState(progress));
             return outcome.Output ?? throw context.Fail(progress, outcome.Error!);
         }

@@ -10,6 +10,8 @@ internal static class JobOrchestration
     // A custom status may have 16 KB of UTF-16; a database's message may quote a whole query.
     private const int LongestMessage = 4_000;
 
+    private const int RetriesAfterCommit = 4;
+
     /// <summary>A task is tried five times, over about a quarter of a minute.</summary>
     public static readonly TaskOptions Retries = TaskOptions.FromRetryPolicy(
         new RetryPolicy(5, TimeSpan.FromSeconds(1), backoffCoefficient: 2, maxRetryInterval: TimeSpan.FromSeconds(30)));
@@ -34,6 +36,28 @@ internal static class JobOrchestration
     /// <inheritdoc cref="StartRun(TaskOrchestrationContext, string, string?, DateTimeOffset?)"/>
     public static JobRun StartRun(this TaskOrchestrationContext context, JobInput job) =>
         context.StartRun(job.Id, job.RunSeed, job.SubmittedAt);
+
+    /// <summary>Retries a task that has committed, but not finished. Whatever becomes of that, the job has not failed.</summary>
+    /// <returns>The outcome of the attempt that finished, or else <paramref name="committed"/>.</returns>
+    public static async Task<T> RetryAfterCommitAsync<T>(
+        this TaskOrchestrationContext context, string activity, object input, T committed, Func<T, bool> isFinished)
+    {
+        for (var retry = 0; retry < RetriesAfterCommit; retry++)
+        {
+            await context.CreateTimer(TimeSpan.FromSeconds(1 << retry), CancellationToken.None);
+            try
+            {
+                var outcome = await context.CallActivityAsync<T>(activity, input);
+                if (isFinished(outcome)) return outcome;
+            }
+            catch (TaskFailedException)
+            {
+                // Storage is still failing.
+            }
+        }
+
+        return committed;
+    }
 
     /// <summary>Shows why a job fails, and gives the exception to end it with.</summary>
     public static JobFailedException Fail(this TaskOrchestrationContext context, JobProgress progress, JobError error, JobTasks? tasks = null)

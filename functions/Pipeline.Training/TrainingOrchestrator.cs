@@ -233,8 +233,7 @@ public static class TrainingOrchestrator
         var seconds = (context.CurrentUtcDateTime - at.StartedAt).TotalSeconds;
         var end = new EpochEnd(at.JobId, at.Run, at.Last!.Epoch, at.Round, 0, 0, seconds, 0);
         var model = Check(await context.CallActivityAsync<PublishedModel>(nameof(TrainingActivities.PublishModel), end, JobOrchestration.Retries), m => m.Error, progress);
-        await context.CallActivityAsync(nameof(TrainingActivities.ForgetTraining), at.JobRun.Whole, JobOrchestration.Retries);
-        return new JobOutput(model.Columns, JobFiles.Results, [model.File], 1, model.Rows, model.Bytes, new Dictionary<string, long>
+        var output = new JobOutput(model.Columns, JobFiles.Results, [model.File], 1, model.Rows, model.Bytes, new Dictionary<string, long>
         {
             ["version"] = model.Version,
             ["epochs"] = at.Last.Epoch,
@@ -251,6 +250,15 @@ public static class TrainingOrchestrator
             ["rebuilt"] = at.Total.Rebuilt,
             ["leftOut"] = at.LeftOut,
         }, model.Artifacts);
+        try
+        {
+            await context.CallActivityAsync(nameof(TrainingActivities.ForgetTraining), at.JobRun.Whole, JobOrchestration.Retries);
+            return output;
+        }
+        catch (TaskFailedException)
+        {
+            return output with { Warnings = ["The job has committed its model, but its working files remain until the job is deleted."] };
+        }
     }
 
     private static T Check<T>(T result, Func<T, JobError?> error, TrainingProgress progress) => error(result) is { } found ? throw progress.Fail(found) : result;

@@ -235,9 +235,13 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
             if (await imports.StartAsync(client, name, replace && !hasOthers, cancellationToken) is { } id) return JobsFunctions.Accepted(request, client, id, ImportJobKind.Name);
         }
 
-        var summary = await writer.CompleteAsync(name, upload, replace, cancellationToken);
-        var leftOut = upload is null ? await writer.Completer.DescribeLeftOutAsync(name, cancellationToken) : null;
-        return Responses.Ok(await datasets.DescribeAsync(name, cancellationToken) with { Upload = summary, LeftOut = leftOut });
+        var commit = await writer.CompleteAsync(name, upload, replace, cancellationToken);
+        return await CommitResponse.CreateAsync(commit?.Table, DescribeAsync, commit?.Summary);
+
+        async Task<DatasetView> DescribeAsync() => await datasets.DescribeAsync(name, cancellationToken) with
+        {
+            LeftOut = upload is null ? await writer.Completer.DescribeLeftOutAsync(name, cancellationToken) : null,
+        };
     }
 
     /// <summary>Aborts an upload: deletes its files, unless it has been completed.</summary>

@@ -10,8 +10,19 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
     public async Task RemoveAsync(string dataset, CancellationToken cancellationToken)
     {
         await EnsureIsNoStreamAsync(dataset, cancellationToken);
-        if (!await tables.DeleteAsync(dataset, cancellationToken))
-            throw new NotFoundException("dataset", dataset, "/api/datasets");
+        var isHidden = false;
+        try
+        {
+            if (!await tables.DeleteAsync(dataset, _ => true, cancellationToken, () => isHidden = true))
+                throw new NotFoundException("dataset", dataset, "/api/datasets");
+        }
+        catch (Exception e) when (isHidden && AfterCommit.IsOutage(e))
+        {
+            // Not a success, as whoever deletes data must know that some of it is still stored.
+            var message = $"Dataset '{dataset}' is deleted, but storage failed before all of its files were removed. "
+                + "To remove the rest, delete it again in a minute.";
+            throw new StorageException(message, e) { IsUnavailable = true, MayHeal = true };
+        }
     }
 
     /// <summary>Checks that no stream would go on without its view, source or sink.</summary>

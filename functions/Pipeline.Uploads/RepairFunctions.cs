@@ -21,7 +21,7 @@ public sealed class RepairFunctions(DatasetCatalog datasets, TableCommitter tabl
         string name,
         CancellationToken cancellationToken)
     {
-        await tables.RepairAsync(name, cancellationToken);
-        return Responses.Ok(await datasets.DescribeAsync(name, cancellationToken));
+        var table = await tables.RepairAsync(name, cancellationToken);
+        return await CommitResponse.CreateAsync(table, () => datasets.DescribeAsync(name, cancellationToken));
     }
 }

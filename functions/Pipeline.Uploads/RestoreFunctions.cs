@@ -21,7 +21,7 @@ public sealed class RestoreFunctions(IObjectStore store, DatasetCatalog datasets
     {
         var version = Responses.Number(request.Query, "version", 0) ?? throw new SpecException(
             "", "Add ?version=N. The dataset's history lists its versions.", ProblemTypes.InvalidRequest);
-        await new TableRestore(store, datasets, tables).RestoreAsync(new DatasetVersion(name, version), cancellationToken);
-        return Responses.Ok(await datasets.DescribeAsync(name, cancellationToken));
+        var table = await new TableRestore(store, datasets, tables).RestoreAsync(new DatasetVersion(name, version), cancellationToken);
+        return await CommitResponse.CreateAsync(table, () => datasets.DescribeAsync(name, cancellationToken));
     }
 }

@@ -1,5 +1,4 @@
 using Pipeline.Jobs;
-using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Batch;
@@ -25,12 +24,9 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
             if (plan.LeavesFiles) await RemoveAsync(JobFiles.Container, run.Folder, ct);
             return outcome;
         }
-        catch (Exception e) when (commit.HasCommitted && e is StorageException or IOException or SqlExecutionException)
+        catch (Exception e) when (commit.HasCommitted && AfterCommit.IsOutage(e))
         {
-            // The error's own message may quote data, and advises to try again.
-            var cause = StorageFullException.IsCauseOf(e) ? "a disk was full" : "the storage or the temporary folder failed";
-            ReadWarnings.Add([$"The job has committed, so do not run it again. Afterwards {cause}: "
-                + "its result may be missing, subscribers may not be notified, and old files may remain."]);
+            ReadWarnings.Add([AfterCommit.Warning("job", e)]);
             return outcome with { IsUnfinished = true };
         }
     }

@@ -7,14 +7,16 @@ namespace Pipeline.Commands;
 internal sealed class CommandCommitter(
     IObjectStore store, JobPlans plans, DatasetOutput dataset, IModelFiles models, WorkspacePool workspaces)
 {
-    public async Task<JobOutput> CommitAsync(CommandEnd end, CancellationToken ct)
+    public async Task<CommandOutcome> CommitAsync(CommandEnd end, CancellationToken ct)
     {
         var (run, path) = (end.Run, end.Run.Output());
         workspaces.Clear(run);
+        var plan = await plans.ReadAsync<CommandPlan>(run, ct);
         var output = await store.FindAsync<JobOutput>(path, ct);
+        var isStored = output is not null;
         try
         {
-            output ??= await store.GetOrAddAsync(path, await WriteAsync(end, ct), ct);
+            output ??= await WriteAsync(end, plan, ct);
         }
         catch (Exception e) when (e is StorageException or CommandException)
         {
@@ -23,14 +25,38 @@ internal sealed class CommandCommitter(
             if (output is null)
                 throw;
         }
-        await store.DeleteAllAsync(JobFiles.Container, run.Staged(), _ => true, ct);
-        await store.DeleteAllAsync(JobFiles.Container, run.Gang(), _ => true, ct);
-        return output;
+        try
+        {
+            if (!isStored)
+                output = await FinishAsync(run, plan.Spec, output, ct);
+            await store.DeleteAllAsync(JobFiles.Container, run.Staged(), _ => true, ct);
+            await store.DeleteAllAsync(JobFiles.Container, run.Gang(), _ => true, ct);
+            return new CommandOutcome(output);
+        }
+        catch (Exception e) when (AfterCommit.IsOutage(e))
+        {
+            var warned = output with { Warnings = [AfterCommit.Warning("job", e), .. output.Warnings ?? []] };
+            return new CommandOutcome(warned) { IsUnfinished = true };
+        }
     }
 
-    private async Task<JobOutput> WriteAsync(CommandEnd end, CancellationToken ct)
+    private async Task<JobOutput> FinishAsync(JobRun run, CommandSpec spec, JobOutput output, CancellationToken ct)
     {
-        var (run, plan) = (end.Run, await plans.ReadAsync<CommandPlan>(end.Run, ct));
+        if (spec.Output?.Dataset is { } name)
+            await dataset.WriteSuccessMarkerAsync(name, ct);
+        if (await store.FindAsync<List<TaskResult>>(run.FinalResults(), ct) is { } results)
+        {
+            var archives = results.Select(result => run.Archives() + result.Archive?.Split('/')[0]).ToHashSet();
+            await store.DeleteAllAsync(JobFiles.Results, run.Archives(), path => !archives.Contains(path), ct);
+        }
+
+        return await store.GetOrAddAsync(run.Output(), output, ct);
+    }
+
+    // The commit of the output is its last call to storage.
+    private async Task<JobOutput> WriteAsync(CommandEnd end, CommandPlan plan, CancellationToken ct)
+    {
+        var run = end.Run;
         if (plan.Spec.Stdin == ProgramStreams.Relayed)
             await new InputRelay(store, run.JobId).DeleteAsync(ct);
         var results = plan.Spec.Gang is null ? await JudgeTasksAsync(run, plan, ct) : await JudgeGangAsync(end, plan.Spec, ct);
@@ -41,13 +67,11 @@ internal sealed class CommandCommitter(
             ["reused"] = results.Count(result => result.IsReused),
             ["files"] = results.Sum(result => result.Files),
         };
-        if (plan.Spec.Output is { } output)
-            await CommitOutputAsync(run, plan, output, [.. results.SelectMany(result => result.Staged)], statistics, ct);
 
-        var archives = results.Select(result => run.Archives() + result.Archive?.Split('/')[0]).ToHashSet();
-        await store.DeleteAllAsync(JobFiles.Results, run.Archives(), path => !archives.Contains(path), ct);
         await using var rows = await ResultTable.WriteAsync(plan, results, ct);
         var file = await store.CommitAsync(JobFiles.Results, $"{JobFiles.Result(run.JobId)}{run.Run}/part-00000.parquet", rows, ct);
+        if (plan.Spec.Output is { } output)
+            await CommitOutputAsync(run, plan, output, [.. results.SelectMany(result => result.Staged)], statistics, ct);
         return new JobOutput(ResultTable.Columns, JobFiles.Results, [file.Path], 1, results.Count, file.Length, statistics,
             results.Exists(result => result.Archive is not null) ? [$"{JobFiles.Results}/{run.Archives()}"] : null)
         {

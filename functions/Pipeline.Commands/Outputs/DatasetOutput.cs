@@ -55,8 +55,6 @@ internal sealed class DatasetOutput(IObjectStore store, DatasetCatalog catalog, 
         try
         {
             var (_, summary, _) = await committer.CommitAsync(dataset, copies, replace: output.Mode != OutputSpec.Append, ct);
-            await store.WriteAsync(
-                DatasetFolders.Container, $"{dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, ct);
             return summary.RowsAdded;
         }
         catch (Exception e) when (e is SpecException or StorageException { MayHeal: false })
@@ -70,6 +68,10 @@ internal sealed class DatasetOutput(IObjectStore store, DatasetCatalog catalog, 
 
         bool Knows(DeltaSnapshot? table) => table is not null && table.Files.Keys.Concat(table.Removed.Keys).Any(key => IsOwn(key.Path));
     }
+
+    /// <summary>Marks a dataset as complete, which starts the jobs that subscribe to it.</summary>
+    public Task WriteSuccessMarkerAsync(string dataset, CancellationToken ct) =>
+        store.WriteAsync(DatasetFolders.Container, $"{dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, ct);
 
     private static SpecException Occupied(OutputSpec output) => new("/output/dataset",
         $"The dataset '{output.Dataset}' already has data. Choose another name, or set output.mode to 'append' or 'replace'.");

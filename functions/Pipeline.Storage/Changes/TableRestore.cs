@@ -5,10 +5,10 @@ internal sealed class TableRestore(IObjectStore store, DatasetCatalog catalog, T
 {
     /// <summary>Restores the rows and the schema, and the positions of the incremental jobs that write the table.</summary>
     /// <exception cref="StorageException">There is no such version, or its files are no longer retained.</exception>
-    public async Task RestoreAsync(DatasetVersion version, CancellationToken ct)
+    public async Task<DeltaSnapshot?> RestoreAsync(DatasetVersion version, CancellationToken ct)
     {
         var number = (await catalog.FindAsync(version, ct)).Version;
-        await tables.CommitAsync(version.Name, async latest => latest is null
+        return await tables.CommitAsync(version.Name, async latest => latest is null
             ? throw new DatasetNotFoundException($"There is no dataset '{version.Name}'.")
             : await ChangeAsync(latest, await catalog.Log.ReadAsync(latest, new DatasetVersion(version.Name, number), ct), ct),
             ct, replacesAll: true);

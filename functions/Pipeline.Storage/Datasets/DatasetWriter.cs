@@ -267,12 +267,21 @@ public sealed class DatasetWriter(
 
     /// <summary>Completes the upload with an id.</summary>
     /// <returns>What it has done; null if no file was waiting.</returns>
-    internal async Task<UploadSummary?> CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct)
+    internal async Task<UploadCommit?> CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct)
     {
-        var summary = await Completer.CompleteAsync(dataset, upload, replace, ct);
-        await catalog.FindAsync(dataset, ct);
-        await store.WriteAsync(DatasetFolders.Container, $"{dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, ct);
-        return summary;
+        var commit = await Completer.CompleteAsync(dataset, upload, replace, ct);
+        try
+        {
+            if (commit is null) await catalog.FindAsync(dataset, ct);
+            var marker = $"{dataset}/{DatasetFolders.SuccessMarker}";
+            await store.WriteAsync(DatasetFolders.Container, marker, Stream.Null, WriteCondition.None, ct);
+            return commit;
+        }
+        catch (Exception e) when (commit is not null && AfterCommit.IsOutage(e))
+        {
+            var warned = commit.Summary with { Warnings = [AfterCommit.Warning("upload", e), .. commit.Summary.Warnings] };
+            return commit with { Summary = warned };
+        }
     }
 
     // The columns whose values must not be stored as they come.

@@ -15,7 +15,7 @@ internal sealed class UploadCompleter(
     /// <param name="ct">Cancels the commit.</param>
     /// <returns>What they have done; null if there are none.</returns>
     /// <exception cref="StorageException">They are rejected, and have been removed.</exception>
-    public async Task<UploadSummary?> CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct)
+    public async Task<UploadCommit?> CompleteAsync(string dataset, string? upload, bool replace, CancellationToken ct)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -62,8 +62,8 @@ internal sealed class UploadCompleter(
 
     /// <summary>Commits one file at once.</summary>
     /// <exception cref="StorageException">It is rejected, and has been removed.</exception>
-    public Task<UploadSummary> CommitAsync(string dataset, ObjectInfo file, CancellationToken ct) =>
-        CommitAsync(dataset, [file], replace: false, ct);
+    public async Task<UploadSummary> CommitAsync(string dataset, ObjectInfo file, CancellationToken ct) =>
+        (await CommitAsync(dataset, [file], replace: false, ct)).Summary;
 
     /// <summary>Deletes the files of an upload that was not completed.</summary>
     public async Task AbortAsync(string dataset, string upload, CancellationToken ct)
@@ -110,7 +110,7 @@ internal sealed class UploadCompleter(
         await store.FindAsync(DatasetFolders.Container, $"{dataset}/{DatasetFolders.SuccessMarker}", ct) is null
         && await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).AnyAsync(file => DeltaPath.HasUuid(file.Path), ct);
 
-    private async Task<UploadSummary> CommitAsync(
+    private async Task<UploadCommit> CommitAsync(
         string dataset, IReadOnlyList<ObjectInfo> waiting, bool replace, CancellationToken ct, bool rejects = true, bool isAttended = true)
     {
         // Errors of the dataset's own files are no reason to reject new ones.
@@ -138,13 +138,18 @@ internal sealed class UploadCompleter(
 
         // The commit that added a converted copy discarded its original, which no reader has ever seen.
         var table = commit.Table;
-        if (files.Exists(file => DatasetUploads.UploadOf(file.Path) is not null))
+        if (!files.Exists(file => DatasetUploads.UploadOf(file.Path) is not null)) return commit;
+        try
         {
             foreach (var file in files.Where(file => table?.Removed.ContainsKey((DeltaPath.FromObject(dataset, file.Path), null)) == true))
                 await store.DeleteAsync(file.Container, file.Path, ct);
         }
+        catch (Exception e) when (AfterCommit.IsOutage(e))
+        {
+            // They have tombstones, so they are vacuumed later.
+        }
 
-        return commit.Summary;
+        return commit;
     }
 
     // A client has the original of what it sent, and real values must not stay. Any other file may be the only copy: its tombstone keeps it

@@ -147,7 +147,7 @@ public sealed class TableCommitter(
     /// Makes a dataset readable by other engines: a Delta table without column mapping, whose files have the schema's types.
     /// </summary>
     /// <exception cref="StorageException">Another program created the table.</exception>
-    internal async Task RepairAsync(string dataset, CancellationToken ct) => await CommitAsync(dataset, table =>
+    internal Task<DeltaSnapshot?> RepairAsync(string dataset, CancellationToken ct) => CommitAsync(dataset, table =>
         table is null ? null
         : table.Metadata.Configuration.ContainsKey(TableRules.OfPipeline)
             ? new TableChange("REPAIR") { Repairs = true, KeepsAutoCommit = true }

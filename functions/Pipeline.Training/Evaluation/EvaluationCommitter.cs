@@ -27,6 +27,8 @@ internal sealed class EvaluationCommitter(
             ["testRows"] = counts.Sum(task => task.Rows),
             ["bytesRead"] = plan.Tasks.SelectMany(files => files).Sum(file => file.Bytes),
         };
+        // Before the promotion, after which nothing may fail.
+        var output = await WriteAsync(plan, run, comparison, statistics, ct);
         if (plan.Spec.Promote)
         {
             var decision = comparison.Decide(plan.Champion, plan.Promoted is not null, plan.Spec.MinimumChange);
@@ -37,7 +39,7 @@ internal sealed class EvaluationCommitter(
                 statistics["promoted"] = winner.Version;
             }
         }
-        return await WriteAsync(plan, run, comparison, statistics, ct) with { Warnings = ReadWarnings.Join(null, notices) };
+        return output with { Statistics = statistics, Warnings = ReadWarnings.Join(null, notices) };
     }
 
     private async Task<Comparison> CompareAsync(EvaluationPlan plan, JobRun run, List<EvaluationCounts> counts, CancellationToken ct)

@@ -55,11 +55,11 @@ public sealed class ModelPublisher(TrainingWorkspace workspace, TrainingBlobs st
             await WriteAsync(JobFiles.Results, JobFiles.Result(run.JobId) + name, png, cancellationToken);
             artifacts.Add($"{JobFiles.Results}/{JobFiles.Result(run.JobId)}{name}");
         }
+        var (columns, path, rows, bytes) = await results.WriteAsync(job, reports, cancellationToken);
         // The document is the last: a folder with it is a whole model.
         await WriteAsync(ModelFiles.Container, folder + ModelFiles.Document, Json(document), cancellationToken);
         artifacts.InsertRange(0, from file in hasOnnx ? [ModelFiles.Card, ModelFiles.Onnx] : new[] { ModelFiles.Card } select $"{ModelFiles.Container}/{folder}{file}");
 
-        var (columns, path, rows, bytes) = await results.WriteAsync(job, reports, cancellationToken);
         return new PublishedModel(document.Name, version, [.. columns.Select(c => new ResultColumn(c.Name, c.Type))], path, rows, bytes, artifacts);
     }
 

@@ -199,18 +199,26 @@ public sealed class ImportActivities(
             .Except(made.Select(file => DatasetUploads.ShownName(file.Path)));
         var (columns, summary, _) = await new UploadCommitter(store, catalog, tables).CommitAsync(
             plan.Dataset, made, plan.Replaces, ct, emptyFiles: [.. empty.Select(path => path[(plan.Dataset.Length + 1)..])]);
-        foreach (var source in plan.Files)
-        {
-            await RemoveOriginalAsync(plan.Dataset, source, ct);
-            await receipts.CloseAsync(source.Path, new ImportedFile(source.ETag), ct);
-        }
-
-        await manifests.WriteAsync(plan.Dataset, ct);
-        var inline = await ResultSchemas.OffloadAsync(store, commit.JobId, [.. columns.Select(c => new ResultColumn(c.Name, c.Type))], ct);
-        return new ImportOutcome(inline, [.. made.Take(100).Select(m => m.Path)], summary.RowsAdded, made.Sum(m => m.Length))
+        var outcome = new ImportOutcome([], [.. made.Take(100).Select(m => m.Path)], summary.RowsAdded, made.Sum(m => m.Length))
         {
             FileCount = made.Count,
             Summary = summary with { Warnings = ReadWarnings.Join(null, summary.Warnings) ?? [] },
         };
+        try
+        {
+            foreach (var source in plan.Files)
+            {
+                await RemoveOriginalAsync(plan.Dataset, source, ct);
+                await receipts.CloseAsync(source.Path, new ImportedFile(source.ETag), ct);
+            }
+
+            await manifests.WriteAsync(plan.Dataset, ct);
+            List<ResultColumn> schema = [.. columns.Select(column => new ResultColumn(column.Name, column.Type))];
+            return outcome with { Columns = await ResultSchemas.OffloadAsync(store, commit.JobId, schema, ct) };
+        }
+        catch (Exception e) when (AfterCommit.IsOutage(e))
+        {
+            return outcome with { Outage = AfterCommit.Warning("import", e) };
+        }
     }
 }

@@ -46,7 +46,17 @@ public static class ImportOrchestrator
 
         progress = progress with { Stage = "commit", StageNumber = 2 };
         context.SetCustomStatus(new JobState(progress));
-        var outcome = await CallAsync<ImportOutcome>(nameof(ImportActivities.CommitImport), new ImportCommit(job.Id, run, whole), o => o.Error);
+        var commit = new ImportCommit(job.Id, run, whole);
+        var outcome = await CallAsync<ImportOutcome>(nameof(ImportActivities.CommitImport), commit, o => o.Error);
+        if (outcome.Outage is not null)
+        {
+            var last = await context.RetryAfterCommitAsync(
+                nameof(ImportActivities.CommitImport), commit, outcome, retried => retried is { Outage: null, Error: null });
+            // Only the attempt that committed knows what it has replaced.
+            outcome = last with { Summary = outcome.Summary };
+            if (last.Outage is { } outage) warnings = ReadWarnings.Join([outage], warnings);
+        }
+
         return new JobOutput(outcome.Columns, DatasetFolders.Container, [.. outcome.Files.Take(100)],
             outcome.FileCount ?? outcome.Files.Count, outcome.Rows, outcome.Bytes,
             new Dictionary<string, long>

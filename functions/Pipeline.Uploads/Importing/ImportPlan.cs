@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
@@ -72,6 +73,10 @@ public sealed record ImportOutcome(
 
     /// <summary>What the files have done to the dataset; null in histories of earlier versions.</summary>
     public UploadSummary? Summary { get; init; }
+
+    /// <summary>The warning if storage has failed after the commit; otherwise null.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Outage { get; init; }
 }
 
 /// <summary>Which parts of which files are to join the dataset.</summary>

@@ -49,6 +49,7 @@ internal sealed class TableWriters : IAsyncDisposable
             ["PipelineCompactionMinFiles"] = "2",
             ["PipelineCompactionGrace"] = "0s",
             ["PipelineStreamCommitInterval"] = "0",
+            ["PipelineCommandPrograms"] = "sh",
         };
         writers._test = await TestHost.StartAsync(
             [typeof(PipelineApp)],
@@ -144,8 +145,14 @@ internal sealed class TableWriters : IAsyncDisposable
     {
         using var response = await Http.PostAsync($"{path}/compact", null);
         var started = (await response.Content.ReadFromJsonAsync<CompactionStarted>(Responses.Json))!;
+        return await OrchestrationAsync(started.Id);
+    }
+
+    /// <summary>Waits for an orchestration without reading the store, and returns its status unless it has completed.</summary>
+    public async Task<string?> OrchestrationAsync(string id)
+    {
         using var durable = new HttpClient { DefaultRequestHeaders = { { "x-functions-key", _test.Host.MasterKey } } };
-        var url = new Uri(Http.BaseAddress!, $"runtime/webhooks/durabletask/instances/{started.Id}");
+        var url = new Uri(Http.BaseAddress!, $"runtime/webhooks/durabletask/instances/{id}");
         var status = await Poll.UntilAsync(
             () => durable.GetFromJsonAsync<JsonObject>(url), state => (string?)state!["runtimeStatus"] is "Completed" or "Failed");
         return (string?)status!["runtimeStatus"] == "Completed" ? null : status.ToJsonString();
@@ -170,7 +177,7 @@ internal sealed class TableWriters : IAsyncDisposable
         return await Http.EndAsync(id, default) is { Status: not JobStatus.Completed } job ? job.Error!.Message : null;
     }
 
-    private async Task<string?> RequestAsync(HttpMethod method, string path, string? body = null)
+    public async Task<string?> RequestAsync(HttpMethod method, string path, string? body = null)
     {
         using var request = new HttpRequestMessage(method, path) { Content = body is null ? null : new StringContent(body) };
         using var response = await Http.SendAsync(request);

@@ -41,6 +41,9 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
     /// <summary>Runs before an object is looked for and before a listing; gets the container.</summary>
     public Action<string> BeforeLook { get; set; } = _ => { };
 
+    /// <summary>The same with the path or prefix.</summary>
+    public Action<string> BeforeLookAt { get; set; } = _ => { };
+
     /// <summary>Runs when an object has been looked for, before the caller learns what was found.</summary>
     public Func<Task> AfterLook { get; set; } = () => Task.CompletedTask;
 
@@ -53,6 +56,7 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
     public async Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct)
     {
         BeforeLook(container);
+        BeforeLookAt(path);
         var found = await inner.FindAsync(container, path, ct);
         await AfterLook();
         return found;
@@ -61,6 +65,7 @@ internal sealed class FaultyStore(IObjectStore inner) : IObjectStore
     public async IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, [EnumeratorCancellation] CancellationToken ct)
     {
         BeforeLook(container);
+        BeforeLookAt(prefix);
         await foreach (var found in inner.ListAsync(container, prefix, ct))
         {
             yield return found;

@@ -192,7 +192,7 @@ public sealed class DatasetWriterTests : IDisposable
         await _bed.Tables.FindAsync("d", s_ct);
         await _bed.Store.WriteAsync("datasets", "d/a.parquet", new MemoryStream(Parquet("SELECT 2 AS x FROM range(50)")), WriteCondition.None, s_ct);
 
-        var summary = await _writer.Completer.CompleteAsync("d", null, replace: false, s_ct);
+        var summary = (await _writer.Completer.CompleteAsync("d", null, replace: false, s_ct))?.Summary;
 
         Assert.Equal(50, (await _bed.RowsAsync("d", "x")).Count);
         Assert.Equal((50L, 1L), (summary!.RowsAdded, summary.RowsRemoved));

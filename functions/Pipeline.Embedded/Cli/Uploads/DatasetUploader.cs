@@ -121,7 +121,15 @@ internal sealed class DatasetUploader(PipelineClient client, TextOptions? text =
             hints.Enqueue(Shown.Text($"{local.Source}: {renamed}"));
         if (ended is not { Status: JobStatus.Completed, Output: { } output }) throw new CliException(CliFault.JobFailed(ended));
         var summary = UploadSummary.FromImport(output) with { Warnings = [] };
-        return await client.GetDatasetAsync(upload.Dataset, cancellationToken) with { Upload = summary };
+        try
+        {
+            return await client.GetDatasetAsync(upload.Dataset, cancellationToken) with { Upload = summary };
+        }
+        catch (CliException e) when (e.Fault.Status >= 500)
+        {
+            hints.Enqueue("The import has committed, but the dataset cannot be read now. The figures are those of the new files.");
+            return new DatasetView(upload.Dataset, output.FileCount, output.Bytes, []) { Upload = summary };
+        }
     }
 
     private async Task<IReadOnlyList<string>> ColumnsAsync(string dataset, CancellationToken cancellationToken) =>

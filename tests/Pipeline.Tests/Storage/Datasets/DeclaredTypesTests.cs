@@ -124,7 +124,7 @@ public sealed class DeclaredTypesTests : IDisposable
     {
         var id = _t.NextId();
         await _t.PutAsync(path, content, id);
-        return (await _t.Writer.CompleteAsync("t", id, replace: false, default))!;
+        return (await _t.Writer.CompleteAsync("t", id, replace: false, default))!.Summary;
     }
 
     private async Task RunAsync(string sql)
