@@ -54,8 +54,8 @@ public sealed class TrainingPlanner(DatasetCatalog datasets, SampleSourceBuilder
         var trials = spec.Model.Algorithm == Algorithms.Best ? Candidates.Plan(spec) : Trials(spec, faults);
         spec = spec with { Trials = null };
         var rows = training.Sum(f => f.Rows);
-        if (source is not null && spec.Data.Where is null && rows < spec.Slices && !spec.Model.IsEstimator)
-            faults.Add(new SpecFault("/workers", $"Dataset '{spec.Data.Dataset}' has {rows} rows, too few for {spec.Slices} {(spec.Strategy.Type == StrategySpec.Federated ? "workers" : "batch slices")}. Use fewer."));
+        if (source is not null && spec.Data.Where is null && rows < spec.Workers && !spec.Model.IsEstimator)
+            faults.Add(new SpecFault("/workers", $"Dataset '{spec.Data.Dataset}' has {rows} rows, too few for {spec.Workers} workers."));
         return faults.Count == 0
             ? new TrainingPlan(spec, source!, validationSource, [.. Pack(training, spec.Data, false), .. Pack(validation, spec.Data, true)])
             { Parent = parent, Trials = trials, Warnings = warnings.Count > 0 ? warnings : null }

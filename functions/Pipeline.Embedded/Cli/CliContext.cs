@@ -19,6 +19,9 @@ internal sealed class CliContext(CliEnvironment environment, CliSettings setting
     /// <summary>For progress, notes and errors.</summary>
     public Terminal Error { get; } = new(environment.Error, environment.ErrorIsTerminal, environment.Width, settings.Color);
 
+    /// <summary>The local files that the command has copied to the app, by the names of their datasets.</summary>
+    public Dictionary<string, Uploads.LocalDataset> Copies { get; } = [];
+
     /// <summary>Cancelled by the first Ctrl-C.</summary>
     public CancellationToken Interrupted => Environment.Interrupted;
 

@@ -117,7 +117,8 @@ internal sealed class CommandLine
         {
             var error = context?.Error ?? new Terminal(_environment.Error, _environment.ErrorIsTerminal, _environment.Width, color: false);
             var format = _globals.Format(parsed);
-            FaultText.Write(error, format == OutputFormat.Json ? fault : CommandWording.Apply(fault, verb.Name), format);
+            var wording = new CommandWording(parsed.CommandResult, context?.Copies ?? []);
+            FaultText.Write(error, format == OutputFormat.Json ? fault : wording.Apply(fault), format);
             return fault.ExitCode;
         }
     }

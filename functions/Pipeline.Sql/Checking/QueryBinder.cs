@@ -36,7 +36,7 @@ internal sealed class QueryBinder : IDisposable
         {
             var error = DuckDbError.From((DuckDBException)e.InnerException!);
             var position = error.Position is { } offset && offset >= DescribeLength ? SqlPosition.FromByteOffset(sql, offset - DescribeLength) : null;
-            throw new SqlException(SqlErrorKind.Binding, Explain(error), position, e);
+            throw new SqlException(SqlErrorKind.Binding, Explain(error) + QuoteHint(error, sql), position, e);
         }
         catch (Exception e) when (e is SqlMemoryException or SqlTimeoutException)
         {
@@ -71,6 +71,13 @@ internal sealed class QueryBinder : IDisposable
             }
         }
     }
+
+    // In MySQL and Spark, state = "CA" compares with a string.
+    private static string QuoteHint(DuckDbError error, string sql) =>
+        error.Message.Split('"') is ["Referenced column ", var name, ..]
+        && (sql.Contains($"= \"{name}\"", StringComparison.Ordinal) || sql.Contains($"=\"{name}\"", StringComparison.Ordinal))
+            ? $". If you meant a string, use single quotes: '{name}'."
+            : "";
 
     /// <summary>DuckDB lists what would have fitted, up to every overload of an operator: the first few will do.</summary>
     private static string Explain(DuckDbError error)

@@ -33,6 +33,7 @@ internal static class SparkDialect
     private static readonly (string Words, string Advice)[] s_syntax =
     [
         (@"lateral\s+view", "Instead of LATERAL VIEW explode(x) e AS v, write FROM t, explode(x) e(v)."),
+        (@"select\s+(distinct\s+)?top\s+[0-9]+", "Instead of SELECT TOP 5, end the query with LIMIT 5."),
         ("rlike", "Instead of x RLIKE 'p', write regexp_matches(x, 'p')."),
         (@"(distribute|cluster|sort)\s+by", "Instead of DISTRIBUTE, CLUSTER or SORT BY, write ORDER BY, or partition the output."),
         (@"left\s+(semi|anti)\s+join", "Write SEMI JOIN or ANTI JOIN, without LEFT."),

@@ -57,6 +57,12 @@ public sealed record DataIndex(
             throw new TrainingException("There are no training samples.", "Check data.where and data.validation: they exclude all rows.");
         if (shards.Count > MostShards)
             throw new TrainingException($"strategy.shardBy has {shards.Count} values; the limit is {MostShards} workers.", "Shard by a coarser key, such as hash(column) % 100.");
+        if (!spec.Model.IsEstimator && !federated && shards.Sum(s => (long)s.Count()) is var rows && rows < spec.Slices)
+        {
+            throw new TrainingException(
+                $"There are {rows} training rows, but this network needs at least {spec.Slices}, one for each slice of a batch.",
+                "Add rows, train a linear model, or set a smaller options.slices.");
+        }
         if (!spec.Model.IsEstimator && shards.Find(s => s.Count() == 0) is { } empty)
         {
             throw new TrainingException(

@@ -48,7 +48,9 @@ public sealed class SamplePreparer(IObjectStore store, ParquetFetcher fetcher, T
             : data.Where is null ? "Row" : "Row (among those matching data.where)";
         var first = (data.Where ?? data.ValidationWhere) is null ? file.FirstRow : 0;
         var reader = new SampleReader(data, withLabel: true) { Names = names };
-        var samples = await session.RunAsync(source.Sql, rows => reader.Read(rows, i => $"{row} {first + i} of {DatasetFolders.Container}/{file.Path}", keys), cancellationToken);
+        var name = $"{DatasetFolders.Container}/{DatasetUploads.ShownName(file.Path)}";
+        var samples = await session.RunAsync(
+            source.Sql, rows => reader.Read(rows, i => $"{row} {first + i} of {name}", keys), cancellationToken);
         await fetcher.EnsureUnchangedAsync(slice, local, cancellationToken);
         return samples;
     }

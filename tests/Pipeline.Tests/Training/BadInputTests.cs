@@ -140,8 +140,8 @@ public sealed class BadInputTests : IDisposable
 
         var error = await _training.RefusedAsync(MoonSpec.Of(""", "options": { "slices": 11 } """).Replace("\"validation\": 0.2", "\"validation\": 0.6", StringComparison.Ordinal));
 
-        Assert.Contains("of 11 is empty: there are", error.Message, StringComparison.Ordinal);
-        Assert.Equal("Use fewer workers or a smaller options.slices.", error.Advice);
+        Assert.Contains("4 training rows, but this network needs at least 11", error.Message, StringComparison.Ordinal);
+        Assert.Equal("Add rows, train a linear model, or set a smaller options.slices.", error.Advice);
     }
 
     [Fact]

@@ -27,6 +27,8 @@ internal static class NearbyData
         if (wanted.Count == 0)
             return;
         var listed = (await client.ListDatasetsAsync(context.Interrupted)).ToDictionary(d => d.Name, StringComparer.Ordinal);
+        foreach (var (name, local) in spec.LocalTables)
+            context.Copies[name] = local;
         QueryCopies.Use(context, spec, listed.ContainsKey);
         // What is nowhere to be found, the app reports together with all else that is wrong with the spec.
         foreach (var name in wanted)
