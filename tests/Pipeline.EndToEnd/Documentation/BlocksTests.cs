@@ -24,7 +24,7 @@ public sealed partial class BlocksTests(ITestOutputHelper output)
         ["ini"] = "not executed: a systemd unit",
         ["nginx"] = "not executed: the configuration of a reverse proxy",
         ["yaml"] = "not executed: the configuration of Prometheus",
-        ["text"] = "an example of output",
+        ["text"] = "output; after a block that is executed, CommandsTests compares it",
         ["mermaid"] = "a picture",
         ["kusto"] = "not executed: a query of Azure Monitor",
     };

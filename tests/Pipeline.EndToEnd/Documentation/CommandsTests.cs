@@ -9,9 +9,10 @@ using Xunit.Abstractions;
 namespace Pipeline.EndToEnd.Documentation;
 
 /// <summary>Every command of every Markdown file is executed as it is written, in order, by somebody who has just cloned the repository.</summary>
+/// <remarks>Where a page shows a command's output (see <see cref="ShownOutput"/>), the command must print it.</remarks>
 public sealed class CommandsTests(ITestOutputHelper output)
 {
-    // The same commands on less data, so that all of them together take a minute.
+    // The same commands on less data, to save time.
     private static readonly (string File, string Text, string Instead)[] s_lessData =
     [
         ("samples/digits/digits.json", "\"epochs\": 8", "\"epochs\": 1"),
@@ -37,12 +38,23 @@ public sealed class CommandsTests(ITestOutputHelper output)
     // Of 'UseDevelopmentStorage=true'.
     private const int AzuritePort = 10000;
 
-    // These read what a stream is still about to write: a person would try again, too.
-    private static readonly string[] s_awaited = ["run samples/trading/executions.json"];
+    // The comment of a command that must end with an error.
+    private const string Fails = "# fails";
+
+    // The comment of a command that reads what is still being written: a person would try again, too.
+    private const string Awaited = "# after a few seconds";
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
 
     // These need nothing of the other documents, and take as long as those: another newcomer reads them at the same time.
     private static readonly string[] s_apart = ["samples/gene-search/", "samples/retail/", "samples/signal-search/", "samples/trading/", "functions/Pipeline.Grid/", "functions/Pipeline.Streams/"];
+
+    // These run native programs, which a server rejects by default, or show all that an app has. Each gets a new clone without a server.
+    private static readonly string[] s_alone =
+    [
+        "functions/Pipeline.Api/Access/README.md", "functions/Pipeline.Commands/FILES.md", "functions/Pipeline.Commands/README.md",
+        "functions/Pipeline.Embedded.Host/README.md", "functions/Pipeline.Embedded/OPERATIONS.md",
+        "functions/Pipeline.Governance/Subjects/README.md", "functions/docs/scheduling.md",
+    ];
 
     private readonly ConcurrentDictionary<string, bool> _done = new();
     private readonly ConcurrentQueue<string> _failures = new();
@@ -53,9 +65,35 @@ public sealed class CommandsTests(ITestOutputHelper output)
     {
         Requires.That(!OperatingSystem.IsWindows(), "The commands are for a Unix shell.");
         await NodeTools.InstallAsync();
+        var blocks = Documents.Blocks.Where(block => block.Language is "sh" or "bash" && block.File != TutorialTests.Page).ToList();
+        if (Environment.GetEnvironmentVariable("PIPELINE_PAGES") is { Length: > 0 } pages)
+        {
+            var chosen = blocks.Where(block => pages.Split(',').Any(part => block.File.Contains(part, StringComparison.Ordinal))).ToList();
+            Assert.NotEmpty(chosen);
+            await ExecuteEachPageAloneAsync(chosen);
+        }
+        else
+        {
+            await ExecuteTogetherAsync(blocks.Where(block => !s_alone.Contains(block.File)));
+            await ExecuteEachPageAloneAsync(blocks.Where(block => s_alone.Contains(block.File)));
+        }
+        Assert.True(_failures.IsEmpty, $"{_failures.Count} of the documented commands do not work:\n\n{string.Join("\n\n", _failures)}");
+    }
+
+    private async Task ExecuteEachPageAloneAsync(IEnumerable<MarkdownBlock> blocks)
+    {
+        foreach (var page in blocks.GroupBy(block => block.File))
+        {
+            _done.Clear();
+            await using var newcomer = new Newcomer();
+            await ExecuteAsync(newcomer, page, startsServer: !s_alone.Contains(page.Key));
+        }
+    }
+
+    private async Task ExecuteTogetherAsync(IEnumerable<MarkdownBlock> all)
+    {
         await using Newcomer one = new(), other = new();
-        var blocks = Documents.Blocks.Where(block => block.Language is "sh" or "bash" && block.File != TutorialTests.Page)
-            .ToLookup(block => s_apart.Any(folder => block.File.StartsWith(folder, StringComparison.Ordinal)));
+        var blocks = all.ToLookup(block => s_apart.Any(folder => block.File.StartsWith(folder, StringComparison.Ordinal)));
         await Task.WhenAll(ExecuteAsync(one, blocks[false]), ExecuteAsync(other, blocks[true]));
         // The data that they name has come with the commands, to one of the two.
         foreach (var block in Documents.Blocks.Where(block => block.Language == "json"))
@@ -64,19 +102,20 @@ public sealed class CommandsTests(ITestOutputHelper output)
             if (await one.PlanAsync(spec) is { } problem && await other.PlanAsync(spec) is not null)
                 _failures.Enqueue($"{block.File}:{block.Line}: the spec is refused:\n{problem}");
         }
-        Assert.True(_failures.IsEmpty, $"{_failures.Count} of the documented commands do not work:\n\n{string.Join("\n\n", _failures)}");
     }
 
-    private async Task ExecuteAsync(Newcomer newcomer, IEnumerable<MarkdownBlock> blocks)
+    private async Task ExecuteAsync(Newcomer newcomer, IEnumerable<MarkdownBlock> blocks, bool startsServer = false)
     {
         newcomer.Prepare();
         foreach (var (file, text, instead) in s_lessData)
             newcomer.Edit(file, text, instead);
+        if (startsServer)
+            await newcomer.ServeAsync("pipeline serve");
         foreach (var block in blocks)
-            await ExecuteAsync(newcomer, ShellCommand.In(block));
+            await ExecuteAsync(newcomer, ShellCommand.In(block), ShownOutput.After(block, Documents.Text(block.File)));
     }
 
-    private async Task ExecuteAsync(Newcomer newcomer, IReadOnlyList<ShellCommand> commands)
+    private async Task ExecuteAsync(Newcomer newcomer, IReadOnlyList<ShellCommand> commands, ShownOutput? shown)
     {
         var begun = new List<(ShellCommand Command, PipelineCommand Process)>();
         var variables = "";
@@ -85,15 +124,19 @@ public sealed class CommandsTests(ITestOutputHelper output)
             var watch = Stopwatch.StartNew();
             try
             {
-                if (command.Program.Count == 0)
+                if (shown is not null && command == commands[^1])
+                    Report(await RunAsync(newcomer, command, variables, shown));
+                else if (command.Program.Count == 0)
                     variables += $"{command.Text}\n";
                 else
-                    output.WriteLine($"{command} {await ExecuteAsync(newcomer, command, variables, begun)} ({watch.Elapsed.TotalSeconds:0.0} s)");
+                    Report(await ExecuteAsync(newcomer, command, variables, begun));
             }
             catch (Exception e) when (e is Xunit.Sdk.XunitException or InvalidOperationException)
             {
                 _failures.Enqueue($"{command}\n{e.Message}");
             }
+
+            void Report(string result) => output.WriteLine($"{command} {result} ({watch.Elapsed.TotalSeconds:0.0} s)");
         }
         foreach (var (command, process) in begun)
             Expect(command, await newcomer.LeaveAsync(process), 130);
@@ -109,8 +152,10 @@ public sealed class CommandsTests(ITestOutputHelper output)
             await newcomer.Begin(command.Text).OutLineAsync("Azurite Table service is successfully listening");
             return "listens";
         }
+        if (command.Program[0] is "cat" or "curl" or "eval" or "mkdir" or "printf")
+            return await RunAsync(newcomer, command, variables);
         if (command.Pipeline is not { } words)
-            return command.Program[0] is "curl" or "eval" or "printf" ? await RunAsync(newcomer, command, variables) : CommandRules.Check(command);
+            return CommandRules.Check(command);
         var said = string.Join(' ', words);
         if (words[0] is "serve" or "run" or "plan" or "generate" or "doctor" && !command.SetsVariables && !_done.TryAdd(words[0] == "serve" ? $"{newcomer.Folder}: {said}" : said, true))
             return "was executed already";
@@ -134,26 +179,38 @@ public sealed class CommandsTests(ITestOutputHelper output)
         return await RunAsync(newcomer, command, variables);
     }
 
-    private async Task<string> RunAsync(Newcomer newcomer, ShellCommand command, string variables)
+    private async Task<string> RunAsync(Newcomer newcomer, ShellCommand command, string variables, ShownOutput? shown = null)
     {
         var text = s_fewerRows.Aggregate(command.Text, (all, less) => all.Replace(less.Text, less.Instead, StringComparison.Ordinal));
+        var mustFail = command.Text.Contains(Fails, StringComparison.Ordinal);
         var outcome = await newcomer.RunAsync(variables + text);
-        if (command.Pipeline is { } words && s_awaited.Contains(string.Join(' ', words)))
+        if (command.Text.Contains(Awaited, StringComparison.Ordinal))
         {
-            using var patience = new CancellationTokenSource(s_patience);
+            var waited = Stopwatch.StartNew();
             using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
-            while (outcome.ExitCode is 3 or 5 && await timer.WaitForNextTickAsync(patience.Token))
-                outcome = await newcomer.RunAsync(text);
+            while (IsPending() && waited.Elapsed < s_patience && await timer.WaitForNextTickAsync())
+                outcome = await newcomer.RunAsync(variables + text);
         }
-        return Expect(command, outcome, 0) ? "ended well" : "FAILED";
+        if (mustFail ? outcome.ExitCode == 0 : outcome.ExitCode != 0)
+            return Fail(command, outcome, $"ended with {outcome.ExitCode}");
+        if (shown is not null && !shown.Matches(outcome))
+            return Fail(command, outcome, $"did not print the block at line {shown.Block.Line}");
+        return "ended well";
+
+        // A table that is missing gives 3 or 5.
+        bool IsPending() => outcome.ExitCode is 3 or 5 || (outcome.ExitCode == 0 && shown is not null && !shown.Matches(outcome));
     }
 
-    private bool Expect(ShellCommand command, PipelineCommand.Outcome outcome, int exitCode)
+    private void Expect(ShellCommand command, PipelineCommand.Outcome outcome, int exitCode)
     {
-        if (outcome.ExitCode == exitCode)
-            return true;
-        _failures.Enqueue($"{command}\nended with {outcome.ExitCode} instead of {exitCode}.\n--- out\n{Tail(outcome.Out)}\n--- error\n{Tail(outcome.Error)}");
-        return false;
+        if (outcome.ExitCode != exitCode)
+            Fail(command, outcome, $"ended with {outcome.ExitCode} instead of {exitCode}");
+    }
+
+    private string Fail(ShellCommand command, PipelineCommand.Outcome outcome, string reason)
+    {
+        _failures.Enqueue($"{command}\n{reason}.\n--- out\n{Tail(outcome.Out)}\n--- error\n{Tail(outcome.Error)}");
+        return "FAILED";
 
         static string Tail(string text) => text.Length > 2_000 ? "…" + text[^2_000..] : text;
     }

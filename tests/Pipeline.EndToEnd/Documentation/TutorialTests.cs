@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Pipeline.EndToEnd.Fixtures;
 
 namespace Pipeline.EndToEnd.Documentation;
@@ -21,8 +20,7 @@ public sealed class TutorialTests
         {
             if (block.Language == "text")
             {
-                var pattern = $"^{Regex.Escape(block.Text).Replace("…", ".*", StringComparison.Ordinal)}$";
-                Assert.True(Regex.IsMatch(printed.ReplaceLineEndings(), pattern), $"{Page}:{block.Line} is not the output:\n{printed}");
+                Assert.True(new ShownOutput(block).Matches(printed), $"{Page}:{block.Line} is not the output:\n{printed}");
             }
             else if (block.Language == "python")
             {
