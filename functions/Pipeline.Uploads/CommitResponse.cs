@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Mvc;
-using Pipeline.Api;
 using Pipeline.Storage;
 
 namespace Pipeline.Uploads;
