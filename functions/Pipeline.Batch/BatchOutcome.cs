@@ -24,6 +24,10 @@ public sealed record BatchOutcome(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<ColumnDrift>? Drift { get; init; }
 
+    /// <summary>What a statement did; null for a query.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal StatementEffect? Effect { get; init; }
+
     /// <summary>Whether the job has committed, but storage failed afterwards. A statement then has no result.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsUnfinished { get; init; }

@@ -56,6 +56,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         {
             Catalog = Catalog,
             Streams = publisher.Streams,
+            Schedules = publisher.Schedules,
         };
         var lowered = spec.Query.Length == 0 ? new LoweredQuery(spec, open, null, e => e.Message)
             : await lowering.LowerAsync(spec, open, faults, cancellationToken);
@@ -91,7 +92,11 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             Sources = OutputSources.Of(spec, open, plan),
             Notes = lowered.Statement?.Refresh is { } refresh
                 ? [$"Refresh: {refresh.Mode}, because {refresh.Reason}.", .. plan.Notes] : plan.Notes,
-            Positions = [.. reads.SelectMany(read => read.Claims.Prepend(read.Position))],
+            Positions =
+            [
+                .. reads.SelectMany(read => read.Claims.Prepend(read.Position)),
+                .. tables.SelectMany(table => table.Load?.Positions ?? []),
+            ],
             ReplaceablePartitions = IncrementalTables.ReplaceablePartitions(plan.Output, tables),
         };
 
@@ -221,6 +226,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
 
     private async Task<OpenTable> OpenAsync(BatchSpec spec, string name, DatasetVersion dataset, CancellationToken ct)
     {
+        if (spec.Statement is InsertStatement { Load: { } load } && Same(load.Source, name))
+            return await new FileLoader(datasets, publisher.Tables, spec.Output!.Dataset, load).OpenAsync(name, dataset, ct);
         if (dataset.Checkpoint is not null) return await IncrementalTables.OpenAsync(datasets, spec, name, dataset, ct);
         if (Catalog is null || !InformationSchema.Contains(dataset.Name)) return await OpenTable.OpenAsync(datasets, dataset, name, ct);
         return OpenTable.OfView(datasets, dataset.Name, name, await InformationSchema.DefineAsync(dataset.Name, Catalog.Value, ct));

@@ -106,6 +106,8 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
         {
             Warnings = ReadWarnings.Join(_sum.Warnings, final.Report.Warnings),
             Drift = final.Drift,
+            Summary = final.Effect?.Summary,
+            RowsAffected = final.Effect?.Rows,
         };
     }
 

@@ -25,7 +25,13 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
     internal Lazy<IStreamStatements>? Streams { get; set; }
 
     /// <summary>Runs the statements that need no query.</summary>
-    internal CatalogCommands Commands => field ??= new CatalogCommands(datasets, tables, Streams);
+    internal CatalogCommands Commands => field ??= new CatalogCommands(datasets, tables, Streams, Timings);
+
+    /// <summary>Writes the schedules of tables. It is resolved late, because it needs the job kinds, which need this.</summary>
+    internal Lazy<TableScheduleWriter> Schedules { get; set; } = new(() => throw new StorageException("This app has no schedules."));
+
+    /// <summary>Applies SCHEDULE and FRESHNESS.</summary>
+    internal TimingCommands Timings => field ??= new TimingCommands(datasets, Schedules);
 
     /// <summary>Runs OPTIMIZE.</summary>
     internal TableOptimizer Optimizer => field ??= new TableOptimizer(

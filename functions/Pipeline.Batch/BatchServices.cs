@@ -34,6 +34,7 @@ public static class BatchServices
             var publisher = ActivatorUtilities.CreateInstance<BatchPublisher>(provider);
             publisher.CompactionOptions = provider.GetService<CompactionOptions>() ?? publisher.CompactionOptions;
             publisher.Streams = provider.GetService<Lazy<IStreamStatements>>();
+            publisher.Schedules = new Lazy<TableScheduleWriter>(provider.GetRequiredService<TableScheduleWriter>);
             return publisher;
         })
         .AddSingleton<OutputFiles>()

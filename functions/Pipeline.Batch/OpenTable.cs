@@ -19,6 +19,9 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
     /// <summary>For an incremental table, which rows it has.</summary>
     public IncrementalRead? Incremental { get; init; }
 
+    /// <summary>For the source of a COPY INTO, what is recorded of its new files.</summary>
+    public FileLoad? Load { get; init; }
+
     /// <summary>For a variant, the name of the table that the query refers to.</summary>
     public string? VariantOf { get; init; }
 

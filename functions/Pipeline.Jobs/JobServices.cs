@@ -32,7 +32,14 @@ public static class JobServices
         .AddSingleton<IDataUses, ScheduleUses>()
         .AddSingleton<ISubjectKeeper, JobSubjects>()
         .AddSingleton<ScheduleStore>()
-        .AddSingleton<ScheduleService>()
+        .AddSingleton(provider =>
+        {
+            var schedules = ActivatorUtilities.CreateInstance<ScheduleService>(provider);
+            schedules.Tables = provider.GetService<DatasetCatalog>() is { } datasets ? new TableSchedules(datasets) : null;
+            return schedules;
+        })
+        .AddSingleton<TableScheduleWriter>()
+        .AddSingleton<FreshnessMonitor>()
         .AddSingleton<JobResultReader>()
         .AddSingleton(provider =>
         {

@@ -40,6 +40,11 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations: { summary: A running stream does not process the events that wait. }
+      - alert: PipelineTableStale
+        expr: max by (table) (pipeline_table_stale) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: A table misses its freshness target. Run 'pipeline lineage'. }
       - alert: PipelineJobsFailed
         expr: max by (kind) (pipeline_jobs_recent_failures) > 0
         labels: { severity: warning }

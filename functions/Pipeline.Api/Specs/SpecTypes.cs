@@ -43,7 +43,8 @@ internal static partial class SpecTypes
     /// <summary>A cron expression, as far as its form tells one: several fields, or a word such as <c>@daily</c>.</summary>
     public static SpecType<string?> Cron(int maxLength) => new(
         () => new() { ["type"] = "string", ["maxLength"] = maxLength, ["pattern"] = CronPattern },
-        value => IsCron(value.Json) ? ReadText(value, maxLength) : value.Wrong<string>("a cron expression (minute hour day month weekday) such as \"0 6 * * *\""));
+        value => IsCron(value.Json) ? ReadText(value, maxLength) : value.Refuse<string>(
+            "Must be a cron expression (minute hour day month weekday) such as \"0 6 * * *\", or @hourly, @daily, @weekly or @monthly."));
 
     /// <summary>Whether a value has the form of a cron expression.</summary>
     public static bool IsCron(JsonElement json) => json.ValueKind == JsonValueKind.String && CronForm().IsMatch(json.GetString()!);

@@ -37,24 +37,25 @@ internal static class DefinitionWriter
         if (InformationSchema.Has(dataset.Name) || !ObjectName.IsSegment(dataset.Name) || ConnectedName.Is(table.Schema.Name))
             throw new StorageException($"No statement has created '{table.Schema.Name}'. DESCRIBE lists its columns.");
         var name = await NameAsync(dataset.Name, datasets, ct);
+        var log = dataset.Version is null ? null : await datasets.Log.FindAsync(dataset.Name, ct);
+        var timing = log is null ? "" : await TimingCommands.ToSqlAsync(datasets, log, name, ct);
         if (await StreamingViews.FindPartAsync(datasets, dataset.Name, ct) is { Stream: { } part } streamed)
-            return $"CREATE {part.Noun().ToUpperInvariant()} {name}{StreamDefinitionWriter.Write(streamed)};";
+            return $"CREATE {part.Noun().ToUpperInvariant()} {name}{StreamDefinitionWriter.Write(streamed)};{timing}";
         if (table.View is { } view)
         {
             var commented = (view.ColumnComments?.Keys ?? []).Select(column => new ColumnSchema(column, ""));
             return Script("VIEW", name, $" AS\n{view.Query}", TableDefinition.Of(view, commented));
         }
 
-        var log = dataset.Version is null ? null : await datasets.Log.FindAsync(dataset.Name, ct);
         var definition = log is null ? TableDefinition.Of(table.Schema.Columns) : TableDefinition.Of(log);
         var layout = Clause("PARTITIONED BY", dataset.PartitionColumns) + Clause("CLUSTER BY", dataset.ClusterColumns);
         if (ViewState.Of(log) is { } state)
-            return Script("MATERIALIZED VIEW", name, $"{layout}{ViewChecks.ToSql(state)} AS\n{state.Query}", definition);
+            return Script("MATERIALIZED VIEW", name, $"{layout}{ViewChecks.ToSql(state)} AS\n{state.Query}", definition) + timing;
         var foreign = (log is null ? [] : TableRules.ForeignConstraints(log))
             .Select(check => new CheckConstraint(check.Key[TableConstraints.DeltaPrefix.Length..], [], check.Value ?? ""));
         var constraints = definition.Constraints.All.Concat(foreign).Select(own => $"CONSTRAINT {SqlText.Name(own.Name)} {own.ToSql()}");
         var elements = string.Join(",\n  ", definition.Columns.Select(Column).Concat(constraints));
-        return Script("TABLE", name, $" (\n  {elements}\n){layout}", definition);
+        return Script("TABLE", name, $" (\n  {elements}\n){layout}", definition) + timing;
     }
 
     private static async Task<string> NameAsync(string dataset, DatasetCatalog datasets, CancellationToken ct)

@@ -10,6 +10,7 @@ internal static class SqlCommand
         null when spec.Export is not null => "COPY",
         null when spec.Output is not null || spec.Sink is not null => "SELECT INTO",
         null => "SELECT",
+        InsertStatement { Load: not null } => LoadClause.Keywords,
         InsertStatement => "INSERT",
         CreateStatement { OrReplace: true } => "CREATE OR REPLACE TABLE",
         CreateStatement => "CREATE TABLE",
@@ -23,6 +24,15 @@ internal static class SqlCommand
         SchemaStatement schema => $"{schema.Operation} {schema.Schema}",
         var other => other.Operation,
     };
+
+    /// <summary>A statement's command with its target, such as <c>DROP TABLE t</c>.</summary>
+    public static string TitleOf(BatchSpec spec)
+    {
+        if (spec.Statement is AccessStatement access) return access.Operation;
+        if (spec.Output?.Dataset is not { } dataset) return Of(spec);
+        var name = SchemaNames.IsTemporary(dataset) ? SchemaNames.WithoutPrefix(dataset) : dataset;
+        return $"{Of(spec).Replace(" CASCADE", "", StringComparison.Ordinal)} {name}";
+    }
 
     private static string CascadeOf(CatalogStatement statement) => statement.Behavior == DropBehavior.Cascade ? " CASCADE" : "";
 

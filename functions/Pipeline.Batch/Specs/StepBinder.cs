@@ -14,7 +14,7 @@ internal sealed class StepBinder(DatasetCatalog datasets, QueryPlanner queries, 
     {
         if (job.Kind != "batch") return null;
         var spec = job.Once(BatchSpec.Read);
-        if (spec.Statement is ViewStatement { Query: null } or MergeStatement { EvolvesSchema: true }
+        if (spec.Statement is ViewStatement { Query: null } or MergeStatement { EvolvesSchema: true } or InsertStatement { Load: not null }
             or CatalogStatement { IsDefinition: false } or UntargetedStatement or { Stream: not null })
             return null;
         try

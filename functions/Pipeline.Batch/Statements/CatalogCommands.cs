@@ -21,7 +21,8 @@ internal sealed record CatalogCommand(CatalogStatement Statement, string? TableI
 }
 
 /// <summary>Checks and runs the statements that need no query. A command that runs twice has its effect once.</summary>
-internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter tables, Lazy<IStreamStatements>? streams = null)
+internal sealed class CatalogCommands(
+    DatasetCatalog datasets, TableCommitter tables, Lazy<IStreamStatements>? streams = null, TimingCommands? timings = null)
 {
     private ColumnChanges Columns => new(datasets.Store, tables.Pseudonyms);
 
@@ -46,7 +47,7 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
             _ when statement.Stream is { } named => named.Noun(),
             CatalogAction.DropView or CatalogAction.CreateView or CatalogAction.ReplaceView or CatalogAction.RenameView => "view",
             CatalogAction.DropMaterializedView or CatalogAction.RenameMaterializedView => "materialized view",
-            CatalogAction.RenameTable or CatalogAction.Comment => kind,
+            CatalogAction.RenameTable or CatalogAction.Comment or CatalogAction.SetTiming => kind,
             CatalogAction.Optimize when kind == "materialized view" => kind,
             _ => "table",
         };
@@ -66,7 +67,7 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
         if (kind is null && statement is { IsConditional: true, Column: null } or { IfTargetExists: true }) return null;
         if (kind is null) await datasets.FindAsync(name, ct); // Explains that there is none.
         if (table is null) return command;
-        if (statement.Renames) await Rename.CheckAsync(table, statement.NewName!, ct);
+        if (statement.Renames) await CheckRenameAsync(table, statement.NewName!, ct);
         else if (statement is { Column: not null } or { ClusterBy: not null } or { Edits: not null }) await ChangeAsync(command, table, ct);
         if (statement.Action is CatalogAction.ClusterBy or CatalogAction.Optimize && !TableRules.IsMaintained(table))
         {
@@ -94,15 +95,27 @@ internal sealed class CatalogCommands(DatasetCatalog datasets, TableCommitter ta
             case { Statement.Drops: true }:
                 await new DroppedRelation(statement.Target, command.TableId).DeleteAsync(tables, ct, CommitTracker.MarkCommitted);
                 return nothing;
+            case { Statement.Action: CatalogAction.SetTiming }:
+                return nothing with { Version = command.Version };
             case { View: { } view }:
                 await Views.RunAsync(statement, view, ct);
                 return nothing;
             case { Statement.Renames: true }:
-                var renamed = await Rename.RenameAsync(statement.Target, command.TableId!, statement.NewName!, id, ct);
+                var renamed = await Rename.RenameAsync(
+                    statement.Target, command.TableId!, statement.NewName!, id,
+                    copy => timings!.CopyAsync(statement.Target, command.TableId!, copy, ct), ct);
                 return nothing with { Version = renamed.Version };
             default:
                 return await CommitAsync(command, id, ct);
         }
+    }
+
+    private async Task CheckRenameAsync(DeltaSnapshot table, string name, CancellationToken ct)
+    {
+        await Rename.CheckAsync(table, name, ct);
+        var schedules = new TableSchedules(datasets);
+        if (await schedules.FindAsync(table, ct) is not null)
+            await schedules.EnsureNameIsFreeAsync(name, isView: ViewState.Of(table) is not null, ct);
     }
 
     // Null if nothing has the name.

@@ -81,7 +81,7 @@ internal static partial class IncrementalTables
     /// <exception cref="WriteConflictException">Another run has committed since this one was planned.</exception>
     public static IReadOnlyList<DeltaTransaction> Advance(BatchPlan plan, DeltaSnapshot? output, bool writesRows)
     {
-        if (!writesRows && plan.Positions.All(position => ReadPosition.Stored(output, position.AppId) >= position.To)) return [];
+        if (!writesRows && plan.Positions.All(position => position.IsReachedIn(output))) return [];
         return plan.Positions.Any(position => ReadPosition.Stored(output, position.AppId) != position.From)
             ? throw new WriteConflictException(plan.Output!.Dataset)
             : [.. plan.Positions.DistinctBy(p => p.AppId).Select(p => new DeltaTransaction { AppId = p.AppId, Version = p.To })];

@@ -41,6 +41,15 @@ internal sealed record PlannedStatement(string Operation, string? Target = null,
 
     /// <summary>For a MERGE with schema evolution, the columns that the target gains or widens; null for none.</summary>
     public IReadOnlyList<ColumnSchema>? Evolved { get; init; }
+
+    /// <summary>Its SCHEDULE and FRESHNESS; null for neither.</summary>
+    public PlannedTiming? Timing { get; init; }
+
+    /// <summary>For COPY INTO, the number of files that it loads.</summary>
+    public int? LoadedFiles { get; init; }
+
+    /// <summary>Its command and target, such as <c>DROP TABLE t</c>; null in the plans of earlier versions.</summary>
+    public string? Title { get; init; }
 }
 
 /// <summary>A job whose SQL is one SELECT over plain tables, without parameters.</summary>

@@ -43,8 +43,8 @@ internal sealed class PositionOwner(BatchSpec spec, DatasetVersion table, DeltaS
 
     private static bool IsOthers(ReadPosition claim) => claim.From >= 0 && claim.From != claim.To;
 
-    // 60 bits, so never negative.
-    private static long Hash(string text) =>
+    /// <summary>A hash in place of a version. It has 60 bits, and so is never negative.</summary>
+    public static long Hash(string text) =>
         long.Parse(Fingerprint.Of(text).AsSpan(0, 15), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 
     private ReadPosition Read(string id, long next) => new(id, ReadPosition.Stored(output, id), next);

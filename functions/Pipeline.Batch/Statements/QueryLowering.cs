@@ -1,3 +1,4 @@
+using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
 
@@ -20,11 +21,29 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
     /// <summary>Plans streams; null in an app without them.</summary>
     public Lazy<IStreamStatements>? Streams { get; init; }
 
+    /// <summary>Checks the schedules of tables; null where SQL is only bound.</summary>
+    public Lazy<TableScheduleWriter>? Schedules { get; init; }
+
     /// <summary>Lowers the SQL of a spec whose tables are open.</summary>
     public async Task<LoweredQuery> LowerAsync(BatchSpec spec, IReadOnlyList<OpenTable> open, List<SpecFault> faults, CancellationToken ct)
     {
         var query = new LoweredQuery(spec, open, null, e => e.Message);
         try
+        {
+            return await CompleteAsync(spec, await ToSelectAsync(), ct);
+        }
+        catch (SqlException e)
+        {
+            faults.Add(SpecFault.From("/query", e, query.Explain(e)));
+        }
+        catch (StorageException e) when (forJob ? !e.MayHeal : !e.IsOutage && e is not DataPolicyException { Rule: DataAccess.Rule })
+        {
+            faults.Add(SpecFault.From("/query", e));
+        }
+
+        return query with { Spec = spec with { Query = "", Output = spec.Statement is null ? spec.Output : null } };
+
+        async Task<LoweredQuery> ToSelectAsync()
         {
             if (await new StreamLowering(datasets, Streams).TryPlanAsync(query, ct) is { } ofStream)
                 return query.WithoutWork() with { Statement = ofStream };
@@ -47,16 +66,6 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
                 query = await ChangeAsync(query, statement, ct);
             return await ResolveAsync(query, ct);
         }
-        catch (SqlException e)
-        {
-            faults.Add(SpecFault.From("/query", e, query.Explain(e)));
-        }
-        catch (StorageException e) when (forJob ? !e.MayHeal : !e.IsOutage && e is not DataPolicyException { Rule: DataAccess.Rule })
-        {
-            faults.Add(SpecFault.From("/query", e));
-        }
-
-        return query with { Spec = spec with { Query = "", Output = spec.Statement is null ? spec.Output : null } };
     }
 
     /// <summary>Binds the SQL of a spec to tables that need not exist yet, and returns the columns of its query.</summary>
@@ -81,6 +90,16 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
         ? "A row's new value cannot be an aggregate. Put the aggregate into a subquery."
         : new SqlException(error.Kind, error.Reason, error.Position is { } at ? SqlFragment.Locate(statement, generated, at) : null)
             .Message;
+
+    // Adds what statements of several kinds have.
+    private async Task<LoweredQuery> CompleteAsync(BatchSpec spec, LoweredQuery query, CancellationToken ct)
+    {
+        if (query.Statement is not { } planned) return query;
+        if (query.Tables.FirstOrDefault(table => table.Load is not null) is { Load: { } load } files)
+            planned = planned with { LoadedFiles = files.Dataset.Files.Count, Notices = load.Notices };
+        if (spec.Statement?.Timing is not null) planned = await new TimingPlanner(datasets, Schedules!).AddToAsync(planned, spec, ct);
+        return query with { Statement = planned with { Title = SqlCommand.TitleOf(spec) } };
+    }
 
     private async Task<LoweredQuery> CreateAsync(LoweredQuery query, CreateStatement create, CancellationToken ct)
     {

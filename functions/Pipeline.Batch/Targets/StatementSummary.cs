@@ -1,3 +1,4 @@
+using System.Globalization;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -13,9 +14,19 @@ internal static class StatementSummary
 
     /// <summary>The outcome of a job whose summary is stored; null if it is not.</summary>
     public static async Task<BatchOutcome?> FindAsync(
-        IObjectStore store, JobRun run, IReadOnlyList<ColumnSchema> columns, TaskReport report, CancellationToken ct) =>
-        await store.FindAsync(JobFiles.Results, BatchFiles.Summary(run), ct) is not { } file ? null : new BatchOutcome(
-            report with { Rows = 1, Bytes = file.Length }, [.. columns.Select(c => new ResultColumn(c.Name, c.Type))], [file.Path]);
+        DatasetCatalog datasets, BatchPlan plan, JobRun run, TaskReport report, CancellationToken ct)
+    {
+        if (await datasets.Store.FindAsync(JobFiles.Results, BatchFiles.Summary(run), ct) is not { } file) return null;
+        CommitTracker.MarkCommitted();
+        // The statistics of one row are its values.
+        var footer = await datasets.Footers.ReadAsync(file, ct);
+        var values = footer.Columns.Zip(footer.RowGroups[0].Chunks, (column, chunk) => (column.Name, chunk.Statistics.Max)).ToDictionary();
+        var columns = plan.Target.SummaryColumns.Select(column => new ResultColumn(column.Name, column.Type));
+        return new BatchOutcome(report with { Rows = 1, Bytes = file.Length }, [.. columns], [file.Path])
+        {
+            Effect = StatementEffect.Describe(plan, column => long.Parse(values[column]!, CultureInfo.InvariantCulture)),
+        };
+    }
 
     /// <summary>Stores SQL constants as the result of a job.</summary>
     public static async Task WriteAsync(

@@ -11,6 +11,7 @@ internal abstract class StatementOutputTarget(BatchOutputSpec output) : OutputTa
     {
         var (rows, _) = await publisher.Inputs.MeasureAsync(plan.Container(), plan.ResultFiles(run), ct);
         await base.CommitAsync(publisher, plan, run, ct);
+        await publisher.Timings.ApplyAsync(plan.Statement, run, ct);
         var version = (await publisher.Tables.FindLogAsync(Output.Dataset, ct))?.Version;
         await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, Summarize(rows, version), ct);
     }
@@ -77,6 +78,8 @@ internal sealed class CatalogTarget(PlannedStatement statement) : JobTarget
     {
         await publisher.Checks.GuardAsync(plan, null, ct);
         var result = await publisher.Commands.RunAsync(statement, run, ct);
+        await publisher.Timings.ApplyAsync(plan.Statement, run, ct);
+        await publisher.Timings.CleanUpAsync(statement, ct);
         await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, result.ToSql(), ct);
     }
 }

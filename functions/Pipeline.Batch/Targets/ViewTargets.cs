@@ -41,6 +41,7 @@ internal sealed class CurrentViewTarget(PlannedRefresh refresh) : JobTarget
     public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
     {
         await publisher.Checks.GuardAsync(plan, null, ct);
+        await publisher.Timings.ApplyAsync(plan.Statement, run, ct);
         await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, RefreshTarget.Summarize(refresh, 0, null), ct);
     }
 }

@@ -26,6 +26,8 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
         }
         catch (Exception e) when (commit.HasCommitted && AfterCommit.IsOutage(e))
         {
+            if (plan.Statement?.Timing is not null)
+                ReadWarnings.Add(["The schedule and the freshness target may not be set. Check them with SHOW CREATE TABLE."]);
             ReadWarnings.Add([AfterCommit.Warning("job", e)]);
             return outcome with { IsUnfinished = true };
         }
@@ -72,8 +74,7 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
     // The rows of a statement's query are in the table by now. Its result is their number.
     private async Task<BatchOutcome?> EndStatementAsync(BatchPlan plan, JobRun run, TaskReport report, CancellationToken ct)
     {
-        if (await StatementSummary.FindAsync(store, run, plan.Target.SummaryColumns, report, ct) is not { } outcome) return null;
-        CommitTracker.MarkCommitted();
+        if (await StatementSummary.FindAsync(publisher.Datasets, plan, run, report, ct) is not { } outcome) return null;
         await RemoveAsync(JobFiles.Results, $"{BatchFiles.Parts(run)}part-", ct);
         if (plan.LeavesFiles) await RemoveAsync(JobFiles.Container, run.Folder, ct);
         return outcome;

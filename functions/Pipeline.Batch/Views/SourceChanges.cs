@@ -11,11 +11,8 @@ internal sealed record SourceChanges(DatasetSnapshot Added, DatasetSnapshot Remo
     /// <summary>A source as a view records it.</summary>
     public static ViewSource Record(OpenTable table, string dataset) => new(
         table.Schema.Name, dataset, table.Dataset.TableId, table.Dataset.Version,
-        table.View is { } view ? SchemaOf(view)
+        table.View is { } view ? Staleness.FingerprintOf(view)
             : Fingerprint.Of(table.Dataset.Columns.SelectMany(column => (string[])[column.Name, column.Type, $"{column.Source}"])));
-
-    /// <summary>What a refresh records of a plain view.</summary>
-    public static string SchemaOf(Sql.ViewDefinition view) => Fingerprint.Of([view.Query, .. view.Tables.Values]);
 
     /// <summary>The changes between two records of a source; null for none.</summary>
     /// <exception cref="UntrackedRowsException">They are not known; the message says why.</exception>

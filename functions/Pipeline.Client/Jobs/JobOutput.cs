@@ -29,6 +29,14 @@ public sealed record JobOutput(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ColumnDrift>? Drift { get; init; }
 
+    /// <summary>What a statement did, for people: <c>4 rows written (full refresh)</c>. Null for other jobs.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Summary { get; init; }
+
+    /// <summary>The rows that a statement wrote, changed or deleted. Null for DDL, and for other jobs.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? RowsAffected { get; init; }
+
     /// <summary>The paths of all files. Those that are not listed are named like the first one, with their own number at the end.</summary>
     internal IEnumerable<string> AllFiles()
     {

@@ -36,6 +36,9 @@ public sealed record ScheduleView(
 
     /// <summary>Why the app has paused it: its owner was removed or lost the role. Null otherwise.</summary>
     public string? PauseReason { get; init; }
+
+    /// <summary>The table or materialized view whose <c>SCHEDULE</c> clause it is; null for the schedule of a spec.</summary>
+    public string? Table { get; init; }
 }
 
 /// <summary>The outcome of one scheduled run.</summary>

@@ -29,6 +29,7 @@ namespace Pipeline.Embedded.Cli;
 [JsonSerializable(typeof(JobView))]
 [JsonSerializable(typeof(JobPlan))]
 [JsonSerializable(typeof(ScheduleList))]
+[JsonSerializable(typeof(ScheduleRuns))]
 [JsonSerializable(typeof(SubscriptionList))]
 [JsonSerializable(typeof(WorkflowSteps))]
 [JsonSerializable(typeof(ClusterView))]

@@ -39,9 +39,14 @@ internal static class JobRunner
     public static async Task FinishAsync(CliContext context, AppConnection app, string id, ResultOutput.Target target)
     {
         var job = await WaitOrCancelAsync(context, app, id);
+        var isForPeople = target is { Format: OutputFormat.Table, File: null };
+        // The result of DDL is a row of zeros.
+        var ddl = isForPeople && job.Output is { RowsAffected: null } output ? output.Summary : null;
         try
         {
-            await target.WriteAsync(new JobRows(app.Client, job.Id));
+            if (ddl is not null) context.Out.WriteLine(Shown.Text(ddl));
+            else if (isForPeople && job.Kind == WorkflowSpec.Kind) await target.WriteAsync(new WorkflowRows(app.Client, job.Id));
+            else await target.WriteAsync(new JobRows(app.Client, job.Id));
         }
         catch (CliException e) when (e.Fault.ExitCode == ExitCode.Unreachable)
         {
@@ -52,7 +57,7 @@ internal static class JobRunner
         JobText.Warn(context, ModelText.MarkDriftWarnings(job.Output));
         if (job.Output?.Statistics.GetValueOrDefault("files") is > 0 and var files && job.Kind == CommandSpec.Kind)
             context.Note($"Save its {Shown.Count(files, "file")} with: result {id} --files FOLDER");
-        context.Note(JobText.Summary(job));
+        context.Note(JobText.Summary(job, withResult: ddl is null));
     }
 
     /// <summary>Waits for a job and shows its progress.</summary>

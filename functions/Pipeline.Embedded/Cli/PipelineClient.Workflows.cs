@@ -8,6 +8,10 @@ internal sealed partial class PipelineClient
     public Task<WorkflowSteps> GetStepsAsync(string id, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Get, $"{JobPath(id)}/steps", null, CliJson.Default.WorkflowSteps, cancellationToken);
 
+    /// <summary>The latest runs of a schedule.</summary>
+    public Task<ScheduleRuns> ListScheduleRunsAsync(string name, CancellationToken cancellationToken) => SendAsync(
+        HttpMethod.Get, $"api/schedules/{Segment(name, "schedule name")}/runs", null, CliJson.Default.ScheduleRuns, cancellationToken);
+
     /// <summary>Continues a workflow with a corrected spec.</summary>
     public Task<JobAccepted> RestartAsync(string id, ReadOnlyMemory<byte> spec, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Post, $"{JobPath(id)}/restart?corrected=1", Json(spec), CliJson.Default.JobAccepted, cancellationToken);

@@ -72,6 +72,7 @@ internal sealed class JobLineage(JobService jobs, ScheduleService schedules, Dur
         foreach (var (use, id) in Outputs(uses))
         {
             Connect(graph, use, id);
+            graph[id] = graph[id] with { Schedules = [.. (graph[id].Schedules ?? []).Union([schedule.Name])] };
             // A run that was rejected has no job, and one that failed may be older than the recent ones.
             if (schedule.Last is { Error: { } error } last && !(graph[id].UpdatedAt > last.Time) && graph[id].State != LineageState.Running
                 && (last.JobId is null || graph[id].JobId is null))

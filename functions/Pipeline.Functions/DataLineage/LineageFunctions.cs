@@ -25,6 +25,7 @@ public sealed class LineageFunctions(
         var graph = new LineageGraph();
         await new StoredLineage(datasets, models, streams).AddToAsync(graph, cancellationToken);
         await new JobLineage(jobs, schedules, client).AddToAsync(graph, cancellationToken);
+        graph.AddFreshness(await new FreshnessMonitor(datasets, schedules.Time).ReadAsync(cancellationToken));
         graph.Retain([.. await datasets.Access.FilterAsync(graph.Ids, id => id, cancellationToken)]);
         return Responses.Ok(graph.ToView());
     }

@@ -1,3 +1,4 @@
+using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.DataLineage;
@@ -33,6 +34,17 @@ internal sealed class LineageGraph
 
     public void Connect(IEnumerable<string> inputs, string id) =>
         this[id] = this[id] with { Inputs = [.. this[id].Inputs.Union(inputs).Where(input => input != id).Order(StringComparer.Ordinal)] };
+
+    /// <summary>Adds the freshness of tables. One that misses its target is stale, unless it has failed.</summary>
+    public void AddFreshness(IReadOnlyDictionary<string, FreshnessView> tables)
+    {
+        foreach (var (dataset, freshness) in tables)
+        {
+            var node = this[DataUse.Dataset(dataset)] with { Freshness = freshness };
+            var isStale = freshness.Alarm is not null && node.State != LineageState.Failed;
+            this[node.Id] = isStale ? node with { State = LineageState.Stale, Detail = freshness.Alarm } : node;
+        }
+    }
 
     /// <summary>Removes all other nodes, and the edges from them.</summary>
     public void Retain(HashSet<string> ids)

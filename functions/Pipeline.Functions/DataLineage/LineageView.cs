@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Pipeline.Jobs;
 
 namespace Pipeline.DataLineage;
 
@@ -26,6 +27,12 @@ internal sealed record LineageNode(string Id, string Kind, string Name)
 
     /// <summary>The latest job that writes it, if that is known.</summary>
     public string? JobId { get; init; }
+
+    /// <summary>The names of the schedules that write it; absent for none.</summary>
+    public IReadOnlyList<string>? Schedules { get; init; }
+
+    /// <summary>How it stands against its freshness target; absent if it has none.</summary>
+    public FreshnessView? Freshness { get; init; }
 }
 
 /// <summary>How a node of the lineage stands.</summary>
@@ -38,7 +45,7 @@ internal enum LineageState
     /// <summary>No input is known to be newer, and its last job has not failed.</summary>
     Fresh,
 
-    /// <summary>An input has changed since, or is stale or has failed itself.</summary>
+    /// <summary>An input has changed since, or is stale or has failed itself; or it misses its freshness target.</summary>
     Stale,
 
     /// <summary>A job is writing it, or it is a stream that runs.</summary>

@@ -103,7 +103,7 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
         if (source.Version is not { } version)
         {
             var view = await ViewFiles.FindAsync(datasets.Store, source.Dataset, ct);
-            return view is null ? null : Batch.SourceChanges.SchemaOf(view) != source.Schema;
+            return view is null ? null : Jobs.Staleness.FingerprintOf(view) != source.Schema;
         }
 
         var table = await datasets.Log.FindAsync(source.Dataset, ct);

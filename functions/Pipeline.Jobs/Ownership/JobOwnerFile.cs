@@ -8,7 +8,11 @@ namespace Pipeline.Jobs;
 /// <param name="Owner">The user.</param>
 /// <param name="At">When.</param>
 /// <param name="Hidden">The inputs that the user could read only through views.</param>
-internal sealed record JobSubmission(Identity Owner, DateTimeOffset At, IReadOnlyList<string> Hidden);
+internal sealed record JobSubmission(Identity Owner, DateTimeOffset At, IReadOnlyList<string> Hidden)
+{
+    /// <summary>The user as the owner of a schedule that the job creates.</summary>
+    public Owner? RunsAs { get; init; }
+}
 
 /// <summary>Stores a job's owner for its tasks and for grants, neither of which can read the orchestration's input.</summary>
 internal static class JobOwnerFile
@@ -22,7 +26,7 @@ internal static class JobOwnerFile
         if (Caller.Current is not { } caller)
             return;
         var readable = await DataAccess.Of(store).FilterAsync(use.ViewSources, source => source, ct);
-        var submission = new JobSubmission(caller.ToIdentity(), now, [.. use.ViewSources.Except(readable)]);
+        var submission = new JobSubmission(caller.ToIdentity(), now, [.. use.ViewSources.Except(readable)]) { RunsAs = Owner.OfCaller() };
         using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(submission, StoredJson.Options));
         try
         {

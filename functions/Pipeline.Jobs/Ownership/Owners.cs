@@ -12,12 +12,14 @@ namespace Pipeline.Jobs;
 internal sealed class Owners(UserStore? users, AccessSettings? settings = null, EntraDirectory? entra = null)
 {
     /// <summary>The current caller as the owner of something that runs later; null if there is no caller.</summary>
-    public async Task<Owner?> OfCallerAsync(CancellationToken ct)
+    public async Task<Owner?> OfCallerAsync(CancellationToken ct) => Owner.OfCaller() is { } owner ? await PinAsync(owner, ct) : null;
+
+    /// <summary>An owner with what identifies their user or key later.</summary>
+    public async Task<Owner> PinAsync(Owner owner, CancellationToken ct)
     {
-        var owner = Owner.OfCaller();
-        if (owner is not null && FindNamedKey(owner) is not null)
+        if (FindNamedKey(owner) is not null)
             return owner with { IsNamedKey = true };
-        if (owner is null || !IsUser(owner))
+        if (!IsUser(owner))
             return owner;
         return owner with { UserCreatedAt = (await FindUserAsync(owner, UserStore.KeptFor, ct))?.CreatedAt };
     }

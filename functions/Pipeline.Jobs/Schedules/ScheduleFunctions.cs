@@ -33,6 +33,16 @@ public sealed class ScheduleFunctions(ScheduleService schedules)
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken) => Responses.Ok(await schedules.GetAsync(client, name, cancellationToken));
 
+    /// <summary>Lists a schedule's last 50 runs, newest first.</summary>
+    [Function("ListScheduleRuns")]
+    [RequiresRole(Role.Reader)]
+    [Answers(200, typeof(ScheduleRuns))]
+    public async Task<IActionResult> ListRunsAsync(
+        [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/schedules/{name}/runs")] HttpRequest request,
+        string name,
+        [DurableClient] DurableTaskClient client,
+        CancellationToken cancellationToken) => Responses.Ok(await schedules.ListRunsAsync(client, name, cancellationToken));
+
     /// <summary>Pauses a schedule: it starts no jobs until it is resumed.</summary>
     [Function("PauseSchedule")]
     [DefersAudit]

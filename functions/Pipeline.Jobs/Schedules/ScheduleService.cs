@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.DurableTask;
@@ -12,13 +13,25 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
 {
     // The id of a job has the schedule's name and the time.
     internal const string TimeFormat = "yyyyMMdd'T'HHmm'Z'";
-    private const int MaxNameLength = JobId.MaxLength - 15;
+    internal const int MaxNameLength = JobId.MaxLength - 15;
+
+    private const int ParallelReads = 8;
 
     // A time that is older has been missed. Jobs that are on time do not wait for those before.
     private static readonly TimeSpan Punctual = TimeSpan.FromMinutes(2);
 
     // The clock strikes every minute.
     private static readonly TimeSpan Turn = TimeSpan.FromSeconds(45);
+
+    // The last job that this instance has started for each table. Two schedules that refresh one view take turns, or one would fail
+    // with a write conflict.
+    private readonly ConcurrentDictionary<string, string> _writers = new();
+
+    /// <summary>Knows the schedules of tables; null in an app without tables.</summary>
+    internal TableSchedules? Tables { get; set; }
+
+    /// <summary>The clock of schedules and freshness targets.</summary>
+    internal TimeProvider Time => time;
 
     /// <summary>Makes a schedule of a spec that has one, or changes that of the same name. Where its times stay the same, none is lost by it.</summary>
     /// <param name="client">The task hub.</param>
@@ -39,6 +52,8 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
             throw new SpecException("/id", $"'{name}' is not a valid schedule name (used in job ids such as daily-report-20261223T0600Z). Give the spec an \"id\" of at most {MaxNameLength} letters, digits, '-' or '_'.");
 
         var now = time.GetUtcNow();
+        if (Tables is not null)
+            await Tables.DeleteIfOrphanAsync(name, cancellationToken);
         await EnsureOwnsAsync(name, cancellationToken);
         var owner = await jobs.Owners.OfCallerAsync(cancellationToken);
         var subjects = await new SpecAccess(jobs).FindSubjectsAsync(json, cancellationToken);
@@ -51,18 +66,9 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
                 Owner = owner,
                 Subjects = subjects,
             };
-            if (old?.PauseReason is not null)
-                old = old with { Status = ScheduleState.Active, PauseReason = null, Through = now };
-            return old is null ? made : old with
-            {
-                Owner = owner,
-                Subjects = subjects,
-                Kind = made.Kind,
-                Schedule = schedule,
-                Spec = made.Spec,
-                UpdatedAt = now,
-                Through = old.Schedule with { CatchUp = schedule.CatchUp } == schedule ? old.Through : now,
-            };
+            if (old?.Table is { } table)
+                throw new SpecException("/id", $"The schedule '{name}' belongs to '{table.Name}'. Give the spec another \"id\".");
+            return old?.RedefinedAs(made) ?? made;
         }, cancellationToken);
         return (await ViewAsync(client, put!, cancellationToken), isNew);
     }
@@ -75,7 +81,7 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         {
             try
             {
-                if (await store.FindAsync(name, cancellationToken) is var (schedule, _)
+                if (await store.FindAsync(name, cancellationToken) is var (schedule, _) && !await IsOrphanAsync(schedule, cancellationToken)
                     && await new SpecAccess(jobs).IsVisibleAsync(StandingSpecOf(schedule), cancellationToken))
                     views.Add(await ViewAsync(client, schedule, cancellationToken));
             }
@@ -93,6 +99,17 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
     {
         var schedule = await FindAsync(name, cancellationToken);
         return await ViewAsync(client, schedule, cancellationToken) with { Spec = schedule.Spec };
+    }
+
+    /// <summary>The latest runs of a schedule.</summary>
+    /// <exception cref="NotFoundException">There is none of that name.</exception>
+    internal async Task<ScheduleRuns> ListRunsAsync(DurableTaskClient client, string name, CancellationToken ct)
+    {
+        var runs = (await FindAsync(name, ct)).Runs().ToList();
+        var views = new ScheduleRunView[runs.Count];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };
+        await Parallel.ForAsync(0, runs.Count, options, async (i, token) => views[i] = await ViewAsync(client, runs[i], token));
+        return new ScheduleRuns(views);
     }
 
     /// <summary>Pauses a schedule, or resumes it with the next time that comes.</summary>
@@ -131,7 +148,7 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
     {
         var now = time.GetUtcNow();
         var started = await jobs.SubmitAsync(client, Json(await FindAsync(name, cancellationToken)), JobId.New(now), cancellationToken, now);
-        await store.ChangeAsync(name, old => old is null ? null : old with { Last = new ScheduledRun(now, started.Id) }, cancellationToken);
+        await store.ChangeAsync(name, old => old?.After(new ScheduledRun(now, started.Id)), cancellationToken);
         return started;
     }
 
@@ -145,19 +162,33 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
             if (await TryStartDueAsync(client, name, cancellationToken) is { } job)
                 behind.Add(name, job);
         }
+        using var oneAtATime = new SemaphoreSlim(1);
         using var turn = new CancellationTokenSource(Turn, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(turn.Token, cancellationToken);
         try
         {
             await Task.WhenAll(behind.Select(async schedule =>
             {
-                for (var job = schedule.Value; job is not null; job = await TryStartDueAsync(client, schedule.Key, either.Token))
+                for (var job = schedule.Value; job is not null; job = await StartNextAsync(schedule.Key))
                     await client.WaitForInstanceCompletionAsync(job, getInputsAndOutputs: false, either.Token);
             }));
         }
         catch (Exception) when (turn.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
             // The next call goes on.
+        }
+
+        async Task<string?> StartNextAsync(string name)
+        {
+            await oneAtATime.WaitAsync(either.Token);
+            try
+            {
+                return await TryStartDueAsync(client, name, either.Token);
+            }
+            finally
+            {
+                oneAtATime.Release();
+            }
         }
     }
 
@@ -181,7 +212,14 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
 
     private async Task<string?> StartDueAsync(DurableTaskClient client, string name, CancellationToken cancellationToken)
     {
-        if (await store.FindAsync(name, cancellationToken) is not ({ Status: ScheduleState.Active } schedule, var etag))
+        if (await store.FindAsync(name, cancellationToken) is not var (schedule, etag))
+            return null;
+        if (await IsOrphanAsync(schedule, cancellationToken))
+        {
+            await Tables!.DeleteIfOrphanAsync(name, cancellationToken);
+            return null;
+        }
+        if (schedule.Status != ScheduleState.Active)
             return null;
         try
         {
@@ -213,15 +251,21 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         var now = time.GetUtcNow();
         foreach (var at in schedule.Schedule.Due(schedule.Through, now, out var skipped))
         {
-            if (now - at > Punctual && schedule.Last?.JobId is { } before
-                && await jobs.FindAsync(client, before, cancellationToken) is { Status: JobStatus.Pending or JobStatus.Running or JobStatus.Suspended })
-                return before;
-            var (run, isDone) = await StartAsync(client, schedule, at, cancellationToken);
-            schedule = schedule with
+            var uses = schedule.Table is null ? [] : await TableScheduleWriter.UsesAsync(jobs, schedule, cancellationToken);
+            var written = uses.SelectMany(use => use.Outputs).ToList();
+            var previous = now - at > Punctual || schedule.Table is not null ? schedule.Last?.JobId : null;
+            foreach (var before in written.Select(_writers.GetValueOrDefault).Append(previous).OfType<string>().Distinct())
             {
-                Last = run,
+                if (IsActive(await jobs.FindAsync(client, before, cancellationToken)))
+                    return before;
+            }
+            var (run, isDone) = await StartAsync(client, schedule, at, cancellationToken);
+            foreach (var table in written.Where(_ => run.JobId is not null))
+                _writers[table] = run.JobId!;
+            schedule = schedule.After(run) with
+            {
                 Through = isDone ? at : schedule.Through,
-                Skipped = schedule.Skipped + (isDone ? skipped : 0),
+                Skipped = schedule.Skipped + (isDone && schedule.Table is null ? skipped : 0),
             };
             etag = await store.WriteAsync(schedule, etag, cancellationToken);
             if (!isDone)
@@ -288,11 +332,8 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
     private async Task<ScheduleView> ViewAsync(DurableTaskClient client, StoredSchedule schedule, CancellationToken cancellationToken)
     {
         var last = schedule.Last;
-        if (last?.JobId is { } id && await jobs.FindAsync(client, id, cancellationToken) is { } job)
-        {
-            var showsError = job.Error is not null && await jobs.Access.AllowsAsync(DataUse.Result(id), cancellationToken);
-            last = last with { Status = job.Status, Error = showsError ? job.Error!.Message : null };
-        }
+        if (last is not null && await ViewAsync(client, last, cancellationToken) is var run)
+            last = last with { Status = run.Status, Error = run.Error };
         var next = schedule.Status == ScheduleState.Active ? schedule.Schedule.Next(schedule.Through) : null;
         return new ScheduleView(
             schedule.Name, schedule.Kind, schedule.Schedule.Cron, schedule.Schedule.TimeZone, schedule.Status, next, last, schedule.Skipped, schedule.CreatedAt, schedule.UpdatedAt)
@@ -300,14 +341,32 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
             Warning = schedule.Schedule.Warning,
             Owner = schedule.Owner?.Name,
             PauseReason = schedule.PauseReason,
+            Table = schedule.Table?.Name,
         };
     }
+
+    private async Task<ScheduleRunView> ViewAsync(DurableTaskClient client, ScheduledRun run, CancellationToken ct)
+    {
+        if (run.JobId is not { } id || await jobs.FindAsync(client, id, ct) is not { } job)
+            return new ScheduleRunView(run.Time, run.JobId, run.Status, run.Error);
+        long? milliseconds = IsActive(job) ? null : (long)(job.UpdatedAt - job.CreatedAt).TotalMilliseconds;
+        var view = new ScheduleRunView(run.Time, id, job.Status, Milliseconds: milliseconds);
+        var detailed = view with { Error = job.Error?.Message, Summary = job.Output?.Summary };
+        return detailed == view || await jobs.Access.AllowsAsync(DataUse.Result(id), ct) ? detailed : view;
+    }
+
+    private static bool IsActive(JobView? job) => job is { Status: JobStatus.Pending or JobStatus.Running or JobStatus.Suspended };
+
+    private async Task<bool> IsOrphanAsync(StoredSchedule schedule, CancellationToken ct) =>
+        Tables is not null && await Tables.IsOrphanAsync(schedule, ct);
 
     private static StandingSpec StandingSpecOf(StoredSchedule schedule) => new(Json(schedule), schedule.Owner?.Name, schedule.Subjects);
 
     private async Task<StoredSchedule> FindAsync(string name, CancellationToken cancellationToken)
     {
         var (schedule, _) = await store.FindAsync(name, cancellationToken) ?? throw Unknown(name);
+        if (await IsOrphanAsync(schedule, cancellationToken))
+            throw Unknown(name);
         await new SpecAccess(jobs).EnsureVisibleAsync($"schedule '{name}'", StandingSpecOf(schedule), cancellationToken);
         return schedule;
     }

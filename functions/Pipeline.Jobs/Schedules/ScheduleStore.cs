@@ -90,6 +90,8 @@ internal sealed record StoredSchedule(
     int Skipped = 0,
     ScheduledRun? Last = null)
 {
+    private const int MaxRuns = 50;
+
     /// <summary>Who its jobs run as; null if it has no owner.</summary>
     public Owner? Owner { get; init; }
 
@@ -98,4 +100,36 @@ internal sealed record StoredSchedule(
 
     /// <summary>Why the app has paused it: its owner was removed or lost the role. Null otherwise.</summary>
     public string? PauseReason { get; init; }
+
+    /// <summary>The table whose statement has made it; null for the schedule of a spec.</summary>
+    public ScheduledTable? Table { get; init; }
+
+    /// <summary>The runs before <see cref="Last"/>, newest first; null for none.</summary>
+    public IReadOnlyList<ScheduledRun>? Earlier { get; init; }
+
+    /// <summary>Its latest runs, newest first.</summary>
+    public IEnumerable<ScheduledRun> Runs() => Last is null ? Earlier ?? [] : (Earlier ?? []).Prepend(Last);
+
+    /// <summary>The schedule after a run. That replaces an attempt for the same time that started no job.</summary>
+    public StoredSchedule After(ScheduledRun run) => this with
+    {
+        Last = run,
+        Earlier = [.. Runs().Where(old => old.JobId is null ? old.Time != run.Time : old.JobId != run.JobId).Take(MaxRuns - 1)],
+    };
+
+    /// <summary>The schedule with the definition and the owner of a new one. If its times stay the same, none is lost.</summary>
+    public StoredSchedule RedefinedAs(StoredSchedule made)
+    {
+        var continues = PauseReason is null && Schedule with { CatchUp = made.Schedule.CatchUp } == made.Schedule;
+        return made with
+        {
+            Status = PauseReason is null ? Status : ScheduleState.Active,
+            Through = continues ? Through : made.Through,
+            CreatedAt = CreatedAt,
+            Skipped = Skipped,
+            Last = Last,
+            // These errors may quote tables that the readers of the new spec must not see.
+            Earlier = Earlier?.Select(run => run with { Error = null }).ToList(),
+        };
+    }
 }

@@ -37,7 +37,11 @@ internal sealed class WorkflowService(JobService jobs, IObjectStore store, TimeP
                 : default(TimeSpan?);
             views[step.Index] = new StepView(
                 step.Shape.Name, step.Shape.Kind, [.. dependsOn], status, step.State.Attempts, job?.Id, (long?)took?.TotalMilliseconds,
-                job?.Output?.Rows, note);
+                job?.Output?.Rows, note)
+            {
+                Summary = job?.Output?.Summary,
+                RowsAffected = job?.Output?.RowsAffected,
+            };
         }, cancellationToken);
         return new WorkflowSteps(views);
     }

@@ -18,7 +18,14 @@ public sealed record WorkflowSteps(IReadOnlyList<StepView> Steps);
 /// <param name="Note">The step's error, or its job's status note.</param>
 public sealed record StepView(
     string Name, string Kind, IReadOnlyList<string> DependsOn, StepStatus Status, int Attempts,
-    string? JobId = null, long? Milliseconds = null, long? Rows = null, string? Note = null);
+    string? JobId = null, long? Milliseconds = null, long? Rows = null, string? Note = null)
+{
+    /// <summary>What the step's statement did, for people; null for other steps.</summary>
+    public string? Summary { get; init; }
+
+    /// <summary>The rows that its statement wrote, changed or deleted. Null for DDL, and for other steps.</summary>
+    public long? RowsAffected { get; init; }
+}
 
 /// <summary>The status of a step, serialised by name in JSON.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<StepStatus>))]

@@ -25,6 +25,8 @@ internal static class AppInstruments
             .Select(member => Measure(member.Status == MemberStatus.Down ? 0 : 1, "member", member.Name)));
         Gauge("cluster.role.members", "{member}", "The members that are up and have a role.", app => (app.Cluster?.Roles ?? [])
             .Select(role => Measure(role.Members, "role", role.Name)));
+        Gauge("table.stale", null, "1 if the table misses its freshness target, or that cannot be checked.", app => app.Tables?
+            .Select(table => Measure(table.Value.Alarm is null ? 0 : 1, "table", table.Key)) ?? []);
         Gauge("stream.up", null, "0 if the stream's state or its lag cannot be read.", app => app.Streams?
             .Select(stream => Measure(stream.Value?.Lag is null ? 0 : 1, "stream", stream.Key)) ?? []);
         StreamGauge("running", null, "1 if the stream runs, 0 if it is paused.", s => s.Status == StreamStatus.Running ? 1 : 0);

@@ -27,6 +27,7 @@ internal sealed partial class AppMetrics
 
     private readonly JobQueries _jobs;
     private readonly StreamStates _streams;
+    private readonly FreshnessMonitor _freshness;
     private readonly HealthProbe _health;
     private readonly IClusterDirectory? _cluster;
     private readonly TimeProvider _time;
@@ -39,9 +40,10 @@ internal sealed partial class AppMetrics
 
     public AppMetrics(
         IMeterFactory meters, JobQueries jobs, StreamStates streams, HealthProbe health, TimeProvider time, ILogger<AppMetrics> logger,
-        Topology? topology = null, IClusterDirectory? cluster = null)
+        FreshnessMonitor freshness, Topology? topology = null, IClusterDirectory? cluster = null)
     {
         (_jobs, _streams, _health, _cluster, _time, _logger) = (jobs, streams, health, cluster, time, logger);
+        _freshness = freshness;
         _refresh = new(time, s_reuse);
         _jobSample = new(time, topology is { IsSingleProcess: true } ? TimeSpan.Zero : TimeSpan.FromMinutes(1));
         AppInstruments.Create(
@@ -80,9 +82,10 @@ internal sealed partial class AppMetrics
         var (now, token) = (_time.GetUtcNow(), timeout.Token);
         try
         {
-            return new Snapshot(now, new AppSample(
+            var sample = new AppSample(
                 await _jobSample.GetAsync(() => _jobs.ReadAsync(client, null, token)), await _streams.ReadAsync(token),
-                _cluster is null ? null : await _cluster.GetAsync(token)));
+                _cluster is null ? null : await _cluster.GetAsync(token));
+            return new Snapshot(now, sample with { Tables = await _freshness.ReadAsync(token) });
         }
         catch (Exception e)
         {

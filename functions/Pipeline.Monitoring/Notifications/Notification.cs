@@ -8,7 +8,7 @@ namespace Pipeline.Monitoring;
 /// <param name="Type">The event, such as <c>job.failed</c> or <c>schedule.paused</c>.</param>
 /// <param name="Time">When it happened.</param>
 /// <param name="Text">One line for a chat. It has only validated names, as chats interpret markup.</param>
-/// <param name="Subject">The job's id, or the name of the schedule, stream, member or role.</param>
+/// <param name="Subject">The job's id, or the name of the schedule, table, stream, member or role.</param>
 /// <param name="Kind">The kind of the job or alarm.</param>
 /// <param name="Message">The error.</param>
 /// <param name="Name">The job's name.</param>
@@ -52,6 +52,15 @@ internal sealed record Notification(
     public static Notification OfPaused(Subscription subscription, string reason, DateTimeOffset now) => new(
         Fingerprint.Of(subscription.Path, subscription.ETag, reason), "subscription.paused", now,
         $"Pipeline subscription {subscription.Name} was paused.", subscription.Name, "owner", reason);
+
+    public static Notification OfStale(string table, FreshnessView freshness, DateTimeOffset now)
+    {
+        var since = freshness.Since ?? now;
+        var shown = string.Concat(table.Select(c => char.IsLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
+        return new Notification(
+            Fingerprint.Of($"table/{table}/{freshness.Target}/{since.UtcTicks}"), "table.stale", since,
+            $"Pipeline table {shown} misses its freshness target.", table, "freshness", freshness.Alarm);
+    }
 
     public static Notification Of(string stream, StreamAlarm alarm) => new(
         Fingerprint.Of($"stream/{stream}/{alarm.Kind}/{alarm.Since.UtcTicks}"), "stream.alarm", alarm.Since,

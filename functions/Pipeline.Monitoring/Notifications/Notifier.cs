@@ -9,7 +9,8 @@ namespace Pipeline.Monitoring;
 
 /// <summary>
 /// Calls a webhook, at least once, for each failed job, schedule that could not start its job, stream alarm, member that is down and role
-/// that nobody holds, and for each schedule or subscription that is paused because of its owner.
+/// that nobody holds, for each table that misses its freshness target, and for each schedule or subscription that is paused because
+/// of its owner.
 /// </summary>
 /// <remarks>It polls, so a failure is reported even if the instance that saw it has died. A stored cursor says what was sent.</remarks>
 internal sealed partial class Notifier(
@@ -21,6 +22,7 @@ internal sealed partial class Notifier(
 
     private const string Streams = "stream/";
     private const string Cluster = "cluster/";
+    private const string Tables = "table/";
 
     // Covers clock skew, and failures that the task hub lists late.
     private static readonly TimeSpan s_overlap = TimeSpan.FromMinutes(10);
@@ -37,6 +39,8 @@ internal sealed partial class Notifier(
             await AddJobsAsync(current, client, sample.Jobs.Failed.Where(job => job.UpdatedAt > cursor.After), cancellationToken);
         foreach (var (name, state) in sample.Streams ?? new Dictionary<string, StreamStateView?>())
             AddAlarms(current, name, state, cursor);
+        foreach (var (name, freshness) in sample.Tables?.Where(table => table.Value.Alarm is not null) ?? [])
+            current[Tables + name] = Notification.OfStale(name, freshness, time.GetUtcNow());
         foreach (var member in sample.Cluster?.Members.Where(member => member.Status == MemberStatus.Down) ?? [])
             current[$"{Cluster}member/{member.Name}"] = Notification.Of(member);
         foreach (var role in sample.Cluster?.Roles.Where(role => role.Members == 0) ?? [])
@@ -73,10 +77,13 @@ internal sealed partial class Notifier(
     }
 
     // Whether a sample would show the event with a key.
-    private static bool Covers(AppSample sample, string key) =>
-        key.StartsWith(Cluster, StringComparison.Ordinal) ? sample.Cluster is not null
-        : !key.StartsWith(Streams, StringComparison.Ordinal) ? sample.Jobs is not null
-        : sample.Streams is { } streams && (!streams.TryGetValue(key.Split('/')[1], out var state) || state is not null);
+    private static bool Covers(AppSample sample, string key) => key[..(key.IndexOf('/', StringComparison.Ordinal) + 1)] switch
+    {
+        Cluster => sample.Cluster is not null,
+        Tables => sample.Tables is not null,
+        Streams => sample.Streams is { } streams && (!streams.TryGetValue(key.Split('/')[1], out var state) || state is not null),
+        _ => sample.Jobs is not null,
+    };
 
     private void AddAlarms(Dictionary<string, Notification> found, string stream, StreamStateView? state, Cursor cursor)
     {

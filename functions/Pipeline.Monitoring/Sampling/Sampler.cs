@@ -11,14 +11,19 @@ namespace Pipeline.Monitoring;
 /// <param name="Jobs">The task hub.</param>
 /// <param name="Streams">The streams by name; null for one whose state cannot be read.</param>
 /// <param name="Cluster">The members; also null if the app is not a cluster.</param>
-internal sealed record AppSample(JobSample? Jobs, IReadOnlyDictionary<string, StreamStateView?>? Streams, ClusterView? Cluster);
+internal sealed record AppSample(JobSample? Jobs, IReadOnlyDictionary<string, StreamStateView?>? Streams, ClusterView? Cluster)
+{
+    /// <summary>The tables that have a freshness target.</summary>
+    public IReadOnlyDictionary<string, FreshnessView>? Tables { get; init; }
+}
 
 /// <summary>
 /// Reads jobs, streams and members once, for histories, exported metrics and notifications. A part that fails does not stop the others.
 /// </summary>
 internal sealed class Sampler(
     JobQueries jobs, StreamStates streams, StreamHistoryStore histories, Notifier notifier, NotificationSettings notifications,
-    OtlpSettings otlp, IObjectStore store, IConfiguration configuration, TimeProvider time, IServiceProvider services)
+    FreshnessMonitor freshness, OtlpSettings otlp, IObjectStore store, IConfiguration configuration, TimeProvider time,
+    IServiceProvider services)
 {
     private const string CursorPath = "sampler.json";
 
@@ -37,6 +42,8 @@ internal sealed class Sampler(
         if (watchesJobs || target is not null || otlp.Metrics)
             await TryAsync(async () => sample = sample with { Jobs = await jobs.ReadAsync(client, new[] { watched, notified }.Min(), ct) });
         await TryAsync(async () => sample = sample with { Streams = await streams.ReadAsync(ct) });
+        if (target is not null || otlp.Metrics)
+            await TryAsync(async () => sample = sample with { Tables = await freshness.ReadAsync(ct) });
         if (services.GetService<IClusterDirectory>() is { } cluster && (target is not null || otlp.Metrics))
             await TryAsync(async () => sample = sample with { Cluster = await cluster.GetAsync(ct) });
 

@@ -22,8 +22,8 @@ internal sealed partial class TableReferences
         Statement = isShow ? null : StatementParser.Parse(tokens);
         var own = tokens.Tables.ToList();
         // The keywords before the name of what is defined are no query's.
-        if (!isShow && Statement is not UntargetedStatement)
-            tokens.MoveTo(Statement is CreateStatement or CatalogStatement or ViewStatement ? own[0].Name.End : 0);
+        var startsAfterName = Statement is CreateStatement or CatalogStatement or ViewStatement or InsertStatement { Load: not null };
+        if (!isShow && Statement is not UntargetedStatement) tokens.MoveTo(startsAfterName ? own[0].Name.End : 0);
         // Nor are the options of a stream.
         if (Statement?.Stream is not null && !tokens.AtEnd) tokens.Until("options", "AS");
         _queries = new TableScanner(tokens, Statement is MergeStatement { Operation: not "UPDATE" });

@@ -4,7 +4,11 @@ namespace Pipeline.Sql;
 internal sealed class AlterParser(SqlTokens tokens)
 {
     private const string Actions =
-        "It can add, drop, rename and alter columns, add and drop constraints, CLUSTER BY, RENAME TO and SET SCHEMA.";
+        "It can add, drop, rename and alter columns, add and drop constraints, CLUSTER BY, RENAME TO and SET SCHEMA, "
+        + "and SET or UNSET a SCHEDULE or FRESHNESS.";
+
+    private const string ViewActions =
+        "It can RENAME TO and SET SCHEMA, and SET or UNSET a SCHEDULE or FRESHNESS. To change the query, write CREATE OR REPLACE.";
 
     private readonly ColumnParser _columns = new(tokens);
 
@@ -16,8 +20,10 @@ internal sealed class AlterParser(SqlTokens tokens)
         tokens.Accept("ONLY");
         var target = tokens.TableName();
         if (NewName() is { } name) return new CatalogStatement(target, rename) { NewName = name, IfTargetExists = ifExists };
+        if (new TimingParser(tokens).Actions(isTable: rename == CatalogAction.RenameTable) is { } timing)
+            return new CatalogStatement(target, CatalogAction.SetTiming) { Timing = timing, IfTargetExists = ifExists };
         if (rename != CatalogAction.RenameTable)
-            throw Unsupported("ALTER VIEW", "It can RENAME TO and SET SCHEMA. To change the query, write CREATE OR REPLACE.");
+            throw Unsupported("ALTER VIEW", ViewActions);
         var actions = tokens.Items(() => Action(target));
         if (actions.Count > 1 && actions.Exists(action => action.Action != CatalogAction.Redefine))
             throw tokens.Unsupported("ALTER TABLE with a change of columns among several actions", "Write a statement for each.");

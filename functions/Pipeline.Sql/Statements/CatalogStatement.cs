@@ -55,7 +55,7 @@ internal sealed record CatalogStatement(string Target, CatalogAction Action) : W
         CatalogAction.RenameColumn => "RENAME COLUMN",
         CatalogAction.WidenColumn => "CHANGE COLUMN",
         CatalogAction.RenameTable or CatalogAction.RenameView or CatalogAction.RenameMaterializedView => "CLONE",
-        CatalogAction.Redefine => "ALTER TABLE",
+        CatalogAction.Redefine or CatalogAction.SetTiming => "ALTER TABLE",
         CatalogAction.Comment => "COMMENT",
         CatalogAction.CreateView or CatalogAction.ReplaceView => "CREATE VIEW",
         CatalogAction.ClusterBy => "CLUSTER BY",
@@ -84,6 +84,7 @@ internal enum CatalogAction
     RenameMaterializedView = 14,
     Redefine = 15,
     Comment = 16,
+    SetTiming = 17,
 }
 
 /// <summary>What happens if views read what is dropped. Plans store these numbers.</summary>

@@ -15,9 +15,10 @@ internal sealed record CopyStatement(string Query, string Target, string? Format
     {
         if (sql.Length > SqlParser.MaxBytes || !sql.Contains("COPY", StringComparison.OrdinalIgnoreCase)) return null;
         var tokens = new SqlTokens(sql);
-        if (!tokens.Accept("COPY")) return null;
+        if (tokens.At(LoadClause.Keywords) || !tokens.Accept("COPY")) return null;
         var query = tokens.Accept("(") ? Subquery(sql, tokens) : $"FROM {SqlText.Name(tokens.TableName())}";
-        if (tokens.At("FROM")) throw tokens.Error("COPY FROM is not supported. Write INSERT INTO t FROM 'CONNECTION:FILE'.");
+        if (tokens.At("FROM"))
+            throw tokens.Error("COPY FROM is not supported. Write INSERT INTO t FROM 'CONNECTION:FILE', or COPY INTO for new files only.");
         tokens.Expect("TO");
         var target = tokens.Peek() is ['$', _, ..] ? tokens.Until("a parameter", "(", "WITH").Text
             : tokens.Peek() is ['\'', ..] ? tokens.Name("a file") : throw tokens.Unexpected("a file, such as 'lake:exports/sales.csv'");

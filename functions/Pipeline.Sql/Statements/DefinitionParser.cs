@@ -71,6 +71,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
         var partitionBy = PartitionBy();
         var clusterBy = tokens.Accept("CLUSTER BY") ? tokens.List(tokens.ColumnName) : [];
         if (tokens.Accept("COMMENT")) definition.Edits.Add(new SetComment(null, CommentParser.Text(tokens)));
+        var timing = new TimingParser(tokens).Clauses();
         tokens.Accept("ON COMMIT PRESERVE ROWS");
         RejectTableOptions();
         var query = declaresTypes ? definition.Query : AsQuery(names);
@@ -81,6 +82,7 @@ internal sealed class DefinitionParser(SqlTokens tokens)
             ClusterBy = clusterBy,
             DeclaresTypes = declaresTypes,
             Edits = definition.Edits,
+            Timing = timing,
         };
     }
 
@@ -106,11 +108,12 @@ internal sealed class DefinitionParser(SqlTokens tokens)
             tokens.Expect(")");
         }
 
+        var timing = new TimingParser(tokens).Clauses();
         var options = tokens.At("WITH (") ? new StreamPart(StreamPartKind.View, new WithOptions(tokens).Read()) : null;
         var query = Query();
         if (tokens.At("WITH NO DATA")) throw tokens.Unsupported("WITH NO DATA", "A materialized view always has its rows. Remove it.");
         tokens.Accept("WITH DATA");
-        return new ViewStatement(target, action, query, partitionBy) { Stream = options, Checks = checks };
+        return new ViewStatement(target, action, query, partitionBy) { Stream = options, Checks = checks, Timing = timing };
     }
 
     private CatalogStatement CreateView(bool orReplace) => Head(orReplace) with { Query = AsQuery(ColumnNames()) };

@@ -40,12 +40,15 @@ internal sealed class StatementParser(SqlTokens tokens)
         };
     }
 
-    private WriteStatement? Statement() =>
-        tokens.Accept("MERGE") ? Merge()
-        : tokens.Accept("UPDATE") ? Update()
-        : tokens.Accept("DELETE") ? Delete()
-        : tokens.Accept("INSERT") ? Insert()
-        : new AccessParser(tokens).Statement() ?? new DefinitionParser(tokens).Statement();
+    private WriteStatement? Statement()
+    {
+        if (tokens.Accept("MERGE")) return Merge();
+        if (tokens.Accept("UPDATE")) return Update();
+        if (tokens.Accept("DELETE")) return Delete();
+        if (tokens.Accept("INSERT")) return Insert();
+        if (tokens.Accept(LoadClause.Keywords)) return LoadClause.ParseStatement(tokens);
+        return new AccessParser(tokens).Statement() ?? new DefinitionParser(tokens).Statement();
+    }
 
     private InsertStatement Insert()
     {

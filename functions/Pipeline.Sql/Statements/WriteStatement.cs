@@ -17,6 +17,10 @@ internal abstract record WriteStatement(string Operation, string Target)
     /// <summary>Whether it creates a table or a view that lasts only for its session.</summary>
     [JsonIgnore]
     public bool IsTemporary { get; init; }
+
+    /// <summary>Its SCHEDULE and FRESHNESS; null for neither.</summary>
+    [JsonIgnore]
+    public TimingClauses? Timing { get; init; }
 }
 
 /// <summary><c>CREATE TABLE</c>, with a query or with column definitions.</summary>
@@ -67,7 +71,11 @@ internal enum ViewAction
 /// <param name="Columns">The columns that the query's are written to; null for all.</param>
 /// <param name="ByName">Whether the query's column names say that instead.</param>
 internal sealed record InsertStatement(string Target, SqlFragment Query, IReadOnlyList<string>? Columns, bool ByName)
-    : WriteStatement("WRITE", Target);
+    : WriteStatement("WRITE", Target)
+{
+    /// <summary>The files of a COPY INTO; null for an INSERT.</summary>
+    public LoadClause? Load { get; init; }
+}
 
 /// <summary><c>MERGE</c>, or <c>UPDATE</c> or <c>DELETE</c> as a merge with one clause.</summary>
 /// <param name="Operation">Which of them.</param>

@@ -18,6 +18,13 @@ internal sealed record ReadPosition(string AppId, long From, long To)
     /// <summary>How the ids of all positions start.</summary>
     public const string Prefix = "pipeline.incremental/";
 
+    /// <summary>How the ids of loaded files start. Their versions are hashes, which have no order.</summary>
+    public const string FilePrefix = $"{Prefix}file/";
+
+    /// <summary>Whether an output table has what this run would read.</summary>
+    public bool IsReachedIn(DeltaSnapshot? output) =>
+        AppId.StartsWith(FilePrefix, StringComparison.Ordinal) ? Stored(output, AppId) == To : Stored(output, AppId) >= To;
+
     /// <summary>How the ids of the positions in a table start. A table that is deleted and created again has new ones.</summary>
     public static string PrefixOf(DeltaSnapshot source) => $"{Prefix}{source.Metadata.Id}/";
 

@@ -42,9 +42,11 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
     /// <param name="tableId">Its id when the statement was planned.</param>
     /// <param name="name">Its new name.</param>
     /// <param name="run">Identifies the statement.</param>
+    /// <param name="onCopied">Gets the new table before the old one is deleted.</param>
     /// <param name="ct">Cancels the work.</param>
     /// <exception cref="StorageException">Somebody wrote to it meanwhile; it then keeps its name.</exception>
-    public async Task<DeltaSnapshot> RenameAsync(string dataset, string tableId, string name, string run, CancellationToken ct)
+    public async Task<DeltaSnapshot> RenameAsync(
+        string dataset, string tableId, string name, string run, Func<DeltaSnapshot, Task> onCopied, CancellationToken ct)
     {
         var copy = await datasets.Log.FindAsync(name, ct);
         if (copy?.Transactions.ContainsKey(AppId + run) != true)
@@ -53,6 +55,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
             copy = await CopyAsync(table?.Metadata.Id == tableId ? table : throw Changed(dataset), name, run, ct);
         }
 
+        await onCopied(copy);
         var copied = copy.Transactions[AppId + run].Version;
         await tables.DeleteAsync(
             dataset, old => old?.IsDeleted == true || (old?.Metadata.Id == tableId && old.Version == copied), ct,

@@ -66,6 +66,15 @@ internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, bool AreP
             : $"'{folder}' has no Delta table, Parquet or CSV files, but {others}. Upload files of other formats as a dataset.");
     }
 
+    /// <summary>The files as a table of a name.</summary>
+    public async Task<DatasetSnapshot> DescribeAsync(
+        DatasetCatalog catalog, string name, TextOptions? options, KnownColumns? target, CancellationToken ct)
+    {
+        if (!AreParquet) return await CsvSource.DescribeAsync(catalog.Store, name, Files, options ?? TextOptions.None, target, ct);
+        return options is null ? await catalog.DescribeFolderAsync(name, Files, ct)
+            : throw new StorageException($"'{name}' has Parquet files, which take no options.");
+    }
+
     // Other programs mark folders with empty files. Pipeline's own data files count only in a log.
     private static bool HasContent(ObjectInfo file) => DatasetFolders.IsDataFile(file.Path)
         || (file.Length > 0 && !DatasetFolders.IsHiddenFile(file.Path) && !DatasetFolders.IsTableFile(file.Path));

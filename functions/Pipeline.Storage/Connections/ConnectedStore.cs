@@ -13,6 +13,14 @@ internal sealed class ConnectedStore(IObjectStore inner, StorageConnections conn
     /// <summary>The name under which a folder of a connection is mounted. A bar, which no path has, stands for a colon.</summary>
     public static string MountOf(ConnectedName folder) => $"{folder.Connection}:{folder.Table.Replace(':', '|').Replace('/', ':')}";
 
+    /// <summary>The connection of a mounted object, and its path there.</summary>
+    public static ConnectedName FileOf(string mounted)
+    {
+        var name = ConnectedName.Parse(mounted)!;
+        if (name.Table.Split('/', 2) is not [var folder, var rest]) return name;
+        return (name with { Table = folder.Replace(':', '/').Replace('|', ':') }).Below(rest);
+    }
+
     /// <inheritdoc/>
     public Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct)
     {
@@ -67,10 +75,9 @@ internal sealed class ConnectedStore(IObjectStore inner, StorageConnections conn
 
     private Location? Resolve(string container, string path)
     {
-        if (NameOf(container, path) is not var (name, rest)) return null;
+        if (NameOf(container, path) is null) return null;
+        var (name, inside) = FileOf(path);
         var connection = connections.Get(name);
-        var slash = rest.IndexOf('/', StringComparison.Ordinal);
-        var inside = slash < 0 ? rest : slash == 0 ? rest[1..] : rest[..slash].Replace(':', '/').Replace('|', ':') + rest[slash..];
         return new Location(connection.Store, connection.Container, connection.Prefix + inside);
     }
 

@@ -15,10 +15,7 @@ internal sealed partial class ConnectedTables(DatasetCatalog catalog, DeltaLog l
                 : throw new StorageException($"'{wanted.Name}' is a database table, which has no versions. Give only its name.");
         }
 
-        var parts = OptionsMark().Split(name.Table, 2);
-        var options = parts is [_, var text] ? CsvSource.ParseOptions(text) : null;
-        name = name with { Table = parts[0] };
-        CheckPath(name);
+        (name, var options) = SplitOptions(name);
         if (await IsGlobAsync(name, ct)) return await DescribeAsync(await MatchAsync(name, ct), wanted, options, ct);
 
         await CheckParentsAsync(name, ct);
@@ -42,6 +39,27 @@ internal sealed partial class ConnectedTables(DatasetCatalog catalog, DeltaLog l
             await catalog.FindMountedAsync(wanted with { Name = mount }, ct) with { Name = wanted.Name };
     }
 
+    /// <summary>Lists the files of a folder, a glob or a file's name. There may be none.</summary>
+    /// <exception cref="StorageException">The name is that of a table, whose files are not its rows.</exception>
+    public async Task<FileListing> ListFilesAsync(ConnectedName name, CancellationToken ct)
+    {
+        if (catalog.Databases?.Has(name.Connection) == true)
+            throw new StorageException($"'{name}' is a database table, which has no files. Use INSERT INTO or MERGE INTO.");
+        (name, var options) = SplitOptions(name);
+        if (await IsGlobAsync(name, ct)) return await ListMatchesAsync(name, ct) with { Options = options };
+        await CheckParentsAsync(name, ct);
+        if (await MarkerOfAsync(name, ct) is { } marker)
+        {
+            if (!marker.IsReadable) throw marker.Unsupported($"{name}");
+            if (marker.Name != DataUse.PolicyFile)
+                throw new StorageException($"'{name}' is {marker.Kind}. To follow its changes, create a materialized view over it.");
+            if (options is not null) throw new StorageException($"'{name}' has a policy, so it takes no options.");
+        }
+
+        var files = await ConnectedFiles.ListAsync(catalog.Store, name, null, ct);
+        return new FileListing(name, files.Count > 0 ? files : (await FindFileAsync(name, ct))?.Files ?? [], options);
+    }
+
     /// <summary>The table or the folder with a policy that a path lies in; null if there is none.</summary>
     public async Task<(ConnectedName Table, TableMarker Marker)?> FindEnclosingAsync(ConnectedName name, CancellationToken ct)
     {
@@ -53,6 +71,15 @@ internal sealed partial class ConnectedTables(DatasetCatalog catalog, DeltaLog l
         }
 
         return null;
+    }
+
+    private static (ConnectedName Path, TextOptions? Options) SplitOptions(ConnectedName name)
+    {
+        var parts = OptionsMark().Split(name.Table, 2);
+        var options = parts is [_, var text] ? CsvSource.ParseOptions(text) : null;
+        var path = name with { Table = parts[0] };
+        CheckPath(path);
+        return (path, options);
     }
 
     /// <summary>Checks a path that may have wildcards. Policies take a colon in its first name for a slash, as in a mount.</summary>
@@ -76,14 +103,19 @@ internal sealed partial class ConnectedTables(DatasetCatalog catalog, DeltaLog l
 
     private async Task<ConnectedFiles> MatchAsync(ConnectedName glob, CancellationToken ct)
     {
+        var (folder, files, _) = await ListMatchesAsync(glob, ct);
+        return files.Count > 0 ? await ConnectedFiles.ClassifyAsync(catalog.Store, folder, files, ct)
+            : throw new DatasetNotFoundException($"No file matches '{glob}'. Check the path, which is case-sensitive.");
+    }
+
+    private async Task<FileListing> ListMatchesAsync(ConnectedName glob, CancellationToken ct)
+    {
         var folder = glob.FolderAt(Glob.IndexOfWildcard(glob.Table));
         var pattern = glob.Table[folder.Table.Length..].TrimStart('/');
         await CheckParentsAsync(folder.Below(pattern.Split('/')[0]), ct);
         try
         {
-            var files = await ConnectedFiles.ListAsync(catalog.Store, folder, Glob.ForPaths(pattern), ct);
-            return files.Count > 0 ? await ConnectedFiles.ClassifyAsync(catalog.Store, folder, files, ct)
-                : throw new DatasetNotFoundException($"No file matches '{glob}'. Check the path, which is case-sensitive.");
+            return new FileListing(folder, await ConnectedFiles.ListAsync(catalog.Store, folder, Glob.ForPaths(pattern), ct));
         }
         catch (FormatException e)
         {
@@ -96,10 +128,7 @@ internal sealed partial class ConnectedTables(DatasetCatalog catalog, DeltaLog l
     {
         if (wanted != new DatasetVersion(wanted.Name))
             throw new StorageException($"'{wanted.Name}' is a file or a folder of files, which has no versions. Give only its name.");
-        if (!found.AreParquet)
-            return await CsvSource.DescribeAsync(catalog.Store, wanted.Name, found.Files, options ?? TextOptions.None, ct);
-        return options is null ? await catalog.DescribeFolderAsync(wanted.Name, found.Files, ct)
-            : throw new StorageException($"'{wanted.Name}' has Parquet files, which take no options.");
+        return await found.DescribeAsync(catalog, wanted.Name, options, target: null, ct);
     }
 
     private Task<TableMarker?> MarkerOfAsync(ConnectedName folder, CancellationToken ct) =>

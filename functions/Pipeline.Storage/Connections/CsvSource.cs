@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using Pipeline.Sql;
 
@@ -51,7 +52,7 @@ internal static partial class CsvSource
 
     /// <summary>Describes files as a table, with estimated numbers of rows.</summary>
     public static async Task<DatasetSnapshot> DescribeAsync(
-        IObjectStore store, string name, IReadOnlyList<ObjectInfo> files, TextOptions options, CancellationToken ct)
+        IObjectStore store, string name, IReadOnlyList<ObjectInfo> files, TextOptions options, KnownColumns? target, CancellationToken ct)
     {
         using var folder = TaskFolder.Create();
         var (first, local) = (files[0], folder.File("sample"));
@@ -61,13 +62,14 @@ internal static partial class CsvSource
         var sampled = isCompressed ? first.Length : Math.Min(first.Length, SampleBytes);
         await DownloadAsync(store, first.Path, first.ETag, sampled, local, ct);
         if (sampled < first.Length) await CutLastRowAsync(local, ct);
-        var (parquet, facts) = await TableFile.ConvertAsync(local, first.Path, options, folder, ct);
+        var (parquet, facts) = await TableFile.ConvertAsync(local, first.Path, options, folder, ct, target);
         var sample = await FooterReader.ReadAsync(parquet, first.Path, ct);
         List<DatasetColumn> columns = [.. sample.Columns.Select(column => new DatasetColumn(column.Name, column.Type, Nullable: true))];
         var version = new CsvVersion(
             "", 0, columns.ToDictionary(column => column.Name, column => column.Type), [.. options.Types.Select(type => type.Key)],
             options.Decimal, options.DateOrder)
         {
+            OfTarget = target is null ? null : [.. columns.Select(column => column.Name).Where(own => target.TypeOf(own) is not null)],
             Keep = options.Keep,
             Header = options.Header,
             Separator = options.Separator,
@@ -100,7 +102,10 @@ internal static partial class CsvSource
         ReadWarnings.Add(ReadWarnings.ForFile(Path.GetFileName(slice.Path), facts.Warnings.Select(WithOptionsOfName)));
         var found = (await FooterReader.ReadAsync(parquet, slice.Path, ct)).Columns.ToTable("t", []);
         if (!found.Columns.Select(column => column.Name).ToHashSet(StringComparer.Ordinal).SetEquals(version.Types.Keys))
-            throw new StorageException($"'{slice.Path}' has other columns than the first file. Read each, and use UNION ALL BY NAME.");
+        {
+            var remedy = version.OfTarget is null ? "Read each, and use UNION ALL BY NAME." : "Correct it, or load it by its own name.";
+            throw new StorageException($"'{slice.Path}' has other columns than the first file. {remedy}");
+        }
         await SelectAsync(found, parquet, version.Types, slice, target, ct);
         var footer = await FooterReader.ReadAsync(target, slice.Path, ct);
         return new LocalSlice(target, Rows: null, IsInPlace: false, version.Length)
@@ -182,6 +187,10 @@ internal static partial class CsvSource
         string Csv, long Length, Dictionary<string, string> Types, IReadOnlyList<string> Declared,
         DecimalMark? Decimal, DateOrder? DateOrder)
     {
+        /// <summary>The columns whose types are those of the table that the file is loaded into.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public HashSet<string>? OfTarget { get; init; }
+
         public KeepOptions Keep { get; init; }
 
         public int? Header { get; init; }
@@ -204,7 +213,7 @@ internal static partial class CsvSource
 
         public KnownColumns ToColumns() => new(Types.Select(column => KeyValuePair.Create<string, KnownType?>(
             column.Key,
-            new KnownType(column.Value, TypeSource.Table)
+            new KnownType(column.Value, OfTarget?.Contains(column.Key) == true ? TypeSource.Declaration : TypeSource.Table)
             {
                 Mark = Marks?.TryGetValue(column.Key, out var mark) == true ? mark : null,
                 Order = DetectedOrder,

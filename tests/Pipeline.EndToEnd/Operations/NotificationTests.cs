@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
+using Pipeline.DataLineage;
 using Pipeline.Jobs;
 using Pipeline.Monitoring;
 using Pipeline.Streams;
@@ -62,6 +63,31 @@ public sealed class NotificationTests
                 ("job.drift", "broken", "The row had no value for 'n' (100 %; 0 % in training)."),
             ],
             Sent(receiver).Select(n => (n.Type, n.Subject, n.Message!)));
+    }
+
+    [Fact]
+    public async Task StaleView_IsInLineageAndMetrics_AndIsSentOnceEachTime()
+    {
+        await using var receiver = await Receiver.StartAsync();
+        await using var app = await StartAsync(receiver);
+        await RunAsync("create", "create table t (n int); create materialized view v freshness '1ms' as from t");
+
+        for (var round = 1; round <= 2; round++)
+        {
+            await RunAsync($"insert{round}", "insert into t values (1)");
+            await Poll.UntilAsync(() => app.GetAsync<LineageView>("api/lineage"), all => all.Nodes[^1].Freshness!.Alarm is not null);
+            await app.TickAsync();
+            await app.TickAsync();
+            await Poll.UntilAsync(
+                () => app.Http.GetStringAsync(new Uri("api/metrics", UriKind.Relative)),
+                metrics => metrics.Contains("table=\"v\"} 1", StringComparison.Ordinal));
+            await RunAsync($"refresh{round}", "refresh materialized view v");
+            await app.TickAsync();
+
+            Assert.Equal(Enumerable.Repeat("table.stale v", round), Sent(receiver).Select(n => $"{n.Type} {n.Subject}"));
+        }
+
+        Task RunAsync(string id, string query) => app.RunAsync(id, JsonSerializer.Serialize(new { kind = "batch", name = id, query }));
     }
 
     [Fact]

@@ -9,6 +9,7 @@ tests:
       - { series: 'pipeline_cluster_member_up{member="a"}', values: 1+0x20 }
       - { series: 'pipeline_cluster_role_members{role="hubs"}', values: 1+0x20 }
       - { series: 'pipeline_jobs_recent_failures{kind="batch"}', values: 0+0x20 }
+      - { series: 'pipeline_table_stale{table="gold"}', values: 0+0x20 }
       - { series: 'pipeline_stream_lag{stream="busy"}', values: 9+0x20 }
       - { series: 'pipeline_stream_running{stream="busy"}', values: 1+0x20 }
       - { series: 'pipeline_stream_events_total{stream="busy"}', values: 0+5x20 }
@@ -26,6 +27,7 @@ tests:
       - { series: 'pipeline_cluster_member_up{member="a", instance="d"}', values: 1 0+0x19 }
       - { series: 'pipeline_cluster_role_members{role="hubs"}', values: 1 0+0x19 }
       - { series: 'pipeline_jobs_recent_failures{kind="batch"}', values: 0 1+0x19 }
+      - { series: 'pipeline_table_stale{table="gold"}', values: 0 1+0x19 }
       - { series: 'pipeline_stream_up{stream="blind"}', values: 1 0+0x19 }
       - { series: 'pipeline_stream_alarms{stream="stuck"}', values: 0 1+0x19 }
       - { series: 'pipeline_stream_lag{stream="stuck"}', values: 0+9x20 }
@@ -42,6 +44,7 @@ tests:
           - { labels: '{alertname="PipelineStreamUnknown"}', value: 1 }
           - { labels: '{alertname="PipelineStreamAlarm"}', value: 1 }
           - { labels: '{alertname="PipelineStreamStalled"}', value: 1 }
+          - { labels: '{alertname="PipelineTableStale"}', value: 1 }
           - { labels: '{alertname="PipelineJobsFailed"}', value: 1 }
   - name: no target at all
     promql_expr_test:

@@ -6,12 +6,15 @@ namespace Pipeline.Embedded.Cli.Commands;
 /// <summary><c>schedules</c>: the schedules of an app, or one; and the verbs about them.</summary>
 internal sealed class SchedulesCommand : Verb
 {
-    private readonly Argument<string?> _schedule = new("SCHEDULE") { Description = "Show this schedule", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _schedule =
+        new("SCHEDULE") { Description = "Show this schedule and its runs", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Option<bool> _runs = new("--runs") { Description = "List only the schedule's last 50 runs, in any format" };
 
     public SchedulesCommand()
         : base("schedules", "List schedules with their next runs and last jobs; or show or manage one")
     {
         Arguments.Add(_schedule);
+        Options.Add(_runs);
         Subcommands.Add(Act("pause", "Pause a schedule: it starts no jobs until it is resumed", "was paused", (client, name, token) =>
             client.PauseScheduleAsync(name, token)));
         Subcommands.Add(Act("resume", "Resume a paused schedule from its next scheduled time", "was resumed", (client, name, token) => client.ResumeScheduleAsync(name, token)));
@@ -27,12 +30,35 @@ internal sealed class SchedulesCommand : Verb
     {
         await using var app = await context.ConnectAsync();
         if (parsed.GetValue(_schedule) is { } name && (name != "list" || await ExistsAsync(name)))
-            ScheduleText.Answer(context, await app.Client.GetScheduleAsync(name, context.Interrupted));
+            await ShowAsync(context, app.Client, name, parsed.GetValue(_runs));
+        else if (parsed.GetValue(_runs))
+            throw new CliException(CliFault.Usage("--runs needs the name of a schedule."));
         else
             ScheduleText.Answer(context, await app.Client.ListSchedulesAsync(context.Interrupted));
 
         async Task<bool> ExistsAsync(string schedule) =>
             (await app.Client.ListSchedulesAsync(context.Interrupted)).Schedules.Any(one => one.Name == schedule);
+    }
+
+    private static async Task ShowAsync(CliContext context, PipelineClient client, string name, bool onlyRuns)
+    {
+        if (onlyRuns)
+        {
+            ScheduleText.Answer(context, await client.ListScheduleRunsAsync(name, context.Interrupted));
+            return;
+        }
+
+        var schedule = await client.GetScheduleAsync(name, context.Interrupted);
+        ScheduleText.Answer(context, schedule);
+        if (schedule.Last is null || context.Settings.Output != OutputFormat.Table) return;
+        try
+        {
+            ScheduleText.WriteRecent(context, await client.ListScheduleRunsAsync(name, context.Interrupted));
+        }
+        catch (CliException e) when (e.Fault.ExitCode == ExitCode.NotFound)
+        {
+            // An app of an earlier version knows only the last run.
+        }
     }
 
     private static ActionCommand Act(string verb, string description, string done, Func<PipelineClient, string, CancellationToken, Task> act) =>

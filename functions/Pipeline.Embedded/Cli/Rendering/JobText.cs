@@ -38,7 +38,7 @@ internal static class JobText
             Shown.Moment(j.CreatedAt, zone),
             IsOver(j) ? Shown.Duration(j.UpdatedAt - j.CreatedAt) : "",
             j.Progress is { TasksTotal: > 0 } p ? string.Create(CultureInfo.InvariantCulture, $"{p.TasksDone} of {p.TasksTotal}") : "",
-            j.Output is { } output ? Shown.Number(output.Rows) : "",
+            (j.Output?.Summary is null ? j.Output?.Rows : j.Output.RowsAffected) is { } rows ? Shown.Number(rows) : "",
         ]).WithOptional(4, "owner", [.. jobs.Select(job => job.Owner)]);
 
     /// <summary>Jobs as CSV, with a header; times are UTC.</summary>
@@ -112,6 +112,8 @@ internal static class JobText
         }
         if (job.Output is { } output)
         {
+            if (output.Summary is { } summary)
+                yield return $"summary   {Shown.Text(summary)}";
             yield return $"result    {Shown.Count(output.Rows, "row")}, {ByteSize.Format(output.Bytes)} in {Shown.Count(output.FileCount, "file")}";
             foreach (var file in output.Files.Take(5))
                 yield return $"          {Shown.Text($"{output.Container}/{file}")}";
@@ -132,11 +134,11 @@ internal static class JobText
     }
 
     /// <summary>What a completed job did, in one line: rows, time, tasks, bytes.</summary>
-    public static string Summary(JobView job)
+    public static string Summary(JobView job, bool withResult = true)
     {
         var facts = new List<string>();
-        if (job.Output is { } output)
-            facts.Add(Shown.Count(output.Rows, "row"));
+        if (withResult && job.Output is { } output)
+            facts.Add(Shown.Text(output.Summary ?? Shown.Count(output.Rows, job.Kind == WorkflowSpec.Kind ? "step" : "row")));
         facts.Add(Shown.Duration(job.UpdatedAt - job.CreatedAt));
         // The output's own figures are final; progress may be a step behind.
         if (Figure(job, "supersteps") is { } supersteps)

@@ -6,12 +6,14 @@ namespace Pipeline.Embedded.Cli.Rendering;
 /// <summary>Schedules in each of the formats.</summary>
 internal static class ScheduleText
 {
+    private const int RecentRuns = 10;
+
     /// <summary>Writes all schedules as the answer.</summary>
     public static void Answer(CliContext context, ScheduleList list)
     {
         context.AnswerList(
             list, CliJson.Readable.ScheduleList, (writer, all) => WriteCsv(writer, all.Schedules), Table(list.Schedules, context.Time.LocalTimeZone),
-            none: "There are no schedules yet; 'submit SPEC' creates one if the spec has a \"schedule\".");
+            none: "There are no schedules yet; a view's SCHEDULE clause creates one, as does 'submit' of a spec with a \"schedule\".");
         context.NoteUnreadable(list.Unreadable);
     }
 
@@ -21,6 +23,36 @@ internal static class ScheduleText
         foreach (var line in Lines(one, context.Time.LocalTimeZone))
             context.Out.WriteLine(line);
     });
+
+    /// <summary>Writes a schedule's runs as the answer.</summary>
+    public static void Answer(CliContext context, ScheduleRuns runs) => context.AnswerList(
+        runs, CliJson.Readable.ScheduleRuns, WriteCsv, Table(runs.Runs, context.Time.LocalTimeZone), none: "It has not run yet.");
+
+    /// <summary>Adds the latest runs to a schedule that was shown for people.</summary>
+    public static void WriteRecent(CliContext context, ScheduleRuns runs)
+    {
+        context.Out.WriteLine("");
+        context.WriteTable(Table(runs.Runs.Take(RecentRuns).ToList(), context.Time.LocalTimeZone));
+        if (runs.Runs.Count > RecentRuns) context.Note("--runs lists more.");
+    }
+
+    private static TextTable Table(IReadOnlyList<ScheduleRunView> runs, TimeZoneInfo zone) => TextTable.Of(
+        [new("time"), new("job"), new("status"), new("took", true), new("result")],
+        runs,
+        run =>
+        [
+            Shown.Moment(run.Time, zone),
+            run.JobId ?? "",
+            run.Status?.ToString() ?? "deleted",
+            run.Milliseconds is { } took ? Shown.Duration(TimeSpan.FromMilliseconds(took)) : "",
+            run.Error ?? run.Summary ?? "",
+        ]);
+
+    private static void WriteCsv(TextWriter writer, ScheduleRuns runs) => CsvText.Write(
+        writer,
+        ["time", "job", "status", "milliseconds", "summary", "error"],
+        runs.Runs,
+        run => [Utc(run.Time), run.JobId, run.Status?.ToString(), CsvText.Number(run.Milliseconds), run.Summary, run.Error]);
 
     private static TextTable Table(IReadOnlyList<ScheduleView> schedules, TimeZoneInfo zone) => TextTable.Of(
         [new("schedule"), new("times"), new("time zone"), new("next"), new("last"), new("job"), new("status"), new("error")],
@@ -48,6 +80,8 @@ internal static class ScheduleText
     private static IEnumerable<string> Lines(ScheduleView schedule, TimeZoneInfo zone)
     {
         yield return $"schedule  {Shown.Text(schedule.Name)}: {schedule.Kind} jobs at {Shown.Text(schedule.Schedule)}, {Shown.Text(schedule.TimeZone)}";
+        if (schedule.Table is { } table)
+            yield return $"table     {Shown.Text(table)}";
         if (schedule.Warning is { } warning)
             yield return $"warning   {Shown.Text(warning)}";
         yield return $"next      {Next(schedule, zone)}";

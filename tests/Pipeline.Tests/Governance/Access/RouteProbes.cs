@@ -33,7 +33,7 @@ internal sealed partial class RouteProbes(AccessHistory history, string archive)
         "POST jobs", "POST jobs/plan", "POST backfills", "POST jobs/{id}/restart", "POST jobs/{id}/workers", "DELETE jobs/{id}",
         "GET jobs/{id}/tasks", "GET jobs/{id}/epochs", "GET jobs/{id}/figures", "GET jobs/{id}/frames/{file}",
         "GET jobs/{id}/archives", "PUT jobs/{id}/stdin", "POST jobs/{id}/stdout",
-        "GET command-files", "POST command-files", "PUT command-files",
+        "GET command-files", "POST command-files", "PUT command-files", "GET schedules/{name}/runs",
         "POST schedules/{name}/run", "DELETE schedules/{name}", "GET subscriptions", "PUT subscriptions/{name}",
         "DELETE subscriptions/{name}", "GET models", "GET models/{name}", "GET streams", "GET streams/{name}/state",
         "GET streams/{name}/windows", "GET streams/{name}/history", "GET /join", "GET /{path}", "HEAD /{path}",
