@@ -17,10 +17,16 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     /// <summary>Lists the datasets.</summary>
     [Function("ListDatasets")]
     [RequiresRole(Role.Reader)]
+    [Query("details", "1: adds isCopy, and rows and updatedAt where a dataset's log has them.", 0, 1, 0)]
     [Answers(200, typeof(IReadOnlyList<DatasetView>))]
     public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets")] HttpRequest request,
-        CancellationToken cancellationToken) => Responses.Ok(await datasets.ListAsync(cancellationToken));
+        CancellationToken cancellationToken)
+    {
+        var hasDetails = Responses.Number(request.Query, "details", 0, 1) == 1;
+        var listing = hasDetails ? DatasetDetails.ListAsync(datasets, cancellationToken) : datasets.ListAsync(cancellationToken);
+        return Responses.Ok(await listing);
+    }
 
     /// <summary>Shows one dataset with its columns.</summary>
     [Function("GetDataset")]

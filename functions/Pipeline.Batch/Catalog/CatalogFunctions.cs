@@ -15,6 +15,7 @@ public sealed class CatalogFunctions(DatasetCatalog datasets, DirectQueries quer
     [Function("GetCatalog")]
     [RequiresRole(Role.Analyst)]
     [Query(SqlSession.IdField, "Adds the temporary tables of this session.")]
+    [Query("table", "Lists only the dataset or view of this name.")]
     [Answers(200, typeof(IReadOnlyList<CatalogTable>))]
     public async Task<IActionResult> ListAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/catalog")] HttpRequest request,
@@ -23,7 +24,7 @@ public sealed class CatalogFunctions(DatasetCatalog datasets, DirectQueries quer
         var session = (string?)request.Query[SqlSession.IdField];
         if (session is not null && !SqlSession.IsId(session))
             throw new SpecException("", "'session' must be 32 hex digits.", ProblemTypes.InvalidRequest);
-        return Responses.Ok(await _catalog.ListAsync(new SqlSession(Id: session), cancellationToken));
+        return Responses.Ok(await _catalog.ListAsync(new SqlSession(Id: session), request.Query["table"], cancellationToken));
     }
 
     /// <summary>Lists the SQL schemas.</summary>

@@ -34,7 +34,10 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
     }
 
     /// <summary>All tables and views, with the temporary ones of a session.</summary>
-    public async Task<IReadOnlyList<CatalogTable>> ListAsync(SqlSession session, CancellationToken ct)
+    public Task<IReadOnlyList<CatalogTable>> ListAsync(SqlSession session, CancellationToken ct) => ListAsync(session, only: null, ct);
+
+    /// <summary>The same, or only the one of a name.</summary>
+    public async Task<IReadOnlyList<CatalogTable>> ListAsync(SqlSession session, string? only, CancellationToken ct)
     {
         if (s_isDescribing.Value) return [];
         var schemaOf = await datasets.Schemas.ReadMembershipAsync(ct);
@@ -43,7 +46,7 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
         var tables = (await datasets.ListAsync(ct)).Select(table => new CatalogTable(table.Name, Table, [], table.Bytes))
             .Concat(views.Select(name => new CatalogTable(name, View, [], 0))).Select(table => In(schemaOf(table.Name), table))
             .Concat(temporary.Select(one => In(SchemaNames.Temporary, new(one.Name, one.Table is null ? View : Table, [], 0))))
-            .OrderBy(table => table.Name, StringComparer.Ordinal).ToArray();
+            .Where(table => only is null || table.Name == only).OrderBy(table => table.Name, StringComparer.Ordinal).ToArray();
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };
         await Parallel.ForAsync(0, tables.Length, options, async (i, token) => tables[i] = await DescribeAsync(tables[i], token));
         return [.. tables.Where(table => table.Kind != Sink)];
@@ -97,14 +100,18 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
                 if (view.Stream is { Kind: StreamPartKind.Source } source)
                     return With(table with { Query = StreamDefinitionWriter.Write(view) }, TableDefinition.Of(view, source.Columns));
                 if (view.Stream is not null) return table with { Kind = Sink };
+                table = table with { Inputs = view.Tables };
                 return With(table, TableDefinition.Of(view, await DescribeViewAsync(table.Name, ct)));
             }
 
             if (await datasets.Log.FindAsync(table.Name, ct) is not { HasSchema: true } log)
                 return With(table, TableDefinition.Of((await datasets.FindAsync(table.Name, ct)).Table(table.Name).Columns));
             table = With(table, TableDefinition.Of(log)) with { Owner = await OwnerAsync(TableRules.CreatorOf(log)) };
-            var query = ViewState.Of(log)?.Query ?? StreamingViews.Of(log)?.Query;
-            return query is null ? table : table with { Kind = MaterializedView, Query = query };
+            if (StreamingViews.Of(log) is { } streamed)
+                return table with { Kind = MaterializedView, Query = streamed.Query, Inputs = streamed.Tables, IsStreaming = true };
+            if (ViewState.Of(log) is not { } state) return table;
+            var inputs = state.Inputs().Where(input => !ViewDefinition.IsSourceName(input.Key)).ToDictionary();
+            return table with { Kind = MaterializedView, Query = state.Query, Inputs = inputs, RefreshChecks = state.Checks };
         }
         catch (Exception e) when (e is SpecException or SqlException or StorageException { IsUnavailable: false })
         {

@@ -32,6 +32,15 @@ internal sealed record CatalogTable(
 
     /// <summary>Its CHECK constraints.</summary>
     public IReadOnlyList<CatalogCheck> Checks { get; init; } = [];
+
+    /// <summary>The checks that each refresh of a materialized view must pass; absent if it has none.</summary>
+    public IReadOnlyList<string>? RefreshChecks { get; init; }
+
+    /// <summary>The dataset behind each table that a view's definition names; absent for a table.</summary>
+    public IReadOnlyDictionary<string, string>? Inputs { get; init; }
+
+    /// <summary>True for a materialized view that a stream keeps current; otherwise absent.</summary>
+    public bool? IsStreaming { get; init; }
 }
 
 /// <summary>What a table defines for a column, beside its type.</summary>

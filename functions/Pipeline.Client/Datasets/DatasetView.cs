@@ -5,7 +5,7 @@ namespace Pipeline.Storage;
 /// <param name="Files">The number of Parquet files.</param>
 /// <param name="Bytes">The total size of the files in bytes.</param>
 /// <param name="PartitionColumns">The Hive partition columns, outermost first.</param>
-/// <param name="Rows">The number of rows; null in a list, which does not read the Parquet footers.</param>
+/// <param name="Rows">The number of rows; null in a list, unless it has <c>details</c> and the log has the number.</param>
 /// <param name="Columns">The columns, partition columns last; null in a list, which does not read the Parquet footers.</param>
 /// <param name="Closed">Whether an upload to the dataset was completed with the marker; false while the first upload is in progress, and
 /// for files that were added in another way.</param>
@@ -33,6 +33,12 @@ public sealed record DatasetView(
 
     /// <summary>The columns of its CLUSTER BY; null if it has none, and in a list.</summary>
     public IReadOnlyList<string>? ClusterColumns { get; init; }
+
+    /// <summary>In a list with <c>details</c>, the time of its last commit; null elsewhere, and for a plain folder.</summary>
+    public DateTimeOffset? UpdatedAt { get; init; }
+
+    /// <summary>In a list with <c>details</c>, whether it is the automatic copy of a local file; null elsewhere.</summary>
+    public bool? IsCopy { get; init; }
 
     /// <summary>In the response that completes an upload, what it has done; null elsewhere, and if it had no files left to add.</summary>
     public UploadSummary? Upload { get; init; }

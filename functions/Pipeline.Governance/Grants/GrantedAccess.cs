@@ -109,6 +109,8 @@ internal sealed class GrantedAccess(
     public override async Task EnsureOwnsAsync(string what, string? owner, CancellationToken ct) =>
         Enforce(await StartAsync(ct) is { } check ? DenialOfOthers(check, what, owner) : null);
 
+    public override async Task<HashSet<string>> CopiesAsync(CancellationToken ct) => [.. (await grants.GetAsync(ct)).Copies.Keys];
+
     public override async Task<bool> IsClosedAsync(string subject, CancellationToken ct)
     {
         var check = CheckFor(s_app, await grants.GetAsync(ct), ct);

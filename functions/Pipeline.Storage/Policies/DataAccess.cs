@@ -78,6 +78,9 @@ internal class DataAccess
     /// <summary>Checks that the user may change a job, a schedule or a subscription.</summary>
     public virtual Task EnsureOwnsAsync(string what, string? owner, CancellationToken ct) => Task.CompletedTask;
 
+    /// <summary>The subjects that are automatic copies of local files, of all users.</summary>
+    public virtual Task<HashSet<string>> CopiesAsync(CancellationToken ct) => Task.FromResult<HashSet<string>>([]);
+
     /// <summary>Whether a subject, or its schema, has had a grant.</summary>
     public virtual Task<bool> IsClosedAsync(string subject, CancellationToken ct) => Task.FromResult(false);
 

@@ -144,6 +144,7 @@ public sealed class EscapeTests : IDisposable
             .Concat(datasets.SelectMany(d => new[] { d, $"{d}/files", $"{d}/history", $"{d}/policy", $"{d}/rows" }))
             .Concat(streams.SelectMany(s => new[] { s, $"{s}/state", $"{s}/alerts", $"{s}/quarantine", $"{s}/windows" }))
             .Concat(jobs.Select(j => $"api/jobs/{j}").SelectMany(j => new[] { j, $"{j}/spec", $"{j}/result", $"{j}/epochs" }))
+            .Concat(["api/datasets?details=1", "api/catalog?table=patients"])
             .Concat(["api/schedules/escape", "api/models/names", "api/models/names/1", "api/models/names/1/files/model.json"]);
         foreach (var path in paths)
             yield return (path, (await LookAsync(app, path)).Text);

@@ -6,6 +6,27 @@ namespace Pipeline.Tests.Cli;
 public sealed class QueryCopiesTests
 {
     [Fact]
+    public async Task Lists_ForAPerson_LeaveOutCopiesButNotDatasetsThatAreNamedLikeThem()
+    {
+        await using var app = new AppFolder();
+        await app.QueryAsync($"from '{app.Write("west.csv", "n\n1\n")}'");
+        await app.RunAsync("upload", "west.csv", "own-0123456789abcdef");
+
+        foreach (var command in new[] { "datasets", "lineage" })
+        {
+            var listed = await app.TryAsync(command);
+
+            Assert.Contains("own-0123", listed.Out, StringComparison.Ordinal);
+            Assert.DoesNotContain("west-csv", listed.Out, StringComparison.Ordinal);
+            Assert.Contains("copies of 1 queried file. --all lists them.", listed.Error, StringComparison.Ordinal);
+            Assert.Contains("west-csv", await app.RunAsync(command, "--all"), StringComparison.Ordinal);
+            var json = await app.RunAsync(command, "-o", "json");
+            Assert.Contains("west-csv", json, StringComparison.Ordinal);
+            Assert.DoesNotContain("isCopy", json, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task Query_AWeekAfterACopysLastUse_DeletesItUnlessASubscriptionReadsIt()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);

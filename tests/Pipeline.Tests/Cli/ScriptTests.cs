@@ -33,7 +33,7 @@ public sealed class ScriptTests : IAsyncLifetime, IAsyncDisposable
         var rows = await _app.RunAsync("query", "-f", "load/names.sql", "--set", "first=2", "-o", "csv");
 
         Assert.Equal("name\nb;\n", rows, ignoreLineEndingDifferences: true);
-        Assert.Matches(@"public\W+new-csv.*\W+hr\W+hr\.staff", await _app.RunAsync("datasets"));
+        Assert.Matches(@"public\W+new-csv.*\W+hr\W+hr\.staff", await _app.RunAsync("datasets", "--all"));
         Assert.Empty(TemporaryFiles());
     }
 

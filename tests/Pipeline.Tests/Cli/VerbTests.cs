@@ -283,7 +283,12 @@ public sealed class VerbTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Datasets_InEachFormat_ListsThem()
     {
-        _app.On("GET /api/datasets", """[{"name":"flights","files":7,"bytes":14155776,"partitionColumns":["year","month"]},{"name":"airports","files":1,"bytes":512,"partitionColumns":[]}]""");
+        const string Datasets = """
+            [{"name":"flights","files":7,"bytes":14155776,"partitionColumns":["year","month"]},
+             {"name":"airports","files":1,"bytes":512,"partitionColumns":[]}]
+            """;
+        _app.On("GET /api/datasets", Datasets);
+        _app.On("GET /api/datasets?details=1", Datasets);
         Assert.Equal("""
             ╭──────────┬───────┬─────────┬────────────────╮
             │ dataset  │ files │    size │ partitioned by │
@@ -395,7 +400,7 @@ public sealed class VerbTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task AnyVerb_WithoutTheKey_Exits6()
     {
-        _app.On("GET /api/datasets", "", 401);
+        _app.On("GET /api/datasets?details=1", "", 401);
         var run = await RunAsync("datasets");
         Assert.Equal(6, run.ExitCode);
         Assert.Contains("--key KEY", run.Error, StringComparison.Ordinal);

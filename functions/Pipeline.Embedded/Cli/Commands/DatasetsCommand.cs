@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Pipeline.Embedded.Cli.Rendering;
+using Pipeline.Storage;
 
 namespace Pipeline.Embedded.Cli.Commands;
 
@@ -7,11 +8,13 @@ namespace Pipeline.Embedded.Cli.Commands;
 internal sealed class DatasetsCommand : Verb
 {
     private readonly Argument<string?> _dataset = new("DATASET") { Description = "Show the columns of this dataset", Arity = ArgumentArity.ZeroOrOne };
+    private readonly CopiesOption _all = new();
 
     public DatasetsCommand()
         : base("datasets", "List or manage datasets, or show the columns of one")
     {
         Arguments.Add(_dataset);
+        Options.Add(_all);
         Subcommands.Add(new DatasetHistoryCommand());
         Subcommands.Add(new DatasetPseudonymsCommand());
         Subcommands.Add(new DatasetRestoreCommand());
@@ -27,11 +30,20 @@ internal sealed class DatasetsCommand : Verb
         await using var app = await context.ConnectAsync();
         if (parsed.GetValue(_dataset) is { } name && (name != "list" || await ExistsAsync(name)))
             DatasetText.AnswerColumns(context, await app.Client.GetDatasetAsync(name, context.Interrupted));
+        else if (_all.HidesCopies(context, parsed))
+            AnswerWithoutCopies(context, await app.Client.ListDatasetDetailsAsync(context.Interrupted));
         else
             DatasetText.Answer(context, await app.Client.ListDatasetsAsync(context.Interrupted));
 
         async Task<bool> ExistsAsync(string dataset) =>
             (await app.Client.ListDatasetsAsync(context.Interrupted)).Any(one => one.Name == dataset);
+    }
+
+    private static void AnswerWithoutCopies(CliContext context, DatasetView[] datasets)
+    {
+        var shown = Array.FindAll(datasets, dataset => dataset.IsCopy != true);
+        DatasetText.Answer(context, shown);
+        CopiesOption.NoteHidden(context, datasets.Length - shown.Length);
     }
 }
 

@@ -68,6 +68,8 @@ internal sealed partial class RouteProbes(AccessHistory history, string archive)
     {
         "GET datasets/{name}/rows" => ["", "?format=csv", "?version=0"],
         "GET jobs/{id}/result" => ["", "?format=csv"],
+        "GET datasets" => ["", "?details=1"],
+        "GET catalog" => ["", "?table=base"],
         "GET jobs" => ["?top=200"],
         "POST query" => ["", "?describe=1"],
         "POST backfills" => ["?from=2026-01-01&to=2026-01-01"],
