@@ -31,6 +31,15 @@ internal sealed class DashboardPage(IBrowserContext context, IPage page) : IAsyn
     /// <summary>Goes to another view.</summary>
     public Task GoAsync(string view) => Page.EvaluateAsync("view => { location.hash = view; }", view);
 
+    /// <summary>The button of exactly this name.</summary>
+    public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+    /// <summary>The link of exactly this name.</summary>
+    public ILocator Link(string name) => Page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
+
+    /// <summary>The field, list or region of exactly this label.</summary>
+    public ILocator Labelled(string label) => Page.GetByLabel(label, new() { Exact = true });
+
     /// <summary>Waits until a text is in sight.</summary>
     public Task SeesAsync(string text) => SeesAsync(Page.GetByText(text).First);
 

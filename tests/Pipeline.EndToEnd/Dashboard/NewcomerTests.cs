@@ -45,8 +45,8 @@ public sealed class NewcomerTests(DashboardSite site)
         await Field(tab, "Name").FillAsync("By depot");
         await Field(tab, "Kind").SelectOptionAsync("materialized view");
         await Field(tab, "Refresh").SelectOptionAsync("0 6 * * *");
-        await tab.SeesAsync("pipeline query 'create materialized view \"By depot\" as select depot");
-        await tab.SeesAsync("pipeline submit refresh-by-depot-");
+        await tab.SeesAsync("pipeline query 'create materialized view \"By depot\" schedule ");
+        await tab.SeesAsync("schedule '0 6 * * *' at time zone");
         await tab.LooksRightAsync("save-view");
         await Button(tab, "Save view").ClickAsync();
 

@@ -24,6 +24,7 @@ public sealed class UploadViewTests(DashboardSite site)
 
         await DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Heading, new PageGetByRoleOptions { Name = "visits_2026" }));
         await tab.Page.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Query dataset" }).ClickAsync();
+        await DashboardPage.SeesAsync(tab.Button("Show plan"));
         await DashboardPage.SeesAsync(Cell(tab, "<b>Köln</b>"));
         await DashboardPage.SeesAsync(Cell(tab, "2.25"));
     }

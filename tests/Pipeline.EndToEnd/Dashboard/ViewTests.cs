@@ -16,7 +16,7 @@ public sealed class ViewTests(DashboardSite site)
         await using var tab = await site.OpenAsync("/datasets");
 
         await DashboardPage.SeesAsync(Row(tab, "sales").GetByText("month"));
-        await DashboardPage.SeesAsync(Row(tab, "sales").GetByText("closed"));
+        await DashboardPage.SeesAsync(Row(tab, "sales").GetByText("214,000"));
         await DashboardPage.SeesAsync(Row(tab, "shapes"));
         await tab.LooksRightAsync("datasets");
     }

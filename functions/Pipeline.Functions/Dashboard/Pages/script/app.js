@@ -6,8 +6,8 @@ import { fault } from "./parts/common.js";
 import * as jobs from "./views/jobs.js";
 
 const views = [
-  { name: "jobs", title: "Jobs", routes: { "": "jobs", new: "submit", "*": "job" } },
-  { name: "query", title: "Query", routes: { "": "query", view: "save-view", "*": "query" } },
+  { name: "jobs", title: "Jobs", routes: { "": "jobs", new: "submit", "+schedule": "schedule", "+times": "table-schedule", "*": "job" } },
+  { name: "query", title: "Query", routes: { "": "query", view: "save-view", edit: "edit-view", "*": "query" } },
   { name: "datasets", title: "Datasets", routes: { "": "datasets", "*": "dataset" } },
   { name: "lineage", title: "Lineage", routes: { "": "lineage", "*": "lineage" } },
   // No stream or model can have a "+" in its name.

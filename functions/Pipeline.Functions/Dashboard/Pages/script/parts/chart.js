@@ -1,16 +1,19 @@
-// Line and bar charts in SVG, as wide as their place, read by pointer and by words.
+// Axes, and line and scatter charts in SVG, as wide as their place, read by pointer and by words.
 
 import { h, s } from "../dom.js";
 import { compact, measure } from "../format.js";
 
-const RIGHT = 14, TOP = 10, BOTTOM = 26, LETTER = 6.3;
+export const RIGHT = 14, TOP = 10, BOTTOM = 26, LETTER = 6.3, MAX_SERIES = 24;
 
-export const colour = index => `var(--c${index % 8 + 1})`;
+// Beyond the theme's eight colours, hues follow at the golden angle.
+export const colour = index => index < 8 ? `var(--c${index + 1})` : `oklch(${index < 16 ? 0.76 : 0.52} 0.13 ${index * 137.5 % 360})`;
 
-const steps = (least, most, wanted) => {
+export const steps = (least, most, wanted) => {
   if (!(most > least)) return [least];
   const rough = (most - least) / wanted, power = 10 ** Math.floor(Math.log10(rough));
   const step = [1, 2, 2.5, 5, 10].map(factor => factor * power).find(candidate => candidate >= rough);
+  // Large numbers that lie close together have no ticks between them.
+  if (!(least + step > least && most + step > most && Number.isFinite(step))) return [least, most];
   const ticks = [];
   for (let at = Math.ceil(least / step - 1e-9) * step; at <= most + step * 1e-9; at += step) ticks.push(Math.abs(at) < step * 1e-9 ? 0 : at);
   return ticks;
@@ -39,7 +42,7 @@ const clockSteps = (least, most, wanted) => {
 };
 
 // As many digits as tell one tick from the next.
-const labels = ticks => {
+export const labels = ticks => {
   const step = ticks.length > 1 ? Math.abs(ticks[1] - ticks[0]) : 0, most = Math.max(...ticks.map(Math.abs));
   if (most < 1e7 && (most >= 1e-3 || most === 0)) return ticks.map(tick => most >= 10000 && step >= 100 ? compact(tick) : String(Number(tick.toPrecision(7))));
   const digits = Math.max(0, Math.min(9, Math.ceil(Math.log10(most / (step || most)))));
@@ -56,7 +59,7 @@ const widths = new ResizeObserver(entries => entries.forEach(({ target, contentR
   target.isConnected ? painters.get(target)(Math.round(contentRect.width)) : widths.unobserve(target)));
 
 // A chart's frame: draws itself anew when its place gets another width.
-const responsive = (key, paint) => {
+export const responsive = (key, paint) => {
   const chart = h("div", { class: "chart", keep: true, key });
   let width = 0;
   painters.set(chart, now => { if (now > 0 && now !== width) chart.replaceChildren(...paint(width = now)); });
@@ -64,13 +67,15 @@ const responsive = (key, paint) => {
   return chart;
 };
 
-const legend = series => h("div", { class: "legend" }, series.slice(0, 16).map((one, i) => h("span", {}, h("i", { css: { background: one.colour ?? colour(i) } }), one.name)), series.length > 16 ? h("span", {}, `and ${series.length - 16} more`) : null);
+export const legend = series => h("div", { class: "legend" },
+  series.slice(0, MAX_SERIES).map((one, i) => h("span", {}, h("i", { css: { background: one.colour ?? colour(i) } }), one.name)),
+  series.length > MAX_SERIES && h("span", {}, `and ${series.length - MAX_SERIES} more`));
 
-const rows = (ticks, texts, Y, left, W) => ticks.map((tick, i) => [s("line", { class: "grid", x1: left, x2: W - RIGHT, y1: Y(tick), y2: Y(tick) }), s("text", { x: left - 8, y: Y(tick) + 4, "text-anchor": "end" }, texts[i])]);
+export const gridLines = (ticks, texts, Y, left, W) => ticks.map((tick, i) => [s("line", { class: "grid", x1: left, x2: W - RIGHT, y1: Y(tick), y2: Y(tick) }), s("text", { x: left - 8, y: Y(tick) + 4, "text-anchor": "end" }, texts[i])]);
 
 /**
  * A line chart. Series: [{ name, points: [[x, y], …] }]. Options: label (what it shows), x ("time", or what x is), zero (y from 0),
- * whole (x has whole numbers only), height, legend, none (what is said where there is no value).
+ * whole (x has whole numbers only), height, legend, scatter (dots without lines), none (what is said where there is no value).
  */
 export const lines = (series, options) => {
   const H = options.height ?? 240;
@@ -93,10 +98,14 @@ export const lines = (series, options) => {
     const tip = h("div", { class: "tip", hidden: true, "aria-hidden": "true" });
     const cursor = s("line", { class: "cursor", y1: TOP, y2: H - BOTTOM, visibility: "hidden" }), dots = s("g", {});
     const svg = s("svg", { viewBox: `0 0 ${W} ${H}`, width: W, height: H, role: "img", "aria-label": describe(series, options) },
-      s("g", { class: "axis" }, rows(yTicks, yTexts, Y, left, W),
+      s("g", { class: "axis" }, gridLines(yTicks, yTexts, Y, left, W),
         xTicks.map((tick, i) => s("text", { x: X(tick), y: H - 6, "text-anchor": X(tick) > W - RIGHT - 30 ? "end" : X(tick) < left + 20 ? "start" : "middle" }, xTexts[i]))),
       series.map((one, i) => {
         const points = one.points.filter(([x, y]) => Number.isFinite(x) && Number.isFinite(y));
+        if (options.scatter) {
+          const pixels = new Set(points.map(([x, y]) => `M${Math.round(X(x))} ${Math.round(Y(y))}h0`));
+          return s("path", { class: "series dots", d: [...pixels].join(""), css: { stroke: colour(i) } });
+        }
         return [s("path", { class: "series", d: points.map(([x, y], at) => `${at ? "L" : "M"}${X(x).toFixed(1)} ${Y(y).toFixed(1)}`).join(""), css: { stroke: one.colour ?? colour(i) } }),
           points.length === 1 ? s("circle", { cx: X(points[0][0]), cy: Y(points[0][1]), r: 3.5, css: { fill: one.colour ?? colour(i) } }) : null];
       }),
@@ -104,10 +113,13 @@ export const lines = (series, options) => {
 
     svg.addEventListener("pointermove", event => {
       const box = svg.getBoundingClientRect(), x = x0 + ((event.clientX - box.left) / box.width * W - left) / (W - left - RIGHT) * (x1 - x0);
-      const near = series.map((one, i) => ({ one, i, point: one.points.reduce((best, point) => best && Math.abs(best[0] - x) <= Math.abs(point[0] - x) ? best : point, null) })).filter(found => found.point && Number.isFinite(found.point[1]));
+      const distance = point => Math.hypot(X(point[0]) - X(x), options.scatter ? Y(point[1]) - (event.clientY - box.top) : 0);
+      const nearest = points => points.reduce((best, point) => best && distance(best) <= distance(point) ? best : point, null);
+      const near = series.map((one, i) => ({ one, i, point: nearest(one.points) })).filter(({ point }) => Number.isFinite(point?.[1]));
       if (near.length === 0) return;
-      const at = near.reduce((best, found) => Math.abs(found.point[0] - x) < Math.abs(best - x) ? found.point[0] : best, near[0].point[0]);
-      const here = near.filter(found => Math.abs(found.point[0] - at) <= (x1 - x0) / 200).slice(0, 10);
+      const closest = nearest(near.map(found => found.point)), [at] = closest;
+      const here = near.filter(({ point }) => options.scatter ? point === closest : Math.abs(point[0] - at) <= (x1 - x0) / 200)
+        .slice(0, 10);
       cursor.setAttribute("x1", X(at));
       cursor.setAttribute("x2", X(at));
       cursor.setAttribute("visibility", "visible");
@@ -123,37 +135,6 @@ export const lines = (series, options) => {
   };
   // The same values keep their chart, so that who reads it is not disturbed.
   return responsive(`${options.label}:${all.length}:${all[0]}:${all.at(-1)}:${series.map(one => one.name)}:${y0}:${y1}`, paint);
-};
-
-/** Bars, side by side for each category. Series: [{ name, points: [[category, value], …] }]. */
-export const bars = (series, options) => {
-  const H = options.height ?? 240, names = [], all = [];
-  for (const [index, one] of series.entries()) {
-    for (const [name, value] of one.points) {
-      // A category that repeats within a series gets another place, or one bar would hide the other.
-      const free = names.findIndex((other, at) => other === name && !all.some(bar => bar.index === index && bar.at === at));
-      const text = `${series.length > 1 ? `${one.name}, ` : ""}${name} ${measure(value)}`;
-      all.push({ index, at: free < 0 ? names.push(name) - 1 : free, value, text });
-    }
-  }
-  const most = Math.max(0, ...all.map(bar => bar.value)), least = Math.min(0, ...all.map(bar => bar.value));
-  const paint = W => {
-    const ticks = steps(least, most, 4), texts = labels(ticks), left = 14 + LETTER * Math.max(...texts.map(text => text.length));
-    const Y = y => H - BOTTOM - (y - least) / (most - least || 1) * (H - TOP - BOTTOM), step = (W - left - RIGHT) / names.length;
-    const longest = Math.min(12, Math.max(...names.map(name => name.length)));
-    const every = Math.max(1, Math.ceil(longest * LETTER * 1.3 / step));
-    const gap = Math.min(8 * series.length, step * 0.16), width = (step - 2 * gap) / series.length;
-    const name = (text, i) => i % every ? null
-      : s("text", { x: left + (i + 0.5) * step, y: H - 6, "text-anchor": "middle" }, text.length > 12 ? `${text.slice(0, 11)}…` : text);
-    const rect = ({ index, at, value, text }) => s("rect", {
-      x: left + at * step + gap + index * width, width: Math.max(1, width), y: Math.min(Y(value), Y(0)),
-      height: Math.max(1, Math.abs(Y(value) - Y(0))), rx: Math.min(3, width / 4), css: { fill: colour(index) },
-    }, s("title", {}, text));
-    const words = `${options.label}: ${all.slice(0, 12).map(bar => bar.text).join(", ")}`;
-    return [s("svg", { viewBox: `0 0 ${W} ${H}`, width: W, height: H, role: "img", "aria-label": words },
-      s("g", { class: "axis" }, rows(ticks, texts, Y, left, W), names.map(name)), all.map(rect)), series.length > 1 ? legend(series) : ""];
-  };
-  return responsive(`${options.label}:${series.map(one => one.name)}:${all.length}:${most}:${least}`, paint);
 };
 
 const describe = (series, options) => `${options.label}. ${series.slice(0, 6).map(one => {

@@ -64,6 +64,20 @@ export const table = (label, columns, rows, className = "") => h("div", { class:
     h("thead", {}, h("tr", {}, columns.map(column => h("th", { class: column.num ? "num" : null, scope: "col", title: column.title }, column.text)))),
     h("tbody", {}, rows)));
 
+/** A table whose rows become blocks of labelled values on a narrow screen, so that no state or button is out of sight. */
+export const recordTable = (label, columns, rows, className = "") => {
+  for (const row of rows) {
+    for (const [i, cell] of [...row.children].entries()) if (i > 0 && columns[i].text) cell.dataset.label = columns[i].text;
+  }
+  return table(label, columns, rows, `records ${className}`);
+};
+
+/** An error or a comment of any length. */
+export const message = (text, className = "") => text && h("div", { class: `message ${className}` }, text);
+
+export const searchField = (placeholder, value, change) => h("div", { class: "field grow" }, h("label", { for: "search" }, "Search"),
+  h("input", { id: "search", type: "search", placeholder, value, oninput: event => change(event.target.value) }));
+
 /** Asks before what cannot be undone. */
 export const confirm = (title, text, action) => new Promise(resolve => {
   const done = answer => { dialog.close(); dialog.remove(); resolve(answer); };

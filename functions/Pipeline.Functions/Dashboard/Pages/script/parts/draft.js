@@ -8,4 +8,5 @@ const draftIn = key => ({
 
 export const draft = draftIn("pipeline-draft");
 export const queryDraft = draftIn("pipeline-query-draft");
+export const chartDraft = draftIn("pipeline-chart-draft");
 export const streamDraft = draftIn("pipeline-stream-draft");

@@ -16,10 +16,11 @@ export const slug = text => text.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-").re
 /** A step for which there is no shorter command than submitting its spec. */
 export const submitStep = spec => ({ spec, file: `${spec.name}.json`, command: `pipeline submit ${shellWord(`${spec.name}.json`)}` });
 
-const completion = async (id, signal) => {
+/** Returns a job once it has completed, or throws its error. */
+export const completion = async (id, signal) => {
   for (;;) {
     const job = await call(`api/jobs/${path(id)}?waitSeconds=10`, { signal });
-    if (job.status === "Completed") return;
+    if (job.status === "Completed") return job;
     if (hasEnded(job.status)) throw new Error(job.error?.message ?? "The job was cancelled.");
   }
 };
@@ -77,7 +78,7 @@ export const jobForm = (root, context, what) => {
       for (const { spec } of steps) {
         const started = await call("api/jobs", { method: "POST", json: spec });
         if (!what.after) location.hash = `#/jobs/${path(started.id)}`;
-        else if (!started.schedule) await completion(started.id);
+        else if (!started.schedule) (await completion(started.id)).output?.warnings?.forEach(warning => toast(warning));
       }
       if (what.after && !context.signal.aborted) location.hash = what.after;
     } catch (error) {
@@ -93,8 +94,8 @@ export const jobForm = (root, context, what) => {
     changed,
     text: (name, label) => field(name, label,
       h("input", { id: `form-${name}`, value: values[name], required: true, autocomplete: "off", oninput: set(name) })),
-    lines: (name, label) => field(name, label,
-      h("textarea", { id: `form-${name}`, rows: 7, required: true, spellcheck: "false", oninput: set(name) }, values[name])),
+    lines: (name, label, rows = 7) => field(name, label,
+      h("textarea", { id: `form-${name}`, rows, required: true, spellcheck: "false", oninput: set(name) }, values[name])),
     /** Options: [[value, text], …]. */
     choice: (name, label, options, then) => field(name, label, h("select", { id: `form-${name}`, onchange: set(name, then) },
       options.map(([value, text]) => h("option", { key: value, value, selected: value === values[name] }, text)))),

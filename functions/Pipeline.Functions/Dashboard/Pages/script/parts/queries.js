@@ -6,9 +6,10 @@ const read = key => JSON.parse(localStorage.getItem(key) ?? "[]");
 const write = (key, value) => localStorage.setItem(key, JSON.stringify(value));
 
 export const queries = {
-  /** [{ name, sql }], by name. */
+  /** [{ name, sql, chart }], by name. */
   saved: () => read(SAVED),
-  save: (name, sql) => write(SAVED, [...read(SAVED).filter(one => one.name !== name), { name, sql }].sort((a, b) => a.name.localeCompare(b.name))),
+  save: (name, sql, chart) => write(SAVED,
+    [...read(SAVED).filter(one => one.name !== name), { name, sql, chart }].sort((a, b) => a.name.localeCompare(b.name))),
   remove: name => write(SAVED, read(SAVED).filter(one => one.name !== name)),
   /** The newest first. */
   recent: () => read(RECENT),

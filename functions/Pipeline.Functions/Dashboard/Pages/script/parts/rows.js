@@ -8,6 +8,9 @@ const BEYOND = 12, MEASURED = 200, WIDEST = 420, NARROWEST = 56, FEW = 200, LONG
 /** Types of SQL whose values are numbers. */
 export const numeric = /^(TINYINT|SMALLINT|INTEGER|BIGINT|HUGEINT|UTINYINT|USMALLINT|UINTEGER|UBIGINT|UHUGEINT|FLOAT|DOUBLE|DECIMAL)/;
 
+/** Whether a type is that of single numbers, and not of lists of them. */
+export const isNumber = type => numeric.test(type) && !type.endsWith("]");
+
 /** A value as it is read: all its digits, as many decimals as its type has, and the beginning of a long text. */
 export const shown = (value, type) => {
   if (typeof value === "number" && type.startsWith("DECIMAL")) return value.toFixed(/,(\d+)/.exec(type)?.[1] ?? 0);

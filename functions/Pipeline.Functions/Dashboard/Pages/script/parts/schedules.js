@@ -1,34 +1,68 @@
-// Jobs that run by themselves: when, what came of the last time, and what can be done about it.
+// Schedules: when they run, how their runs have ended, and their buttons.
 
 import { call, path } from "../api.js";
 import { h } from "../dom.js";
-import { moment } from "../format.js";
-import { act, card, confirm, pill, table, toast } from "./common.js";
+import { duration, moment } from "../format.js";
+import { act, card, confirm, message, pill, recordTable, toast } from "./common.js";
 
-const last = run => !run ? "–" : [
-  run.jobId ? h("a", { href: `#/jobs/${path(run.jobId)}` }, moment(run.time)) : moment(run.time), " ",
-  run.status && pill(run.status), run.error && h("div", { class: "small" }, run.error)];
-
-/** @param refresh Shows what has become of the schedules. */
-const row = (schedule, refresh) => {
-  const at = `api/schedules/${path(schedule.name)}`;
-  const button = (text, work) => h("button", { type: "button", class: "quiet", key: text, "aria-label": `${text} ${schedule.name}`, onclick: act(async () => { await work(); await refresh(); }) }, text);
-  const paused = schedule.status === "Paused";
-  return h("tr", { key: schedule.name },
-    h("td", {}, h("b", {}, schedule.name), " ", h("span", { class: "tag" }, schedule.kind),
-      schedule.owner && h("div", { class: "small" }, `by ${schedule.owner}`)),
-    h("td", {}, h("code", {}, schedule.schedule), " ", schedule.timeZone),
-    h("td", {}, paused ? pill("Paused") : moment(schedule.next),
-      schedule.pauseReason && h("div", { class: "small" }, schedule.pauseReason)),
-    h("td", {}, last(schedule.last)),
-    h("td", { class: "keep" },
-      button("Run now", async () => { await call(`${at}/run`, { method: "POST" }); toast("Job submitted."); }), " ",
-      paused ? button("Resume", () => call(`${at}/resume`, { method: "POST" })) : button("Pause", () => call(`${at}/pause`, { method: "POST" })), " ",
-      button("Delete", async () => { if (await confirm(`Delete the schedule ${schedule.name}?`, "Its jobs and their results are retained.",
-        "Delete")) await call(at, { method: "DELETE" }); })));
+/** A schedule with its latest `runs`. */
+export const loadSchedule = async (name, top, signal) => {
+  const address = `api/schedules/${path(name)}`;
+  const [schedule, { runs }] = await Promise.all([call(address, { signal }), call(`${address}/runs`, { signal })]);
+  return { ...schedule, runs: runs.slice(0, top) };
 };
 
-/** All schedules; nothing where there are none. */
-export const schedules = (all, refresh) => all.length > 0 && h("div", { key: "schedules", css: { "margin-bottom": "var(--s4)" } }, card("Schedules", null,
-  table("Schedules", [{ text: "Name" }, { text: "Schedule" }, { text: "Next run" }, { text: "Last run" }, { text: "" }],
-    all.map(schedule => row(schedule, refresh)))));
+const scheduleLink = ({ name }) => h("a", { href: `#/jobs/+schedule/${path(name)}` }, h("b", {}, name));
+const runLink = run => run.jobId ? h("a", { href: `#/jobs/${path(run.jobId)}` }, moment(run.time)) : moment(run.time);
+export const nextRun = schedule => schedule.status === "Paused" ? pill("Paused") : moment(schedule.next);
+
+/** Run now, Pause or Resume, and Delete. `changed` and `deleted` are called afterwards. */
+export const scheduleButtons = ({ name, status }, { className, changed, deleted = changed }) => {
+  const address = `api/schedules/${path(name)}`;
+  const button = (text, work) =>
+    h("button", { type: "button", class: className, key: text, "aria-label": `${text} ${name}`, onclick: act(work) }, text);
+  const post = async action => {
+    await call(`${address}/${action}`, { method: "POST" });
+    await changed();
+  };
+  return [
+    button("Run now", async () => { await post("run"); toast("Job submitted."); }),
+    status === "Paused" ? button("Resume", () => post("resume")) : button("Pause", () => post("pause")),
+    button("Delete", async () => {
+      if (!await confirm(`Delete the schedule ${name}?`, "Its jobs and their results are retained.", "Delete")) return;
+      await call(address, { method: "DELETE" });
+      await deleted();
+    }),
+  ];
+};
+
+export const runsTable = ({ name, runs }) => runs.length === 0 ? h("p", { class: "body hint" }, "No runs yet.")
+  : recordTable(`Runs of ${name}`, [{ text: "Run" }, { text: "Outcome" }, { text: "Duration", num: true }],
+    runs.map(run => h("tr", { key: run.jobId ?? run.time },
+      h("td", { class: "keep" }, runLink(run)),
+      h("td", { class: "rest" }, run.status && pill(run.status), message(run.error ?? run.summary)),
+      h("td", { class: "num keep" }, duration(run.milliseconds)))));
+
+/** A schedule on the page of a table that it writes. */
+export const scheduleCard = schedule => card("Schedule", scheduleLink(schedule),
+  h("div", { class: "body" }, h("p", {}, h("code", {}, schedule.schedule), ` ${schedule.timeZone} · next run: `, nextRun(schedule)),
+    message(schedule.pauseReason)),
+  runsTable(schedule));
+
+const row = (schedule, changed) => {
+  const { last } = schedule;
+  return h("tr", { key: schedule.name },
+    h("td", { class: "name" }, scheduleLink(schedule), message(schedule.owner ? `${schedule.kind} by ${schedule.owner}` : schedule.kind)),
+    h("td", { class: "value" }, h("code", {}, schedule.schedule), message(schedule.timeZone)),
+    h("td", { class: "value" }, nextRun(schedule), message(schedule.pauseReason)),
+    h("td", {}, last ? [runLink(last), " ", last.status && pill(last.status), message(last.error, "clamped")] : "–"),
+    h("td", {}, h("div", { class: "buttons" }, scheduleButtons(schedule, { className: "quiet", changed }))));
+};
+
+const columns = ["Name", "Schedule", "Next run", "Last run", ""].map(text => ({ text }));
+const hasFailed = schedule => Boolean(schedule.last?.error);
+
+/** All schedules, those that have failed first; nothing if there are none. */
+export const schedules = (all, refresh) => all.length > 0 && h("div", { key: "schedules", css: { "margin-bottom": "var(--s4)" } },
+  card("Schedules", null,
+    recordTable("Schedules", columns, all.toSorted((a, b) => hasFailed(b) - hasFailed(a)).map(one => row(one, refresh)), "sticky tall")));

@@ -45,8 +45,8 @@ const row = step => h("tr", { key: step.name },
   h("td", {}, pill(step.status), step.attempts > 1 && h("span", { class: "hint" }, ` attempt ${step.attempts}`)),
   h("td", {}, step.dependsOn.join(", ")),
   h("td", { class: "num" }, step.milliseconds == null ? "" : duration(step.milliseconds)),
-  h("td", { class: "num" }, step.rows == null ? "" : count(step.rows)),
-  h("td", { class: "hint", css: { "white-space": "normal" } }, step.note ?? ""));
+  h("td", { class: "num" }, step.summary ?? (step.rows == null ? "" : count(step.rows))),
+  h("td", { class: "hint name" }, step.note ?? ""));
 
 const columns = [{ text: "Step" }, { text: "Kind" }, { text: "Status" }, { text: "After" },
   { text: "Duration", num: true }, { text: "Rows", num: true }, { text: "Note" }];

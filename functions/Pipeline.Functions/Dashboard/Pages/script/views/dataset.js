@@ -1,105 +1,156 @@
-// One dataset: columns, files and partitions with their sizes, first rows, and more files to upload.
+// The page of a table or a view: its definition, state, columns, neighbours, schedules and history.
 
 import { call, path } from "../api.js";
 import { h, morph, stay } from "../dom.js";
 import { ago, bytes, compact, count, moment, plural } from "../format.js";
-import { act, bar, card, confirm, empty, facts, fault, head, table, tabs, toast } from "../parts/common.js";
-import { resultBody } from "../parts/result.js";
+import { aliasesOf, identifier, nodeLink } from "../parts/catalog.js";
+import { act, card, confirm, empty, facts, fault, head, pill, toast } from "../parts/common.js";
+import { completion, slug } from "../parts/job-form.js";
+import { scheduleCard } from "../parts/schedules.js";
+import { highlight } from "../parts/sql.js";
+import { columnsCard } from "../parts/table-columns.js";
+import { SAMPLE_ROWS, TableData } from "../parts/table-data.js";
+import { filesCard, historyCard } from "../parts/table-storage.js";
 import { dropPlace } from "../parts/upload.js";
 
-const FILES = 1000, ROWS = 100, VERSIONS = 20;
+const link = (text, href) => h("a", { class: "button", key: text, href }, text);
 
-export default async (root, context, { id }) => {
-  const address = `api/datasets/${path(id)}`;
-  const known = { view: null, files: null, rows: null, body: null, versions: null, failure: null };
-  let by = "partition";
-  const ask = where => call(where, { signal: context.signal });
-  const place = dropPlace({ dataset: id, draw: () => draw(), done: () => { known.rows = null; load(); }, signal: context.signal });
+const isRefreshable = entry => entry?.kind === "materialized view" && !entry.isStreaming;
 
-  const partitions = () => {
-    const groups = new Map();
-    for (const file of known.files) {
-      const name = Object.entries(file.partition).map(([key, value]) => `${key}=${value ?? "null"}`).join("/") || "all rows";
-      const group = groups.get(name) ?? { name, files: 0, rows: 0, bytes: 0 };
-      groups.set(name, { name, files: group.files + 1, rows: group.rows + file.rows, bytes: group.bytes + file.bytes });
-    }
-    return [...groups.values()];
+const overview = ({ dataset, entry, node, columns }) => h("section", { class: "card", "aria-label": "Overview" },
+  h("div", { class: "body stack" },
+    (dataset ?? entry)?.comment && h("p", {}, (dataset ?? entry).comment),
+    facts(
+      dataset && ["Rows", compact(dataset.rows)],
+      columns.length > 0 && ["Columns", count(columns.length)],
+      dataset && ["Size", bytes(dataset.bytes)],
+      node?.updatedAt && ["Updated", h("span", { title: moment(node.updatedAt) }, ago(node.updatedAt))],
+      node?.freshness && ["Freshness target", node.freshness.target],
+      node && ["State", pill(node.state)])));
+
+const stateNote = node => h("div", { class: node.state === "Failed" ? "fault" : "fault warn", role: "status" },
+  h("p", {}, h("strong", {}, `${node.state}: `), node.detail),
+  node.freshness?.alarm && node.freshness.alarm !== node.detail && h("p", {}, node.freshness.alarm));
+
+const definitionCard = ({ definition, entry }) => card("SQL", null,
+  h("pre", { class: "text wrapped", tabindex: 0, role: "region", "aria-label": "Definition" }, highlight(definition)),
+  aliasesOf(entry).map(([name, dataset]) => h("p", { class: "body hint" }, h("code", {}, name), ` is the dataset ${dataset}.`)));
+
+const checksCard = ({ dataset, entry }) => {
+  const rules = [...dataset?.constraints ?? [], ...entry?.refreshChecks ?? []];
+  return rules.length > 0 && card("Checks", "a write that breaks one is rejected",
+    h("ul", { class: "body plan", "aria-label": "Checks" }, rules.map(rule => h("li", { class: "mono" }, rule))));
+};
+
+const neighbours = (title, nodes) => h("div", { class: "half plan" }, h("h3", {}, title),
+  nodes.length === 0 ? h("p", { class: "hint" }, "Nothing that you can see.")
+    : h("ul", { class: "plan", "aria-label": title }, nodes.map(node =>
+      h("li", { class: "neighbour" }, pill(node.state), h("span", {}, nodeLink(node), " ", h("span", { class: "hint" }, node.kind))))));
+
+const lineageCard = ({ node, lineage }) => card("Lineage", h("a", { href: `#/lineage/${path(node.id)}` }, "Show graph"),
+  h("div", { class: "body columns" },
+    neighbours("Made from", lineage.nodes.filter(other => node.inputs.includes(other.id))),
+    neighbours("Feeds", lineage.nodes.filter(other => other.inputs.includes(node.id)))));
+
+export default (root, context, { id }) => {
+  const data = new TableData(id, context.signal, () => draw());
+  const place = dropPlace({ dataset: id, draw: () => draw(), done: () => load(), signal: context.signal });
+  let filesBy = "Partitions", isRefreshing = false, refreshError = null;
+  context.title(id);
+
+  const run = async (name, query) => {
+    const job = await call("api/jobs", { method: "POST", json: { kind: "batch", name: `${name}-${slug(id)}`, query } });
+    for (const warning of (await completion(job.id, context.signal)).output?.warnings ?? []) toast(warning);
   };
 
-  const sizes = () => {
-    const isByFile = by === "file", items = isByFile ? known.files.map(file => ({ ...file, name: file.path })) : partitions();
-    const most = Math.max(1, ...items.map(item => item.bytes));
-    return table(isByFile ? "Files" : "Partitions",
-      [{ text: isByFile ? "File" : "Partition" }, { text: isByFile ? "Row groups" : "Files", num: true }, { text: "Rows", num: true }, { text: "Size", num: true }, { text: isByFile ? "Written" : "Share" }],
-      items.map(item => h("tr", { key: item.name }, h("td", { class: "mono wrap" }, item.name), h("td", { class: "num" }, count(isByFile ? item.rowGroups : item.files)), h("td", { class: "num" }, count(item.rows)), h("td", { class: "num" }, bytes(item.bytes)),
-        h("td", { title: isByFile ? moment(item.modifiedAt) : null }, isByFile ? ago(item.modifiedAt) : bar(item.bytes / most, "", `Size of ${item.name}`)))), "sticky tall");
+  const refresh = async () => {
+    isRefreshing = true;
+    refreshError = null;
+    draw();
+    try {
+      await run("refresh", `refresh materialized view ${identifier(id)}`);
+      toast(`Refreshed ${id}.`);
+    } catch (error) {
+      refreshError = error;
+    }
+    isRefreshing = false;
+    await load();
   };
 
   const remove = async () => {
-    if (!await confirm("Delete this dataset?",
-      `All rows of ${id} and its earlier versions will be permanently deleted. Jobs that read it will fail.`, "Delete dataset")) return;
-    await call(address, { method: "DELETE" });
+    const noun = data.dataset ? "dataset" : data.kind;
+    const what = data.dataset ? `All rows of ${id} and its earlier versions` : `The definition of ${id}`;
+    const warning = `${what} will be permanently deleted. Jobs that read it will fail.`;
+    if (!await confirm(`Delete this ${noun}?`, warning, `Delete ${noun}`)) return;
+    if (data.kind === "table") await call(data.address, { method: "DELETE" });
+    else await run("drop", `drop ${data.kind} ${identifier(id)}`);
     toast(`Deleted ${id}.`);
     location.hash = "#/datasets";
   };
 
-  const history = () => known.versions?.length ? card("Versions", "select one in a job with \"version\"", table("Versions",
-    [{ text: "Version", num: true }, { text: "Created" }, { text: "Operation" }, { text: "User" }, { text: "Rows added", num: true },
-      { text: "Files added", num: true }, { text: "Files removed", num: true }],
-    known.versions.map(one => h("tr", { key: one.version }, h("td", { class: "num" }, one.version), h("td", { title: moment(one.at) }, ago(one.at)), h("td", {}, one.operation.toLowerCase()),
-      h("td", {}, one.user ?? "–"),
-      h("td", { class: "num" }, count(one.rowsAdded)), h("td", { class: "num" }, count(one.filesAdded)), h("td", { class: "num" }, count(one.filesRemoved)))))) : null;
+  const actions = ({ kind, entry, dataset, maySubmit }) => [
+    maySubmit && isRefreshable(entry)
+      && h("button", { type: "button", key: "refresh", class: "primary", disabled: isRefreshing, onclick: refresh },
+        isRefreshing ? "Refreshing …" : "Refresh"),
+    maySubmit && entry?.query && link("Edit", `#/query/edit?view=${path(id)}`),
+    maySubmit && isRefreshable(entry) && data.schedules?.length === 0 && link("Schedule", `#/jobs/+times?table=${path(id)}`),
+    data.mayQuery && data.hasRows && link(dataset ? "Query dataset" : "Query view", `#/query?table=${path(id)}`),
+    maySubmit && dataset && link("Train a model", `#/training/+?dataset=${path(id)}`),
+    link("Grants", `#/access/${path(id)}`),
+    data.isOperator && kind && h("button", { type: "button", key: "delete", class: "danger", onclick: act(remove) }, "Delete"),
+  ];
 
-  const draw = () => {
-    const { view } = known;
-    const needsRoom = view?.columns.some(column => column.comment || column.default);
-    morph(root, [
-      h("p", { class: "crumb" }, h("a", { href: "#/datasets" }, "Datasets")),
-      head(id, view ? `${count(view.rows)} rows in ${plural(view.files, "file")}` : known.failure ? null : "Loading",
-        view && h("a", { class: "button primary", href: `#/query?table=${encodeURIComponent(id)}` }, "Query dataset"),
-        view && h("a", { class: "button", href: `#/training/+?dataset=${encodeURIComponent(id)}` }, "Train a model"),
-        view && h("a", { class: "button", href: `#/access/${path(id)}` }, "Grants"),
-        view && h("button", { class: "danger", type: "button", onclick: act(remove) }, "Delete")),
-      known.failure && (known.failure.status === 404 ? h("div", { class: "card" }, empty("datasets", "Dataset not found", known.failure.message)) : fault(known.failure)),
-      view && h("div", { class: "stack", key: "view" },
-        view.comment ? h("p", { key: "comment" }, view.comment) : null,
-        h("section", { class: "card", "aria-label": "Size" }, h("div", { class: "body" }, facts(["Rows", compact(view.rows)], ["Columns", count(view.columns.length)], ["Files", count(view.files)], ["Size", bytes(view.bytes)], ["Partitioned by", view.partitionColumns.join(", ") || "none"]))),
-        h("div", { class: "columns" },
-          h("div", { class: needsRoom ? null : "third" }, card("Columns", null,
-            table("Columns", [{ text: "Column" }, { text: "Type" }, { text: "Nullable" }], view.columns.map(column => h("tr", {},
-            h("td", { class: column.comment ? "wrap" : null }, h("b", {}, column.name),
-              view.partitionColumns.includes(column.name) ? [" ", h("span", { class: "tag" }, "partition")] : null,
-              column.comment ? h("div", { class: "hint" }, column.comment) : null),
-            h("td", {}, h("code", {}, column.type), column.default ? h("div", { class: "hint" }, `default ${column.default}`) : null),
-            h("td", { class: "hint" }, column.nullable ? "yes" : "no")))))),
-          h("div", { class: needsRoom ? null : "two-thirds" },
-            known.files && h("section", { class: "card" }, h("header", {}, h("h2", {}, by === "file" ? "Files" : "Partitions"), tabs("Show by", [["partition", "Partitions"], ["file", "Files"]], by, value => { by = value; draw(); })),
-            sizes(), known.files.length === FILES ? h("p", { class: "body hint" }, `The first ${count(FILES)} files.`) : null))),
-        view.constraints ? h("div", { key: "constraints" }, card("Constraints", "checked at every write", table("Constraints",
-          [{ text: "Name and rule" }], view.constraints.map(rule => h("tr", {}, h("td", { class: "mono wrap" }, rule)))))) : null,
-        known.rows && h("div", { key: "rows" }, card("Sample rows", `the first ${count(known.rows.rows.length)} of ${count(known.rows.rowCount)}`, stay(known.body))),
-        history(),
-        card("Add files", "replaces any file with the same path", h("div", { class: "body" }, place()))),
-    ]);
+  const subtitle = ({ kind, entry, dataset, node }) => h("span", { class: "actions spaced" },
+    kind && h("span", { class: "tag" }, entry?.isStreaming ? `${kind} over a stream` : kind),
+    dataset && h("span", {}, `${plural(dataset.rows, "row")} in ${plural(dataset.files, "file")}`),
+    entry?.owner && h("span", {}, `owned by ${entry.owner}`),
+    node?.jobId && h("a", { href: `#/jobs/${path(node.jobId)}` }, "Last job"));
+
+  // One cause often fails several parts. That a view is no dataset is no error.
+  const errors = () => {
+    const failed = [...data.errors].filter(([part, error]) => part !== "dataset" || error.status !== 404);
+    const messages = new Set([refreshError?.message, data.entry?.fault, ...failed.map(([, error]) => error.message)]);
+    const shown = [...messages].filter(message => message && message !== data.node?.detail);
+    return shown.length > 0 && shown.map(message => fault({ message }));
   };
 
-  const load = context.every(15000, async () => {
-    try {
-      known.view = await ask(address);
-      known.failure = null;
-      draw();
-      known.files = await ask(`${address}/files?top=${FILES}`);
-      draw();
-      known.versions = await ask(`${address}/history?top=${VERSIONS}`);
-      if (!known.rows) {
-        const rows = await ask(`${address}/rows?top=${ROWS}`);
-        Object.assign(known, { rows, body: resultBody(`Rows of ${id}`, id, rows) });
-      }
-    } catch (error) {
-      if (error.name === "AbortError") throw error;
-      known.failure = error.status ? error : null;
-    }
-    draw();
+  const sampleCard = () => {
+    if (data.sample) return card("Sample rows", `at most ${SAMPLE_ROWS}`, stay(data.sample));
+    return data.kind === "view" && data.mayQuery && card("Sample rows", null,
+      h("div", { class: "body" }, h("button", { type: "button", onclick: act(() => data.loadSample()) }, "Run the view")));
+  };
+
+  const sections = ({ dataset, node, columns }) => ({
+    errors: errors(),
+    state: node?.detail && stateNote(node),
+    overview: overview(data),
+    role: data.me && !data.mayQuery && h("p", { class: "hint" }, "Its SQL, owner and profile need the analyst role."),
+    definition: data.definition && definitionCard(data),
+    checks: checksCard(data),
+    columns: columns.length > 0
+      && columnsCard(columns, dataset?.partitionColumns ?? [], data.profile, data.mayQuery && data.hasRows && (() => data.loadProfile())),
+    lineage: node && lineageCard(data),
+    schedules: data.schedules?.length > 0 && data.schedules.map(scheduleCard),
+    sample: sampleCard(),
+    history: data.history?.length > 0 && historyCard(data.history),
+    files: data.files?.length > 0 && filesCard(data.files, filesBy, by => { filesBy = by; draw(); }),
+    upload: data.kind === "table" && data.maySubmit
+      && card("Add files", "replaces any file with the same path", h("div", { class: "body" }, place())),
   });
+
+  const absence = () => {
+    const error = data.errors.get("dataset");
+    return error?.status === 404 ? h("div", { class: "card" }, empty("datasets", "Dataset not found", error.message)) : errors();
+  };
+
+  const draw = () => morph(root, [
+    h("p", { class: "crumb" }, h("a", { href: "#/datasets" }, "Datasets")),
+    data.exists ? head(id, subtitle(data), actions(data)) : head(id, !data.isLoaded && "Loading"),
+    data.exists && h("div", { class: "stack", key: "sections" },
+      Object.entries(sections(data)).map(([key, content]) => content ? h("div", { class: "stack", key }, content) : null)),
+    !data.exists && data.isLoaded && absence(),
+  ]);
+
+  const load = context.every(15000, () => data.load());
   draw();
 };

@@ -60,7 +60,8 @@ export default async (root, context, { id }) => {
     job.progress?.stage && !hasEnded(job.status) && ["Stage", job.progress.stage, job.progress.stages > 0 ? `${job.progress.stageNumber} of ${job.progress.stages}` : null],
     job.progress?.rowsRead > 0 && ["Rows read", compact(job.progress.rowsRead)],
     job.progress?.bytesRead > 0 && ["Read", bytes(job.progress.bytesRead)],
-    job.output && ["Result", compact(job.output.rows), job.output.rows === 1 ? "row" : "rows"],
+    job.output?.summary && ["Result", h("small", {}, job.output.summary)],
+    job.output && !job.output.summary && ["Result", compact(job.output.rows), job.output.rows === 1 ? "row" : "rows"],
     job.output && ["Result files", compact(job.output.fileCount), bytes(job.output.bytes)],
     ["Submitted", h("span", { title: moment(job.createdAt) }, ago(job.createdAt))]);
 

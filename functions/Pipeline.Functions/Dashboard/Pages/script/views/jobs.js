@@ -2,7 +2,7 @@
 
 import { call } from "../api.js";
 import { h, morph } from "../dom.js";
-import { ago, compact, duration } from "../format.js";
+import { ago, compact, duration, plural } from "../format.js";
 import { bar, empty, fault, hasEnded, head, pill } from "../parts/common.js";
 import { JobsList } from "../parts/jobs-list.js";
 import { schedules } from "../parts/schedules.js";
@@ -19,6 +19,8 @@ export const share = job => job.status === "Completed" ? 1 : job.progress?.tasks
 export const standing = job => {
   if (job.status === "Failed") return job.error?.message ?? "failed";
   if (job.kind === "training" && job.output?.statistics?.version) return `version ${job.output.statistics.version}`;
+  if (job.kind === "workflow" && job.output) return plural(job.output.rows, "step");
+  if (job.output?.summary) return job.output.summary;
   if (job.status === "Completed") return job.output ? `${compact(job.output.rows)} ${job.output.rows === 1 ? "row" : "rows"}` : "done";
   if (!job.progress) return job.status === "Pending" ? "waiting to start" : "";
   const tasks = job.progress.tasksTotal > 0 ? ` · ${compact(job.progress.tasksDone)}/${compact(job.progress.tasksTotal)}` : "";

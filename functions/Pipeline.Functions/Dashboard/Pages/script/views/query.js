@@ -3,8 +3,9 @@
 import { call, path } from "../api.js";
 import { h, morph, stay } from "../dom.js";
 import { duration, plural } from "../format.js";
+import { pickableDatasets } from "../parts/catalog.js";
 import { act, ask, bar, card, hasEnded, head, pill, tabs, toast } from "../parts/common.js";
-import { queryDraft } from "../parts/draft.js";
+import { chartDraft, queryDraft } from "../parts/draft.js";
 import { queries } from "../parts/queries.js";
 import { queryHistory } from "../parts/query-history.js";
 import { MOST, ofJob, resultBody } from "../parts/result.js";
@@ -18,6 +19,11 @@ const known = { name: "", rows: null, note: "", plan: null, job: null, failure: 
 // The result of SHOW CREATE TABLE, of which a cell would show one line.
 const definition = ({ columns, rows }) => columns.length === 1 && columns[0].name === "create_statement" && rows.length === 1
   ? h("pre", { class: "text wrapped", keep: true, key: Symbol("definition"), tabindex: 0 }, rows[0][0]) : null;
+
+const currentChart = () => JSON.parse(chartDraft.get());
+
+// A chart's `rerun` is SQL that is run again without asking: that of a result which needed no job, so it is small and writes nothing.
+const keepsChart = rerun => ({ chart: currentChart(), onchart: chart => chartDraft.set(JSON.stringify(chart && { ...chart, rerun })) });
 
 export default (root, context, { query }) => {
   let datasets = null, side = "tables", running = null;
@@ -66,7 +72,7 @@ export default (root, context, { query }) => {
       else {
         known.note = `${plural(answer.rowCount, "row")} · ${duration(performance.now() - start)}${answer.cached ? " · cached" : ""}`;
         known.warnings = answer.warnings;
-        known.rows = definition(answer) ?? resultBody("Rows", known.name || "query", answer, { file: file(text) });
+        known.rows = definition(answer) ?? resultBody("Rows", known.name || "query", answer, { file: file(text), ...keepsChart(text) });
       }
     } catch (error) {
       if (error.name !== "AbortError") {
@@ -80,19 +86,21 @@ export default (root, context, { query }) => {
     draw();
   };
 
-  const open = (sql, name = "") => {
+  const open = (sql, name = "", chart = null) => {
     if (editor.value.trim() && editor.value !== sql) queries.ran(editor.value);
     editor.value = sql;
     known.name = name;
     queryDraft.set(sql);
+    chartDraft.set(JSON.stringify(chart));
     editor.focus();
     draw();
+    if (chart?.rerun === sql) run();
   };
   const recorded = queryHistory(context, open, () => draw());
   const saveAs = async () => {
     const name = await ask("Save query", "Name", known.name, "Save");
     if (!name) return;
-    queries.save(name, editor.value);
+    queries.save(name, editor.value, currentChart());
     known.name = name;
     side = "saved";
     draw();
@@ -104,7 +112,8 @@ export default (root, context, { query }) => {
   const savedList = () => {
     const saved = queries.saved();
     return saved.length === 0 ? h("p", { class: "hint" }, "Saved queries are stored in this browser.")
-      : h("ul", {}, saved.map(({ name, sql }) => h("li", { key: name }, h("button", { type: "button", title: sql, onclick: () => open(sql, name) }, name),
+      : h("ul", {}, saved.map(({ name, sql, chart }) => h("li", { key: name },
+        h("button", { type: "button", title: sql, onclick: () => open(sql, name, chart) }, name),
         h("button", { type: "button", class: "remove", "aria-label": `Delete query ${name}`, onclick: () => { queries.remove(name); draw(); } }, "×"))));
   };
   const recentList = () => queries.recent().length === 0 ? h("p", { class: "hint" }, "Queries that you run are listed here.")
@@ -143,11 +152,14 @@ export default (root, context, { query }) => {
     if (known.job !== followed) return;
     known.job = now;
     known.warnings = now.output?.warnings;
-    if (result) Object.assign(known, { note: plural(result.rowCount, "row"), rows: resultBody("Rows", known.name || "query", result, ofJob(address, result)) });
+    if (result) {
+      known.note = plural(result.rowCount, "row");
+      known.rows = resultBody("Rows", known.name || "query", result, { ...ofJob(address, result), ...keepsChart(null) });
+    }
     if (now.error) known.failure = new Error(now.error.message);
     draw();
   });
-  context.every(15000, async () => { datasets = await call("api/datasets", { signal: context.signal }); draw(); });
+  context.every(15000, async () => { datasets = await pickableDatasets(context.signal); draw(); });
 
   editor.value = queryDraft.get() ?? "";
   const table = query.get("table");
@@ -156,6 +168,6 @@ export default (root, context, { query }) => {
     history.replaceState(null, "", "#/query");
     open(`select *\nfrom ${quoted(table)}\nlimit 1000`);
     run();
-  }
+  } else if (currentChart()?.rerun === editor.value) run();
   draw();
 };

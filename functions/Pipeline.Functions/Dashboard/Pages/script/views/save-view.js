@@ -1,17 +1,12 @@
 // Saves a query on the server, as a view or as a materialized view with a schedule.
 
+import { scheduleClause } from "../parts/catalog.js";
 import { queryDraft } from "../parts/draft.js";
-import { jobForm, shellWord, slug, submitStep } from "../parts/job-form.js";
+import { jobForm, shellWord, slug } from "../parts/job-form.js";
 import { quoted } from "../parts/sql.js";
 
 const kinds = [["view", "View: runs the query whenever it is read"], ["materialized view", "Materialized view: stores the rows"]];
 const times = [["", "By hand"], ["0 * * * *", "Every hour"], ["0 6 * * *", "Every day at 06:00"], ["cron", "By a cron expression"]];
-
-// A schedule replaces the one of its name, so views whose names differ must not share it.
-const scheduleOf = view => {
-  const hash = [...view].reduce((sum, letter) => (sum * 31 + letter.codePointAt(0)) % 36 ** 5, 0).toString(36);
-  return `refresh-${slug(view)}${slug(view) === view ? "" : `-${hash}`}`;
-};
 
 export default (root, context) => {
   const values = { name: "", kind: "view", query: queryDraft.get() ?? "", replaces: false, times: "", cron: "*/15 * * * *" };
@@ -29,14 +24,10 @@ export default (root, context) => {
     steps: () => {
       const [name, select] = [values.name.trim(), values.query.trim().replace(/;$/, "")];
       if (!name || !select) return null;
-      const query = `create ${values.replaces ? "or replace " : ""}${values.kind} ${quoted(name)} as ${select}`;
-      const schedule = isStored() && (values.times === "cron" ? values.cron.trim() : values.times);
-      const timeZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-      const refresh = { kind: "batch", name: scheduleOf(name), schedule, timeZone, query: `refresh materialized view ${quoted(name)}` };
-      return [
-        { spec: { kind: "batch", name: slug(name), query }, command: `pipeline query ${shellWord(query)}` },
-        ...schedule ? [submitStep(refresh)] : [],
-      ];
+      const cron = isStored() && (values.times === "cron" ? values.cron : values.times);
+      const schedule = cron ? ` ${scheduleClause(cron, Intl.DateTimeFormat().resolvedOptions().timeZone)}` : "";
+      const query = `create ${values.replaces ? "or replace " : ""}${values.kind} ${quoted(name)}${schedule} as ${select}`;
+      return [{ spec: { kind: "batch", name: slug(name), query }, command: `pipeline query ${shellWord(query)}` }];
     },
   });
 };

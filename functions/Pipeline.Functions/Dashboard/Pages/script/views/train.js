@@ -2,6 +2,7 @@
 
 import { call, path } from "../api.js";
 import { h } from "../dom.js";
+import { pickableDatasets } from "../parts/catalog.js";
 import { toast } from "../parts/common.js";
 import { jobForm, noData, shellWord, slug, submitStep } from "../parts/job-form.js";
 
@@ -22,7 +23,7 @@ export default async (root, context, { query }) => {
     form?.changed();
   };
   const load = async () => {
-    datasets = (await call("api/datasets", { signal: context.signal })).map(one => one.name);
+    datasets = (await pickableDatasets(context.signal, values.dataset)).map(one => one.name);
     if (!datasets.includes(values.dataset)) values.dataset = datasets[0] ?? "";
     await loadColumns();
   };

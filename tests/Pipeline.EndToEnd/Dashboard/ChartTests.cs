@@ -1,0 +1,92 @@
+using Microsoft.Playwright;
+
+namespace Pipeline.EndToEnd.Dashboard;
+
+/// <summary>Charts of query results.</summary>
+[Collection(DashboardTests.Name)]
+public sealed class ChartTests(DashboardSite site)
+{
+    [SkippableFact]
+    public async Task Chart_IsSplitByDefault_AndReturnsWithItsSavedQuery()
+    {
+        await using var tab = await ChartAsync("select range // 2 as year, ['S', 'L'][range % 2 + 1] as size, range as n from range(6000)");
+        await SeesChartAsync(tab, "n by year. S: from 0 to 5998, min 0, max 5998; L: from 1 to 5999");
+        await tab.Page.GetByLabel("Type").SelectOptionAsync("histogram");
+        await tab.Button("Save").ClickAsync();
+        await tab.Labelled("Name").FillAsync("Sizes");
+        await tab.Page.Keyboard.PressAsync("Enter");
+
+        await tab.Page.ReloadAsync();
+        await SeesChartAsync(tab, "Rows by n: S, 0 to under 200: 100, L, 0 to under 200: 100");
+        await tab.Button("Table").ClickAsync();
+        await tab.Button("Saved").ClickAsync();
+        await tab.Button("Sizes").ClickAsync();
+
+        await SeesChartAsync(tab, "Rows by n");
+    }
+
+    [SkippableTheory]
+    [Trait("Tier", "Long")]
+    [InlineData("select range % 10 as x, range as y from range(50)", "scatter", "y by x")]
+    [InlineData("select range // 2 as x, range % 2 as k, range as y from range(50)", "line", "y by x. 0: from 0 to 48")]
+    [InlineData("select 's' || range % 2 as s, date '2026-01-01' + (range // 2)::int as d, 1 as n from range(8)", "line", "n by d. s0:")]
+    [InlineData("select 5 as n, 'a' as shop", "bars", "n by shop: a 5")]
+    [InlineData("select unnest([0.1, 0.3, 0.3]) as x", "histogram", "0.1 to under 0.2: 1, 0.3 to under 0.4: 2")]
+    [InlineData("select 7 as x", "histogram", "7 to under 8: 1")]
+    public async Task Type_ByDefault_SuitsTheResult(string sql, string type, string description)
+    {
+        await using var tab = await ChartAsync(sql);
+
+        await SeesChartAsync(tab, description);
+        Assert.Equal(type, await tab.Page.GetByLabel("Type").InputValueAsync());
+    }
+
+    [SkippableTheory]
+    [Trait("Tier", "Long")]
+    [InlineData("select nullif(range, 3) as x, if(range = 5, 'nan'::double, 1) as y from range(20)", "Not drawn: 2 points")]
+    [InlineData("select 'c' || range as x, 1 as y from range(501)", "only the first 500 of 501 rows")]
+    public async Task WhatIsNotDrawn_IsCounted(string sql, string note)
+    {
+        await using var tab = await ChartAsync(sql);
+
+        await tab.SeesAsync(note);
+    }
+
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public async Task Chart_OfAJob_LoadsAllPagesOfItsResult()
+    {
+        var app = await site.AppAsync();
+        var id = await app.SubmitAsync("""{ "kind": "batch", "name": "pages", "query": "select range x, range y from range(25000)" }""");
+        await using var tab = await site.OpenAsync($"/jobs/{id}");
+
+        await tab.Button("Chart").ClickAsync();
+
+        await SeesChartAsync(tab, "from 0 to 24999");
+    }
+
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public async Task Bars_WithLongLabels_HaveThemAll()
+    {
+        await using var tab = await ChartAsync("select 'International airport ' || range as name, range - 5 as n from range(29)");
+        await SeesChartAsync(tab, "n by name");
+
+        var labels = await tab.Page.Locator(".bar-list > span").AllInnerTextsAsync();
+
+        Assert.Equal(Enumerable.Range(0, 29).Select(i => $"International airport {i}"), labels);
+        await tab.LooksRightAsync("bars");
+    }
+
+    private static Task SeesChartAsync(DashboardPage tab, string description) =>
+        DashboardPage.SeesAsync(tab.Page.GetByRole(AriaRole.Img, new() { Name = description }));
+
+    private async Task<DashboardPage> ChartAsync(string sql)
+    {
+        var tab = await site.OpenAsync("/query");
+        await tab.Labelled("SQL").FillAsync(sql);
+        await tab.Labelled("SQL").PressAsync("Control+Enter");
+        await tab.Button("Chart").ClickAsync();
+        return tab;
+    }
+}

@@ -1,0 +1,72 @@
+using System.Text.Json;
+using Pipeline.DataLineage;
+
+namespace Pipeline.EndToEnd.Dashboard;
+
+/// <summary>The graph of a large lineage.</summary>
+[Collection(DashboardTests.Name)]
+[Trait("Tier", "Long")]
+public sealed class LineageViewTests(DashboardSite site)
+{
+    [SkippableFact]
+    public async Task Graph_OfSixtyTablesWithACycle_HasNoEdgeBehindANode()
+    {
+        await using var tab = await OpenAsync(60, i => i == 0 ? [40] : [i / 2, i / 7]);
+        await DashboardPage.SeesAsync(tab.Link("t59: dataset, Failed"));
+
+        var hiddenPoints = await tab.Page.EvaluateAsync<int[]>("""
+            () => {
+              const boxes = [...document.querySelectorAll('.box')].map(box => box.getBoundingClientRect());
+              const isHidden = ({ x, y }) => boxes.some(box => x > box.left + 2 && x < box.right - 2 && y > box.top && y < box.bottom);
+              return [...document.querySelectorAll('.edge')].map(edge => Array.from({ length: 50 }, (_, i) =>
+                edge.getPointAtLength(edge.getTotalLength() * i / 50).matrixTransform(edge.getScreenCTM())).filter(isHidden).length);
+            }
+            """);
+
+        Assert.Equal(new int[118], hiddenPoints);
+        await tab.LooksRightAsync("lineage-large");
+    }
+
+    [SkippableFact]
+    public async Task Graph_IsSearchedZoomedAndFocused()
+    {
+        await using var tab = await OpenAsync(60, i => i == 0 ? [] : [i / 2]);
+        var node = tab.Link("t20: dataset, Fresh");
+        var width = (await node.BoundingBoxAsync())!.Width;
+
+        await tab.Button("Zoom in").ClickAsync();
+        Assert.True((await node.BoundingBoxAsync())!.Width > 1.2 * width);
+        await tab.Button("Fit").ClickAsync();
+        Assert.True(await tab.Labelled("Lineage graph").EvaluateAsync<bool>("graph => graph.scrollHeight <= graph.clientHeight"));
+        await tab.Labelled("Search").FillAsync("failed");
+        Assert.Equal(["t59"], await tab.Page.Locator(".node.marked .title").AllTextContentsAsync());
+        await node.ClickAsync();
+
+        await tab.SeesAsync("What feeds t20");
+        Assert.Equal(["t0", "t1", "t2", "t5", "t10", "t20", "t40", "t41"], await tab.Page.Locator(".node .title").AllTextContentsAsync());
+    }
+
+    [SkippableFact]
+    public async Task Graph_TooLargeToDraw_IsDrawnInFocus()
+    {
+        await using var tab = await OpenAsync(700, i => i == 0 ? [] : [i / 2]);
+        await tab.SeesAsync("699 connections are too many");
+
+        await tab.Labelled("Focus on t400").ClickAsync();
+
+        await DashboardPage.SeesAsync(tab.Link("t200: dataset, Fresh"));
+    }
+
+    private Task<DashboardPage> OpenAsync(int count, Func<int, int[]> inputsOf)
+    {
+        var nodes = Enumerable.Range(0, count).Select(i => new LineageNode($"datasets/t{i}", "dataset", $"t{i}")
+        {
+            Inputs = [.. inputsOf(i).Distinct().Select(input => $"datasets/t{input}")],
+            State = i == count - 1 ? LineageState.Failed : LineageState.Fresh,
+            Detail = i == count - 1 ? new string('x', 600) : null,
+        });
+        var json = JsonSerializer.Serialize(new LineageView([.. nodes]), Responses.Json);
+        return site.OpenAsync("/lineage", prepare: page =>
+            page.RouteAsync("**/api/lineage", route => route.FulfillAsync(new() { ContentType = "application/json", Body = json })));
+    }
+}
