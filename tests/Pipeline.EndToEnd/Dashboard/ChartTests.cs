@@ -56,9 +56,9 @@ public sealed class ChartTests(DashboardSite site)
     [Trait("Tier", "Long")]
     public async Task Chart_OfAJob_LoadsAllPagesOfItsResult()
     {
-        var app = await site.AppAsync();
+        await using var app = await Fixtures.RunningApp.StartAsync();
         var id = await app.SubmitAsync("""{ "kind": "batch", "name": "pages", "query": "select range x, range y from range(25000)" }""");
-        await using var tab = await site.OpenAsync($"/jobs/{id}");
+        await using var tab = await site.OpenAsync($"/jobs/{id}", app: app);
 
         await tab.Button("Chart").ClickAsync();
 

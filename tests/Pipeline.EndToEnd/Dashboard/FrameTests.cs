@@ -87,6 +87,8 @@ public sealed class FrameTests(DashboardSite site)
     public async Task Page_ByKeyboardAlone_ReachesAJob()
     {
         await using var tab = await site.OpenAsync("/jobs");
+        // The list has only the rows in sight, and other tests add newer jobs.
+        await tab.Page.SetViewportSizeAsync(1280, 3000);
         await tab.SeesAsync("sales-by-month");
 
         await tab.Page.Keyboard.PressAsync("Tab");
