@@ -49,7 +49,7 @@ internal abstract class TrainedModel : IDisposable
             $"{job.Network.WeightCount:N0} weights:\n\n{string.Join('\n', job.Network.Description.Select(line => $"- {line}"))}";
 
         public override string Settings => string.Create(CultureInfo.InvariantCulture,
-            $"{job.Spec.Strategy.Type}, {job.Spec.Workers} workers, batches of {job.Spec.BatchSize}, "
+            $"{job.Spec.Strategy.Type}, {job.Spec.Workers} worker{(job.Spec.Workers == 1 ? "" : "s")}, batches of {job.Spec.BatchSize}, "
             + $"{job.Spec.Optimizer.Type} with a learning rate of {job.Spec.Optimizer.LearningRate}");
 
         public override string Software => $"TorchSharp {TorchLibrary.TorchSharpType.Assembly.GetName().Version}";

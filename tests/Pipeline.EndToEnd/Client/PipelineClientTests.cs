@@ -1,6 +1,7 @@
 using System.Net;
 using Pipeline.Client;
 using Pipeline.EndToEnd.Api;
+using Pipeline.EndToEnd.Documentation;
 using Pipeline.Jobs;
 using Pipeline.Streams;
 
@@ -22,8 +23,10 @@ public sealed class PipelineClientTests(ApiSite site) : IDisposable
     [Fact]
     public async Task FirstExample_OfTheDocumentation_Runs()
     {
-        await SalesByRegion.RunAsync(_client.Address, site.App.Http.DefaultRequestHeaders.GetValues("x-functions-key").Single(), File("region,amount\neu,3\nus,4.5\neu,5\n"));
+        await SalesByRegion.RunAsync(_client.Address, site.App.Http.DefaultRequestHeaders.GetValues("x-functions-key").Single(),
+            File("region,amount\neu,3\nus,4.5\neu,5.25\n"));
 
+        ShownOutput.FirstOf("functions/Pipeline.Client/README.md").AssertMatches(string.Join('\n', SalesByRegion.Console.Lines));
         Assert.Contains(await _client.ListDatasetsAsync(), dataset => dataset.Name == "sales");
         Assert.Contains((await _client.ListJobsAsync("batch")).Jobs, job => job.Name == "Sales by region" && job.Status == JobStatus.Completed);
     }

@@ -18,9 +18,19 @@ internal static class SalesByRegion
             "Sales by region",
             "select region, sum(amount) as total from sales group by region order by region",
             new Dictionary<string, string> { ["sales"] = "sales" }));
-        await pipeline.WaitAsync(job.Id, new Progress<JobView>(seen => Console.WriteLine(seen.Status)));
+        await pipeline.WaitAsync(job.Id, new Progress<JobView>(seen => Console.Error.WriteLine(seen.Status)));
 
         await foreach (var region in pipeline.GetRowsAsync<Region>(job.Id))
             Console.WriteLine($"{region.Name}: {region.Total}");
+    }
+
+    /// <summary>Keeps what the example prints, as all tests share the real console.</summary>
+    internal static class Console
+    {
+        public static List<string> Lines { get; } = [];
+
+        public static TextWriter Error => TextWriter.Null;
+
+        public static void WriteLine(FormattableString line) => Lines.Add(FormattableString.Invariant(line));
     }
 }

@@ -9,7 +9,10 @@ internal static partial class CommandRules
 {
     // Programs of other people that commands marked 'console' may call: they want an account, or a container engine, or change the machine.
     private static readonly string[] s_foreign =
-        ["azd", "az", "azcopy", "func", "docker", "kubectl", "npx", "npm", "git", "cd", "cp", "printf", "curl", "eval", "export", "mpicc"];
+    [
+        "azd", "az", "azcopy", "func", "docker", "kubectl", "npx", "npm", "git", "cd", "cp", "printf", "curl", "eval", "export", "mpicc",
+        "psql",
+    ];
 
     /// <summary>Whether a command goes on until somebody stops it.</summary>
     public static bool IsEndless(IReadOnlyList<string> words) =>
@@ -110,7 +113,7 @@ internal static partial class CommandRules
     private static IEnumerable<ShellCommand> Part(ShellCommand command)
     {
         var words = new List<string>();
-        foreach (var word in command.Words.Append("&&"))
+        foreach (var word in command.Words.TakeWhile(word => word != ">").Append("&&"))
         {
             if (word is "&&" or "|")
             {

@@ -16,13 +16,13 @@ public sealed partial class OpeningsTests
         "functions/docs/settings.md", "functions/docs/tried.md", "functions/docs/upgrading.md", "tests/README.md",
         // These need Azure.
         "infra/README.md", "infra/RUNBOOKS.md",
-        // These need another server: a storage account, PostgreSQL, Kafka.
+        // ServerOpeningsTests has these, which need another server or a client.
         "functions/Pipeline.Embedded.Cluster/README.md", "functions/Pipeline.Postgres/README.md",
-        "functions/Pipeline.Streams.Kafka/README.md",
-        // These open with C#, which the tests compile.
+        "functions/Pipeline.Streams.Kafka/README.md", "functions/Pipeline.Gateway/README.md",
+        // These open with C#. The tests that compile it compare its output.
         "functions/Pipeline.Client/README.md", "functions/Pipeline.Simulation/PROGRAMS.md", "functions/Pipeline.Sql/Extensions/README.md",
-        // These need a client: a browser, and a PostgreSQL driver, which the tutorial uses.
-        "functions/Pipeline.Functions/Dashboard/README.md", "functions/Pipeline.Gateway/README.md",
+        // This needs a browser.
+        "functions/Pipeline.Functions/Dashboard/README.md",
     ];
 
     [Fact]

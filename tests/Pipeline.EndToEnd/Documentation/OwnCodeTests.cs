@@ -42,6 +42,11 @@ public sealed class OwnCodeTests
                 .SelectMany(File.ReadLines).Order(StringComparer.Ordinal).ToList()),
             found => found.Count == 2);
         Assert.Equal(["[\"a\",2.5]", "[\"b\",2.5]"], lines);
+
+        const string Page = "functions/Pipeline.Sql/Extensions/README.md";
+        var query = ShellCommand.In(Documents.Blocks.First(block => block is { File: Page, Language: "console" }))[0].Pipeline![1];
+        using var answer = await http.PostAsync("api/query?format=csv", new StringContent(query));
+        ShownOutput.FirstOf(Page).AssertMatches(await answer.Content.ReadAsStringAsync());
     }
 }
 

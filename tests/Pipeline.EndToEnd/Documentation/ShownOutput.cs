@@ -23,6 +23,11 @@ internal sealed record ShownOutput(MarkdownBlock Block, bool IsStandardError = f
         return new ShownOutput(next, prose.Any(line => line.Contains("standard error", StringComparison.Ordinal)));
     }
 
+    /// <summary>The first output that a page shows.</summary>
+    public static ShownOutput FirstOf(string page) => new(Documents.Blocks.First(block => block.File == page && block.Language == "text"));
+
+    public void AssertMatches(string printed) => Assert.True(Matches(printed), $"{Block.File}:{Block.Line} is not the output:\n{printed}");
+
     /// <summary>Whether a command has printed this. Of a command that has failed, a page shows the error.</summary>
     public bool Matches(PipelineCommand.Outcome outcome) => Matches(IsStandardError || outcome.ExitCode != 0 ? outcome.Error : outcome.Out);
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
+using Pipeline.EndToEnd.Documentation;
 using Pipeline.EndToEnd.Fixtures;
 using static Pipeline.EndToEnd.Install.Packages;
 
@@ -62,7 +63,7 @@ public sealed class PackageTests(Packages packages) : IAsyncLifetime
 
         Assert.Matches(@"Failed:\s+0, Passed:\s+3,", (await RunAsync("dotnet", app, "test", "--no-build")).Out);
         var job = await RunAsync("dotnet", app, "run", "--no-build", "--project", "src/Heat.Local", "--", "run", "jobs/rod.json", "--output", "csv");
-        Assert.Contains("total", job.Out, StringComparison.Ordinal);
+        ShownOutput.FirstOf("functions/Pipeline.Simulation/PROGRAMS.md").AssertMatches(job.Out);
         // The OpenAPI document needs the modules' XML documentation.
         Assert.True(File.Exists(Path.Combine(app, "src/Heat.Local/bin/Debug/net10.0/Pipeline.Jobs.xml")));
 
