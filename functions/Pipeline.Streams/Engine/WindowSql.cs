@@ -238,9 +238,14 @@ internal sealed class WindowSql(WindowedPlan plan, StreamWindow window)
     /// <summary>All states of some keys.</summary>
     private string OfKeys(string keys) => $"(SELECT s.* FROM {State} s SEMI JOIN ({keys}) a ON {SameKeys("s", "a")})";
 
-    /// <summary>The rows of a batch that belong to no session that was open when they came: their <c>rowid</c>.</summary>
-    public string Homeless(long batch) => $"SELECT {RowId} FROM {Sessions($"(SELECT s.*, s.rowid AS {RowId} FROM {State} s SEMI JOIN (SELECT {_keys} FROM {State} WHERE {Batch} = {SqlText.Number(batch)}) a ON {SameKeys("s", "a")})")} "
-        + $"WHERE {Batch} = {SqlText.Number(batch)} AND {End} <= {Horizon}";
+    /// <summary>The rows from a batch on that belong to no session that was open when they came: their <c>rowid</c>.</summary>
+    public string Homeless(long firstBatch)
+    {
+        var isNew = $"{Batch} >= {SqlText.Number(firstBatch)}";
+        var keys = $"SELECT {_keys} FROM {State} WHERE {isNew}";
+        var states = $"(SELECT s.*, s.rowid AS {RowId} FROM {State} s SEMI JOIN ({keys}) a ON {SameKeys("s", "a")})";
+        return $"SELECT {RowId} FROM {Sessions(states)} WHERE {isNew} AND {End} <= {Horizon}";
+    }
 
     /// <summary>States with the session that they belong to. A bucket of states is no longer than the gap, so it never holds two sessions.</summary>
     public string Sessions(string source)

@@ -19,8 +19,6 @@ internal sealed class WindowState : IDisposable
     /// <summary>Deleted rows still take their place in the table until it is merged.</summary>
     private const long MaxForgotten = 100_000;
 
-    private const string Partials = SplitNames.Prefix + "partials";
-
     /// <summary>Room for 2^44 batches of each source.</summary>
     private const int SourceShift = 44;
 
@@ -40,9 +38,7 @@ internal sealed class WindowState : IDisposable
     private readonly PreparedSql _clear;
     private readonly PreparedSql _forget;
     private readonly PreparedSql _countKeys;
-    private readonly PreparedSql _measurePartials;
-    private readonly PreparedSql _appendPartials;
-    private readonly PreparedSql _clearPartials;
+    private readonly ShuffleReader _shuffled;
     private readonly long _quarter;
     private (long Rows, long Keys, long Horizon) _counted;
     private long _delivered;
@@ -68,20 +64,13 @@ internal sealed class WindowState : IDisposable
         _clear = session.Prepare($"TRUNCATE {WindowSql.State}");
         _forget = session.Prepare($"DELETE FROM {WindowSql.State} WHERE {_sql.LastCompleteAt} <= {StatementValues.First}");
         _countKeys = session.Prepare($"SELECT count(*) FROM (SELECT DISTINCT {string.Join(", ", _plan.Keys.Append(_plan.Pane))} FROM {_sql.Open})");
-        session.Execute($"CREATE TABLE {Partials} AS {SqlText.EmptySelect(PartialColumns)}");
-        // Only all rows of a session tell when it ends.
-        var isOpen = window.Kind == StreamWindowKind.Session ? "true" : $"{_sql.LastCompleteAt} > {StatementValues.Fifth}";
-        _measurePartials = session.Prepare(
-            $"SELECT count(*), count(*) FILTER ({isOpen}), CAST(coalesce(min(greatest({_sql.FirstCompleteAt}, {WindowSql.Horizon} + 1)), {SqlText.Number(long.MaxValue)}) AS BIGINT), coalesce(max({WindowSql.Horizon}), {WindowSql.NoHorizon}) FROM {Partials}");
-        _appendPartials = session.Prepare(Append($"(SELECT * FROM {Partials} WHERE {isOpen})", $"CAST({StatementValues.Fourth} AS INTEGER)", WindowSql.Horizon));
-        _clearPartials = session.Prepare($"TRUNCATE {Partials}");
+        _shuffled = new ShuffleReader(session, _plan, window, _sql,
+            rows => Append(rows, $"CAST({StatementValues.Fourth} AS INTEGER)", WindowSql.Horizon, ShuffleReader.Offset));
         _delta = session.PrepareExact($"SELECT {_columns} FROM {WindowSql.State} WHERE {WindowSql.Batch} > {StatementValues.First}", Columns, deltaFile);
     }
 
     /// <summary>The columns of a state as it is kept in files.</summary>
     public IReadOnlyList<ColumnSchema> Columns { get; }
-
-    private IReadOnlyList<ColumnSchema> PartialColumns => [.. _plan.StateColumns, Columns[^1]];
 
     /// <summary>The SQL over the states.</summary>
     public WindowSql Sql => _sql;
@@ -164,24 +153,11 @@ internal sealed class WindowState : IDisposable
     /// <returns>Rows that were left out, because their windows are forgotten.</returns>
     public long AppendFile(string file, int source)
     {
-        var horizon = SqlText.Number(Position.Horizon);
-        var behind = $"CASE WHEN {_sql.FirstCompleteAt} <= {horizon} THEN greatest({WindowSql.Horizon}, {horizon}) ELSE {WindowSql.Horizon} END";
-        long all, kept, earliest, latest;
-        try
-        {
-            _session.Execute($"INSERT INTO {Partials} SELECT * REPLACE (CAST({behind} AS BIGINT) AS {WindowSql.Horizon}) FROM ({Read([file], PartialColumns)})");
-            ReadOnlySpan<long> values = [Batch + 1, Closed.Watermark, Revision + 1, source, Position.Horizon];
-            (all, kept, earliest, latest) = _measurePartials.Read(CancellationToken.None, values) is [[var a, var b, var c, var d]] ? (a, b, c, d) : default;
-            _appendPartials.Run(CancellationToken.None, values);
-        }
-        finally
-        {
-            _clearPartials.Run(CancellationToken.None);
-        }
-
-        _sql.HasLate |= latest > long.MinValue;
-        Appended(kept, earliest <= Closed.Watermark);
-        return all - kept + (_window.Kind == StreamWindowKind.Session && latest > long.MinValue ? RejectHomeless() : 0);
+        var firstBatch = Batch + 1;
+        var read = _shuffled.Append(file, Position.Horizon, [firstBatch, Closed.Watermark, Revision + 1, source]);
+        _sql.HasLate |= read.HasLate;
+        Appended(read.Kept, read.Earliest <= Closed.Watermark, read.Batches);
+        return read.Rows - read.Kept + (_window.Kind == StreamWindowKind.Session && read.HasLate ? Delete(_sql.Homeless(firstBatch)) : 0);
     }
 
     /// <summary>A query that reads columns of a state from files. Files of earlier versions have no <see cref="WindowSql.Horizon"/>.</summary>
@@ -368,8 +344,8 @@ internal sealed class WindowState : IDisposable
 
     public void Dispose()
     {
-        foreach (var statement in (PreparedSql[])[.. _appends, _delta, _clear, _forget, _countKeys, _measurePartials, _appendPartials,
-            _clearPartials]) statement.Dispose();
+        foreach (var statement in (PreparedSql[])[.. _appends, _delta, _clear, _forget, _countKeys]) statement.Dispose();
+        _shuffled.Dispose();
     }
 
     /// <summary>Rows with the column by which the states of a group and pane are merged in the order of their events.</summary>
@@ -414,8 +390,9 @@ internal sealed class WindowState : IDisposable
         return $"SELECT {string.Join(", ", items)} FROM {Ordered(rows)} GROUP BY {string.Join(", ", groups)}";
     }
 
-    private string Append(string rows, string source, string horizon) =>
-        $"INSERT INTO {WindowSql.State} SELECT {string.Join(", ", _plan.StateColumns.Select(c => c.Name))}, {source}, {StatementValues.First}, "
+    private string Append(string rows, string source, string horizon, string batchOffset = "0") =>
+        $"INSERT INTO {WindowSql.State} SELECT {string.Join(", ", _plan.StateColumns.Select(c => c.Name))}, {source}, "
+        + $"{StatementValues.First} + {batchOffset}, "
         + $"CASE WHEN greatest({_sql.FirstCompleteAt}, {horizon} + 1) <= {StatementValues.Second} THEN {StatementValues.Third} ELSE 0 END, {horizon} FROM {rows}";
 
     private long Delete(string rowIds)
@@ -431,12 +408,12 @@ internal sealed class WindowState : IDisposable
         return removed;
     }
 
-    private void Appended(long rows, bool isCorrection)
+    private void Appended(long rows, bool isCorrection, long batches = 1)
     {
         Rows += rows;
         Undelivered += rows;
         Added += rows;
-        Batch++;
+        Batch += batches;
         if (isCorrection)
         {
             Revision++;

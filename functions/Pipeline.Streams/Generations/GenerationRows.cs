@@ -31,18 +31,23 @@ internal sealed class GenerationRows(ActiveStream stream, WorkerServices service
         if (await services.States.CopyAsync(Emitters.SelectMany(state => state.RowFiles()), folder, cancellationToken) is [_, ..] files)
         {
             var stored = WindowState.Read(files, [.. columns, new(WindowSql.Source, "INTEGER"), new(WindowSql.Batch, "BIGINT")]);
-            queries.Add($"{stored} WHERE {WindowSql.Batch} IS NOT NULL");
+            queries.Add($"SELECT *, -1 FROM ({stored} WHERE {WindowSql.Batch} IS NOT NULL)");
         }
 
         foreach (var place in stream.Shuffles)
         {
-            // They come after all batches of a state.
             foreach (var (source, commit, file) in await InFlightAsync(place, cancellationToken))
-                queries.Add($"SELECT *, {source}, {SqlText.Number((1L << 40) + commit)} FROM ({WindowState.Read([file], columns)})");
+            {
+                var rows = WindowState.Read([file], columns);
+                queries.Add($"SELECT *, {source}, row_number() OVER (), {SqlText.Number(commit)} FROM ({rows})");
+            }
         }
 
         var names = string.Join(", ", columns.Select(column => column.Name).Append(WindowSql.Source).Append(WindowSql.Batch));
-        return queries.Count == 0 ? null : $"FROM ({string.Join(" UNION ALL ", queries)}) AS states({names})";
+        // Rows on their way come after all batches of a state, in the order of their commits and files.
+        var batch = stream.Query.State.IsOrdered ? $"dense_rank() OVER (ORDER BY sent, {WindowSql.Batch})" : WindowSql.Batch;
+        return queries.Count == 0 ? null : $"SELECT * EXCLUDE (sent) REPLACE ({batch} AS {WindowSql.Batch}) "
+            + $"FROM ({string.Join(" UNION ALL ", queries)}) AS states({names}, sent)";
     }
 
     /// <summary>Adds the rows that its sinks may hold to a session, and returns a query for them.</summary>

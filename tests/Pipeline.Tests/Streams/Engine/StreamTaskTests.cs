@@ -247,6 +247,22 @@ public sealed class StreamTaskTests : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
+    [Fact]
+    public async Task Shuffle_OfSeveralBatchesInOneFile_KeepsTheirOrder()
+    {
+        var query = await CompileAsync("SELECT first(size), last(size), list(size) FROM trades GROUP BY tumble(time, '10 seconds')");
+        using var sender = await StreamTask.OpenAsync(query, new StreamTaskOptions { Folder = _folder, IsPartial = true }, default);
+        using var receiver = await StreamTask.OpenAsync(query, Options, default);
+        foreach (var sizes in Enumerable.Range(1, 5).Chunk(3))
+        {
+            foreach (var size in sizes) await sender.ApplyAsync(Batch(new StreamEvent(0, size, "A", 1, size, Second)), default);
+            var part = Assert.Single(await sender.TakeShuffleAsync(1, query.Shuffle([]), default));
+            await receiver.ApplyPartialsAsync(part.Parquet, source: 0, default);
+        }
+
+        Assert.Equal(["[1,5,[1,2,3,4,5]]"], await _rows.OfAsync(receiver, await receiver.CloseAsync(10 * Second, default)));
+    }
+
     private StreamTaskOptions Options => new() { Folder = _folder };
 
     private static Task<StreamQuery> CompileAsync(string sql) =>

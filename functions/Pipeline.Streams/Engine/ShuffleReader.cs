@@ -1,0 +1,76 @@
+using Pipeline.Sql;
+
+namespace Pipeline.Streams;
+
+/// <summary>What a shuffle's file had.</summary>
+/// <param name="Rows">All of its rows.</param>
+/// <param name="Kept">Those whose windows are not forgotten.</param>
+/// <param name="Batches">The number of batches that they have become.</param>
+/// <param name="Earliest">The watermark that completes the first of their windows.</param>
+/// <param name="HasLate">Whether any is of late events.</param>
+internal sealed record ShuffledRows(long Rows, long Kept, long Batches, long Earliest, bool HasLate);
+
+/// <summary>Appends the files of a <see cref="ShuffleWriter"/> to a window state.</summary>
+internal sealed class ShuffleReader : IDisposable
+{
+    /// <summary>By how many batches a row follows the file's first.</summary>
+    public const string Offset = SplitNames.Prefix + "offset";
+
+    private const string Table = SplitNames.Prefix + "partials";
+
+    private readonly DuckDbSession _session;
+    private readonly WindowSql _sql;
+    private readonly IReadOnlyList<ColumnSchema> _columns;
+    private readonly PreparedSql _measure;
+    private readonly PreparedSql _append;
+    private readonly PreparedSql _clear;
+
+    public ShuffleReader(DuckDbSession session, WindowedPlan plan, StreamWindow window, WindowSql sql, Func<string, string> appendSql)
+    {
+        _session = session;
+        _sql = sql;
+        _columns = [.. plan.StateColumns, new(WindowSql.Horizon, "BIGINT")];
+        session.Execute($"CREATE TABLE {Table} AS {SqlText.EmptySelect(_columns)}");
+        // Only all rows of a session tell when it ends.
+        var isOpen = window.Kind == StreamWindowKind.Session ? "true" : $"{sql.LastCompleteAt} > {StatementValues.Fifth}";
+        // A file has a group's states of several batches, in their order. As one batch they would tie, and last() would take the first.
+        var group = string.Join(", ", plan.Keys.Append(plan.Pane));
+        var offset = plan.IsOrdered ? $"row_number() OVER (PARTITION BY {group} ORDER BY rowid) - 1" : "CAST(0 AS BIGINT)";
+        var rows = $"(SELECT *, {offset} AS {Offset} FROM {Table})";
+        var earliest = $"coalesce(min(greatest({sql.FirstCompleteAt}, {WindowSql.Horizon} + 1)), {SqlText.Number(long.MaxValue)})";
+        _measure = session.Prepare($"SELECT count(*), count(*) FILTER ({isOpen}), coalesce(max({Offset}), 0) + 1, "
+            + $"CAST({earliest} AS BIGINT), coalesce(max({WindowSql.Horizon}), {WindowSql.NoHorizon}) FROM {rows}");
+        _append = session.Prepare(appendSql($"(SELECT * FROM {rows} WHERE {isOpen})"));
+        _clear = session.Prepare($"TRUNCATE {Table}");
+    }
+
+    /// <param name="file">The Parquet file.</param>
+    /// <param name="horizon">The watermark up to which windows are forgotten.</param>
+    /// <param name="appendValues">The four values of the statement that appends.</param>
+    public ShuffledRows Append(string file, long horizon, ReadOnlySpan<long> appendValues)
+    {
+        var forgotten = SqlText.Number(horizon);
+        var behind = $"CASE WHEN {_sql.FirstCompleteAt} <= {forgotten} THEN greatest({WindowSql.Horizon}, {forgotten}) "
+            + $"ELSE {WindowSql.Horizon} END";
+        try
+        {
+            _session.Execute($"INSERT INTO {Table} SELECT * REPLACE (CAST({behind} AS BIGINT) AS {WindowSql.Horizon}) "
+                + $"FROM ({WindowState.Read([file], _columns)})");
+            ReadOnlySpan<long> values = [.. appendValues, horizon];
+            var figures = _measure.Read(CancellationToken.None, values)[0];
+            _append.Run(CancellationToken.None, values);
+            return new ShuffledRows(figures[0], figures[1], figures[2], figures[3], HasLate: figures[4] > long.MinValue);
+        }
+        finally
+        {
+            _clear.Run(CancellationToken.None);
+        }
+    }
+
+    public void Dispose()
+    {
+        _measure.Dispose();
+        _append.Dispose();
+        _clear.Dispose();
+    }
+}
