@@ -5,6 +5,8 @@ namespace Pipeline.Jobs;
 /// <summary>Tells failures that trying again cannot heal from those that it can.</summary>
 public static class JobFaults
 {
+    internal const string CorrectTheSpec = "Correct the spec and submit it again.";
+
     /// <summary>The error to show, or null where the failure may pass and the task should be tried again.</summary>
     /// <param name="exception">The failure.</param>
     /// <param name="task">The task that failed.</param>
@@ -17,7 +19,7 @@ public static class JobFaults
 
     private static string? AdviceFor(Exception exception) => exception switch
     {
-        SpecException => "Correct the spec and submit it again.",
+        SpecException => CorrectTheSpec,
         SqlException => "Correct the query and submit it again.",
         SqlMemoryException => "Raise options.memoryPerTask, lower options.taskSize, or filter earlier.",
         SqlTimeoutException => "Raise options.taskTimeoutSeconds, or lower options.taskSize.",

@@ -8,6 +8,7 @@ public sealed class CommandWordingTests
     [InlineData("query", "select nothing", "error: Referenced column")]
     [LongData("query", "select top 5 x from range(9) t(x)", "LIMIT 5")]
     [LongData("query", "from (select 'CA' as state) where state = \"CA\"", "single quotes: 'CA'")]
+    [LongData("query", "create table t partitioned by (k) as select repeat('k', 999) k, 1 n", "error: A value of k is too long")]
     [LongData("job", "2026", "'pipeline jobs' lists")]
     public async Task Error_OfACommand_NamesNoSpecOrRoute(string command, string argument, string expected)
     {

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Pipeline.Embedded.Cli.Uploads;
+using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.Embedded.Cli.Rendering;
@@ -19,6 +20,8 @@ internal sealed partial class CommandWording(CommandResult command, IReadOnlyDic
     {
         if (WritesSpec && fault.Errors is { Count: > 0 } errors)
             fault = fault with { Detail = string.Join('\n', errors.Select(Describe)), Errors = null };
+        if (WritesSpec && fault.Advice == JobFaults.CorrectTheSpec)
+            fault = fault with { Detail = Pointer().Replace(fault.Detail, ""), Advice = null };
         return fault with
         {
             Detail = Reword(fault.Detail),
@@ -70,6 +73,10 @@ internal sealed partial class CommandWording(CommandResult command, IReadOnlyDic
 
     [GeneratedRegex(@"GET /api/(datasets|groups|hubs|jobs|models|schedules|subscriptions|users)(?:\?\S+)? lists")]
     private static partial Regex ListingRoute();
+
+    // In the error of a job that has started.
+    [GeneratedRegex(@"(?<=^|[.?):] )(?:/[\w~.-]+)+: ")]
+    private static partial Regex Pointer();
 
     [GeneratedRegex(@"(?<= )(?:data|score|output)\.(?<name>[a-zA-Z]+)\b(?!\.[a-z])")]
     private static partial Regex SpecField();
