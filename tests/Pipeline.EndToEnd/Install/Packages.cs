@@ -11,7 +11,7 @@ public sealed class Packages : IAsyncLifetime
     public const string Collection = "Published";
 
     // The SDK competes with all other tests for the cores.
-    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(30);
 
     private readonly string _root = Directory.CreateTempSubdirectory("pipeline-packages-").FullName;
     private readonly AzurePublisher _azure = new(Repository.Root);
@@ -33,7 +33,7 @@ public sealed class Packages : IAsyncLifetime
     /// <summary>Publishes an Azure project as azd does, and returns the folder.</summary>
     public async Task<string> PublishForAzureAsync(string project, params string[] options)
     {
-        var folder = Folder(Path.GetFileName(project));
+        var folder = Folder(Path.GetRandomFileName());
         using var timeout = new CancellationTokenSource(s_timeout);
         await _azure.PublishAsync(project, folder, options, timeout.Token);
         return folder;
