@@ -86,10 +86,9 @@ public sealed class FrameTests(DashboardSite site)
     [SkippableFact]
     public async Task Page_ByKeyboardAlone_ReachesAJob()
     {
-        await using var tab = await site.OpenAsync("/jobs");
         // The list has only the rows in sight, and other tests add newer jobs.
-        await tab.Page.SetViewportSizeAsync(1280, 3000);
-        await tab.SeesAsync("sales-by-month");
+        await using var tab = await site.OpenAsync("/jobs?q=bad-prices");
+        await tab.SeesAsync("bad-prices");
 
         await tab.Page.Keyboard.PressAsync("Tab");
         Assert.Equal("skip", await tab.Page.EvaluateAsync<string>("() => document.activeElement.id"));

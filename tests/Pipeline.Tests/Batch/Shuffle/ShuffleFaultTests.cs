@@ -64,6 +64,8 @@ public sealed class ShuffleFaultTests(ITestOutputHelper output)
         }
 
         var outcome = await InsistAsync(() => bed.Activities.RunFinalTask(run, default));
+        while (outcome.IsUnfinished)
+            outcome = await InsistAsync(() => bed.Activities.RunFinalTask(run, default));
         store.Before = store.After = _ => Task.CompletedTask;
 
         Assert.True(outcome.Report.Error is null, $"{outcome.Report.Error}");

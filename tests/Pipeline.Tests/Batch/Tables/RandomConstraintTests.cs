@@ -12,6 +12,7 @@ public sealed class RandomConstraintTests(TestDatabase postgres, ITestOutputHelp
     // PostgreSQL checks a key at the end of the statement, as the standard has it, only if the key is deferrable.
     private const string Deferrable = "/* deferrable */";
     private const string Rows = "select concat(id, '|', a, '|', s, '|', p) from t";
+    private const int MaxStatements = 1_000;
 
     public static TheoryData<int> Seeds => TestTier.Seeds(4, gate: 1);
 
@@ -25,8 +26,10 @@ public sealed class RandomConstraintTests(TestDatabase postgres, ITestOutputHelp
         Assert.True(Succeeds($"drop table if exists t; {Create}"));
         await bed.ExecuteAsync(seed % 2 == 1 ? $"{Create} partitioned by (p)" : Create);
         var codes = new HashSet<string?>();
+        HashSet<string?> expected = [null, ErrorCodes.UniqueViolation, ErrorCodes.CheckViolation];
 
-        for (var i = 0; i < TestTier.Count(40, 100); i++)
+        // Some seeds need more statements to reach each outcome.
+        for (var i = 0; i < TestTier.Count(40, 100) || (i < MaxStatements && !codes.IsSupersetOf(expected)); i++)
         {
             var sql = Statement(random);
             var outcome = await bed.TryAsync(sql);
@@ -37,7 +40,7 @@ public sealed class RandomConstraintTests(TestDatabase postgres, ITestOutputHelp
             Assert.Equal(string.Join(' ', postgres.Run(Rows).Order(StringComparer.Ordinal)), await bed.SqlAsync(Rows));
         }
 
-        Assert.Superset(new HashSet<string?> { null, ErrorCodes.UniqueViolation, ErrorCodes.CheckViolation }, codes);
+        Assert.Superset(expected, codes);
     }
 
     private static string Statement(Random random)

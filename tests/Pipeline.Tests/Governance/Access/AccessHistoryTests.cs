@@ -34,10 +34,11 @@ public sealed class AccessHistoryTests(ITestOutputHelper output) : GovernedApp
         await history.StartAsync();
         await TrainAndStreamAsync(admin, keeper);
         // The cache has the mark for a user who then loses the right.
-        await keeper.RunAsync("grant select on base to s");
-        Assert.True(HasMark((await outsiders[^1].TrySendAsync("POST query", "from base")).Body));
-        await keeper.RunAsync("revoke select on base from s");
-        CheckHasNoMark(outsiders[^1], "the cache", (await outsiders[^1].TrySendAsync("POST query", "from base")).Body);
+        await keeper.RunAsync("create table cached as from base");
+        await keeper.RunAsync("grant select on cached to s");
+        Assert.True(HasMark((await outsiders[^1].TrySendAsync("POST query", "from cached")).Body));
+        await keeper.RunAsync("revoke select on cached from s");
+        CheckHasNoMark(outsiders[^1], "the cache", (await outsiders[^1].TrySendAsync("POST query", "from cached")).Body);
         await history.ContinueAsync(TestTier.Count(4, 24));
         await RunLastJobsAsync(history, keeper);
         history.Datasets.AddRange(["streamed", "printed", "scored"]);
