@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 
 namespace Pipeline.Commands;
@@ -28,8 +29,12 @@ internal sealed partial record Manifest
     private const int MaxNameBytes = 255;
     private const int MaxPathBytes = 3_000;
 
-    private static readonly JsonSerializerOptions s_strict =
-        new(StoredJson.Options) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
+    private static readonly JsonSerializerOptions s_strict = new(StoredJson.Options)
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    };
 
     public IReadOnlyList<ManifestFile> Files { get; init; } = [];
 

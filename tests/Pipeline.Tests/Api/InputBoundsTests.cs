@@ -42,7 +42,9 @@ public sealed partial class InputBoundsTests(WholeApp app) : IClassFixture<Whole
                 {
                     using var answer = await client.SendAsync(request);
                     var text = await answer.Content.ReadAsStringAsync();
-                    if ((int)answer.StatusCode is < 400 or >= 500 && !IgnoresItsBody(route))
+                    // A chunk of a file may be any bytes.
+                    var isChunk = method == HttpMethod.Put && route == "api/command-files" && answer.IsSuccessStatusCode;
+                    if ((int)answer.StatusCode is < 400 or >= 500 && !IgnoresItsBody(route) && !isChunk)
                         faults.Add($"{method} {route}, {name}: {(int)answer.StatusCode} {text[..Math.Min(200, text.Length)]}");
                     if (text.Length > 200_000)
                         faults.Add($"{method} {route}, {name}: an answer of {text.Length} characters");
