@@ -14,7 +14,8 @@ namespace Pipeline.Embedded.Cli.Rendering;
 internal sealed partial class CommandWording(CommandResult command, IReadOnlyDictionary<string, LocalDataset> copies)
 {
     // Their users have never seen the spec, so a pointer into it tells them nothing.
-    private bool WritesSpec => command.Command.Name is "query" or "train" or "predict" or "evaluate" or "exec";
+    private bool WritesSpec => command.Command.Name is "query" or "train" or "predict" or "evaluate" or "exec"
+        || command.Parent is CommandResult { Command.Name: "schedules" };
 
     public CliFault Apply(CliFault fault)
     {
