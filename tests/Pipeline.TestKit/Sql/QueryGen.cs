@@ -54,7 +54,9 @@ internal static class QueryGen
         from having in Gen.OneOf("", "", "", " HAVING count(*) > 1", " HAVING sum(k) IS NOT NULL AND k0 IS NOT NULL", " HAVING max(n) > 10 OR a0 IS NULL")
         from end in Gen.Int[0, 5]
         let grouping = GroupingOf(shape, key, other)
-        let tail = grouping.TotalOrder.Length == 0 ? "" : end switch
+        // DuckDB's GROUP BY ALL also groups by the columns behind an alias in HAVING, so the selected keys may tie.
+        let mayTie = grouping.By == "ALL" && having.Contains("k0", StringComparison.Ordinal)
+        let tail = grouping.TotalOrder.Length == 0 || mayTie ? "" : end switch
         {
             0 => $" ORDER BY {grouping.TotalOrder}",
             1 => $" ORDER BY {grouping.TotalOrder} LIMIT 3",
