@@ -37,11 +37,25 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         var rows = loaded.Count == 0
             ? new DatasetSnapshot(source.Name, null, table.Columns, [], [])
             : await (listing with { Files = loaded }).DescribeAsync(datasets, source.Name, await TypesOfAsync(table, ct), ct);
+        EnsureSameColumns(rows);
         var missing = table.Columns.Where(column => column.Default is null).Select(column => column.Name)
             .Except(rows.Columns.Select(column => column.Name), StringComparer.OrdinalIgnoreCase).ToList();
         if (missing.Count > 0)
             notices.Add($"The files lack columns of '{target}', which are null in their rows: {FileNames.Some(missing)}.");
         return new OpenTable(datasets, rows, name) { Load = new FileLoad(pending.ConvertAll(file => file.Position), notices) };
+    }
+
+    // Read together, Parquet files would give null for a column that only some have, in place of its default. CSV has its own check.
+    private static void EnsureSameColumns(DatasetSnapshot rows)
+    {
+        var all = rows.Columns.Select(column => column.Name).Except(rows.PartitionColumns, StringComparer.OrdinalIgnoreCase).ToList();
+        foreach (var file in rows.Files.Where(file => file.Footer is not null))
+        {
+            var missing = all.Except(file.Footer!.Columns.Select(column => column.Name), StringComparer.OrdinalIgnoreCase).ToList();
+            if (missing.Count == 0) continue;
+            throw new StorageException($"'{ConnectedStore.FileOf(file.Object.Path)}' lacks columns that other new files have: "
+                + $"{FileNames.Some(missing)}. Nothing was loaded. Correct it, or load it by its own name.");
+        }
     }
 
     // A file is the same through any folder or glob of its connection. The log has only hashes, as a path may name a person.
