@@ -17,7 +17,7 @@ internal static class CommitResponse
         {
             view = await describe();
         }
-        catch (Exception e) when (committed is not null && AfterCommit.IsOutage(e))
+        catch (Exception e) when (committed is not null && e is not DataPolicyException && AfterCommit.IsOutage(e))
         {
             var bytes = committed.Files.Values.Sum(file => file.Size);
             view = new(committed.Dataset, committed.Files.Count, bytes, committed.Metadata.PartitionColumns, Version: committed.Version);
