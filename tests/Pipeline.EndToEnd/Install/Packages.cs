@@ -11,7 +11,7 @@ public sealed class Packages : IAsyncLifetime
     public const string Collection = "Published";
 
     // The SDK competes with all other tests for the cores.
-    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(15);
 
     private readonly string _root = Directory.CreateTempSubdirectory("pipeline-packages-").FullName;
     private readonly AzurePublisher _azure = new(Repository.Root);

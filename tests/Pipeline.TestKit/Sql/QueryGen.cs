@@ -36,7 +36,8 @@ internal static class QueryGen
         0 => new($"{key} AS k0", "1", "1", "group by position"),
         1 => new($"{key} AS k0", "k0", "k0", "group by alias"),
         2 => new($"{key} AS k0", key, key, "group by expression"),
-        3 => new($"{key} AS k0, {other} AS k1", "ALL", "1, 2", "group by all"),
+        // DuckDB also groups by the columns behind an alias in HAVING, so the selected keys may tie.
+        3 => new($"{key} AS k0, {other} AS k1, min(n) AS first_row", "ALL", "1, 2, 3", "group by all"),
         4 => new($"{key} AS k0, {other} AS k1", $"{other}, 1", "k0, k1 DESC", "group by two"),
         5 => new($"{key} AS k0, {other} AS k1, GROUPING({key}, {other}) AS g", $"ROLLUP ({key}, {other})", "", "rollup"),
         6 => new($"{key} AS k0, {other} AS k1, GROUPING({other}) AS g", $"CUBE ({key}, {other})", "", "cube"),
@@ -54,9 +55,7 @@ internal static class QueryGen
         from having in Gen.OneOf("", "", "", " HAVING count(*) > 1", " HAVING sum(k) IS NOT NULL AND k0 IS NOT NULL", " HAVING max(n) > 10 OR a0 IS NULL")
         from end in Gen.Int[0, 5]
         let grouping = GroupingOf(shape, key, other)
-        // DuckDB's GROUP BY ALL also groups by the columns behind an alias in HAVING, so the selected keys may tie.
-        let mayTie = grouping.By == "ALL" && having.Contains("k0", StringComparison.Ordinal)
-        let tail = grouping.TotalOrder.Length == 0 || mayTie ? "" : end switch
+        let tail = grouping.TotalOrder.Length == 0 ? "" : end switch
         {
             0 => $" ORDER BY {grouping.TotalOrder}",
             1 => $" ORDER BY {grouping.TotalOrder} LIMIT 3",
