@@ -57,9 +57,9 @@ internal sealed class ShuffleReader : IDisposable
             _session.Execute($"INSERT INTO {Table} SELECT * REPLACE (CAST({behind} AS BIGINT) AS {WindowSql.Horizon}) "
                 + $"FROM ({WindowState.Read([file], _columns)})");
             ReadOnlySpan<long> values = [.. appendValues, horizon];
-            var figures = _measure.Read(CancellationToken.None, values)[0];
+            var counts = _measure.Read(CancellationToken.None, values)[0];
             _append.Run(CancellationToken.None, values);
-            return new ShuffledRows(figures[0], figures[1], figures[2], figures[3], HasLate: figures[4] > long.MinValue);
+            return new ShuffledRows(counts[0], counts[1], counts[2], counts[3], HasLate: counts[4] > long.MinValue);
         }
         finally
         {

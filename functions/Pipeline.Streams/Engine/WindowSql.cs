@@ -239,7 +239,7 @@ internal sealed class WindowSql(WindowedPlan plan, StreamWindow window)
     private string OfKeys(string keys) => $"(SELECT s.* FROM {State} s SEMI JOIN ({keys}) a ON {SameKeys("s", "a")})";
 
     /// <summary>The rows from a batch on that belong to no session that was open when they came: their <c>rowid</c>.</summary>
-    public string Homeless(long firstBatch)
+    public string LateRows(long firstBatch)
     {
         var isNew = $"{Batch} >= {SqlText.Number(firstBatch)}";
         var keys = $"SELECT {_keys} FROM {State} WHERE {isNew}";

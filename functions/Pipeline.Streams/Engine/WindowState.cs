@@ -139,7 +139,7 @@ internal sealed class WindowState : IDisposable
 
     /// <summary>Takes the rows of the last batch out that belong to no session that was open when they came.</summary>
     /// <returns>How many rows.</returns>
-    public long RejectHomeless() => Delete(_sql.Homeless(Batch));
+    public long RejectLateRows() => Delete(_sql.LateRows(Batch));
 
     /// <summary>Takes all rows of the last batch out.</summary>
     public void TakeBack() => TakeBack(Batch - 1);
@@ -157,7 +157,7 @@ internal sealed class WindowState : IDisposable
         var read = _shuffled.Append(file, Position.Horizon, [firstBatch, Closed.Watermark, Revision + 1, source]);
         _sql.HasLate |= read.HasLate;
         Appended(read.Kept, read.Earliest <= Closed.Watermark, read.Batches);
-        return read.Rows - read.Kept + (_window.Kind == StreamWindowKind.Session && read.HasLate ? Delete(_sql.Homeless(firstBatch)) : 0);
+        return read.Rows - read.Kept + (_window.Kind == StreamWindowKind.Session && read.HasLate ? Delete(_sql.LateRows(firstBatch)) : 0);
     }
 
     /// <summary>A query that reads columns of a state from files. Files of earlier versions have no <see cref="WindowSql.Horizon"/>.</summary>

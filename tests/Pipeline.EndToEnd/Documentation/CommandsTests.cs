@@ -43,7 +43,7 @@ public sealed class CommandsTests(ITestOutputHelper output)
 
     // The comment of a command that reads what is still being written: a person would try again, too.
     private const string Awaited = "# after a few seconds";
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
     // These need nothing of the other documents, and take as long as those: another newcomer reads them at the same time.
     private static readonly string[] s_apart = ["samples/gene-search/", "samples/retail/", "samples/signal-search/", "samples/trading/", "functions/Pipeline.Grid/", "functions/Pipeline.Streams/"];
@@ -188,7 +188,7 @@ public sealed class CommandsTests(ITestOutputHelper output)
         {
             var waited = Stopwatch.StartNew();
             using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
-            while (IsPending() && waited.Elapsed < s_patience && await timer.WaitForNextTickAsync())
+            while (IsPending() && waited.Elapsed < s_timeout && await timer.WaitForNextTickAsync())
                 outcome = await newcomer.RunAsync(variables + text);
         }
         if (mustFail ? outcome.ExitCode == 0 : outcome.ExitCode != 0)

@@ -38,7 +38,7 @@ internal static class JobText
             Shown.Moment(j.CreatedAt, zone),
             IsOver(j) ? Shown.Duration(j.UpdatedAt - j.CreatedAt) : "",
             j.Progress is { TasksTotal: > 0 } p ? string.Create(CultureInfo.InvariantCulture, $"{p.TasksDone} of {p.TasksTotal}") : "",
-            (j.Output?.Summary is null ? j.Output?.Rows : j.Output.RowsAffected) is { } rows ? Shown.Number(rows) : "",
+            RowCount(j.Output?.Summary, j.Output?.Rows, j.Output?.RowsAffected),
         ]).WithOptional(4, "owner", [.. jobs.Select(job => job.Owner)]);
 
     /// <summary>Jobs as CSV, with a header; times are UTC.</summary>
@@ -131,6 +131,13 @@ internal static class JobText
             yield return $"blob      {Shown.Text(error.Blob)}";
         if (error.Advice is not null)
             yield return $"advice    {Shown.Text(error.Advice)}";
+    }
+
+    /// <summary>The rows that a job has returned, or those that it has affected if it has a statement's summary.</summary>
+    public static string RowCount(string? summary, long? returned, long? affected)
+    {
+        var rows = summary is null ? returned : affected;
+        return rows is { } count ? Shown.Number(count) : "";
     }
 
     /// <summary>What a completed job did, in one line: rows, time, tasks, bytes.</summary>

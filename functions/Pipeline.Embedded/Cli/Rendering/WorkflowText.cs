@@ -52,7 +52,7 @@ internal static class WorkflowText
                 step.Attempts > 1 ? $"{step.Status}, attempt {step.Attempts}" : step.Status.ToString(),
                 After(step.DependsOn),
                 step.Milliseconds is { } took ? Shown.Duration(TimeSpan.FromMilliseconds(took)) : "",
-                (step.Summary is null ? step.Rows : step.RowsAffected) is { } rows ? Shown.Number(rows) : "",
+                JobText.RowCount(step.Summary, step.Rows, step.RowsAffected),
                 step.JobId ?? "",
             ]).Render(terminal.Width, out _));
         foreach (var step in steps.Where(step => step.Note is not null && (step.Kind != WorkflowSpec.Kind || step.Rows is null)))

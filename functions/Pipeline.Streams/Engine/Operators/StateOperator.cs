@@ -25,7 +25,7 @@ internal class StateOperator(OperatorContext context, StatePlan plan) : StreamOp
         var rows = State.Append(HubPartition.Number(events.Source, events.Partition), earliest, events.Run.Horizon, cancellationToken);
 
         // Only other events keep a session open for one that is older than the gap.
-        var late = Window.LastCompleteAt(earliest) <= events.Run.Horizon && !Context.Options.IsPartial ? State.RejectHomeless() : 0;
+        var late = Window.LastCompleteAt(earliest) <= events.Run.Horizon && !Context.Options.IsPartial ? State.RejectLateRows() : 0;
         if (late == rows && rows > 0) return AppendOutcome.AllLate;
         if (late == 0 || events.To - events.From == 1) return AppendOutcome.Taken;
         State.TakeBack();

@@ -36,7 +36,8 @@ export const defaultSettings = ({ columns, rows }) => {
   const { type } = columns[x];
   if (!isContinuous(type) || (isNumber(type) && rows.length <= MAX_NUMERIC_BARS)) return { ...settings, kind: "bars" };
   // A line through several values at one X would be a sawtooth.
-  return { ...settings, kind: (by < 0 ? isKey(x) : isKey(x, by)) ? "line" : "scatter" };
+  const hasOneValuePerX = by < 0 ? isKey(x) : isKey(x, by);
+  return { ...settings, kind: hasOneValuePerX ? "line" : "scatter" };
 };
 
 /** The settings for another kind, with other axes if the kind needs them. */

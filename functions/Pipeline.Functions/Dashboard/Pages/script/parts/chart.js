@@ -6,7 +6,11 @@ import { compact, measure } from "../format.js";
 export const RIGHT = 14, TOP = 10, BOTTOM = 26, LETTER = 6.3, MAX_SERIES = 24;
 
 // Beyond the theme's eight colours, hues follow at the golden angle.
-export const colour = index => index < 8 ? `var(--c${index + 1})` : `oklch(${index < 16 ? 0.76 : 0.52} 0.13 ${index * 137.5 % 360})`;
+export const colour = index => {
+  if (index < 8) return `var(--c${index + 1})`;
+  const lightness = index < 16 ? 0.76 : 0.52;
+  return `oklch(${lightness} 0.13 ${index * 137.5 % 360})`;
+};
 
 export const steps = (least, most, wanted) => {
   if (!(most > least)) return [least];
@@ -71,7 +75,10 @@ export const legend = series => h("div", { class: "legend" },
   series.slice(0, MAX_SERIES).map((one, i) => h("span", {}, h("i", { css: { background: one.colour ?? colour(i) } }), one.name)),
   series.length > MAX_SERIES && h("span", {}, `and ${series.length - MAX_SERIES} more`));
 
-export const gridLines = (ticks, texts, Y, left, W) => ticks.map((tick, i) => [s("line", { class: "grid", x1: left, x2: W - RIGHT, y1: Y(tick), y2: Y(tick) }), s("text", { x: left - 8, y: Y(tick) + 4, "text-anchor": "end" }, texts[i])]);
+export const gridLines = (ticks, texts, Y, left, W) => ticks.map((tick, i) => [
+  s("line", { class: "grid", x1: left, x2: W - RIGHT, y1: Y(tick), y2: Y(tick) }),
+  s("text", { x: left - 8, y: Y(tick) + 4, "text-anchor": "end" }, texts[i]),
+]);
 
 /**
  * A line chart. Series: [{ name, points: [[x, y], …] }]. Options: label (what it shows), x ("time", or what x is), zero (y from 0),

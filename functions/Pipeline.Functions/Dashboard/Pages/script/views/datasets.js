@@ -59,7 +59,10 @@ export default (root, context) => {
       failure && fault(failure),
       h("section", { class: "card", key: "upload", "aria-label": "Upload" }, h("div", { class: "body" }, place())),
       datasets && !isEmpty() && list(),
-      datasets && isEmpty() && h("div", { class: "card" }, empty("datasets", "No datasets yet", "A dataset is a table of one or more files. Folders such as month=2024-01 become a column. Drop a file above, or use the command line:", h("p", {}, h("code", {}, "dotnet run --project functions/Pipeline.Embedded -- upload samples/data/flights flights"))))),
+      datasets && isEmpty() && h("div", { class: "card" }, empty("datasets", "No datasets yet",
+        "A dataset is a table of one or more files. Folders such as month=2024-01 become a column. "
+          + "Drop a file above, or use the command line:",
+        h("p", {}, h("code", {}, "dotnet run --project functions/Pipeline.Embedded -- upload samples/data/flights flights"))))),
   ]);
 
   context.every(30000, async () => {
