@@ -7,7 +7,7 @@ namespace Pipeline.Sql;
 /// read; the others get names that are unique in the whole query, so that any step can carry those that it needs. A CTE that
 /// reads the working table of a recursive CTE around it is evaluated again in each iteration, so it stays where it is.
 /// </summary>
-internal sealed class CteInliner(Predicate<JsonObject> isCheap)
+internal sealed class CteInliner(Predicate<JsonObject> isCheap, PlanGaps gaps)
 {
     /// <summary>Inlining may not make a query grow beyond this many objects.</summary>
     private const int MaxObjects = 50_000;
@@ -20,10 +20,11 @@ internal sealed class CteInliner(Predicate<JsonObject> isCheap)
 
     /// <summary>Changes the query and gives what remains of its CTEs, each after those that it reads.</summary>
     /// <param name="query">The query.</param>
-    /// <param name="isCheap">Whether a body is inlined even where it is read several times; by default if it is row-wise.</param>
-    public static IReadOnlyList<Cte> Run(JsonObject query, Predicate<JsonObject>? isCheap = null)
+    /// <param name="isCheap">Whether a body is inlined even where it is read several times.</param>
+    /// <param name="gaps">Is notified if the query would grow too large.</param>
+    public static IReadOnlyList<Cte> Run(JsonObject query, Predicate<JsonObject> isCheap, PlanGaps gaps)
     {
-        var inliner = new CteInliner(isCheap ?? RowWise.Is);
+        var inliner = new CteInliner(isCheap, gaps);
         inliner.Rename(query, new Dictionary<string, string>());
         return inliner.Inline(query);
     }
@@ -126,7 +127,7 @@ internal sealed class CteInliner(Predicate<JsonObject> isCheap)
                 continue;
             }
 
-            if (places.Exists(place => place.Depth() > SqlParser.MaxDepth)) throw CannotSplitException.TooComplex();
+            if (places.Exists(place => place.Depth() > SqlParser.MaxDepth)) return gaps.Placeholder(remaining, PlanGaps.TooComplex);
             foreach (var place in places)
             {
                 place.Become(Subquery(place, cte));
@@ -134,7 +135,7 @@ internal sealed class CteInliner(Predicate<JsonObject> isCheap)
 
             if (query.Everything().Take(MaxObjects + 1).Count() > MaxObjects)
             {
-                throw new CannotSplitException("its CTEs reference each other too often to be inlined");
+                return gaps.Placeholder(remaining, "its CTEs reference each other too often to be inlined");
             }
         }
 

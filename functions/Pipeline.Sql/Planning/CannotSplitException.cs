@@ -1,7 +1,4 @@
 namespace Pipeline.Sql;
 
 /// <summary>A part of a query does not distribute over partitions. The message says why, for people, and ends up in the plan.</summary>
-internal sealed class CannotSplitException(string reason) : Exception(reason)
-{
-    public static CannotSplitException TooComplex() => new("it is too complex");
-}
+internal sealed class CannotSplitException(string reason) : Exception(reason);

@@ -164,21 +164,17 @@ internal sealed class StreamBinder(
     // Each reference to a CTE gets its own copy. SQL that the logical plan does not model becomes one opaque operator over the tables.
     private PlanNode Build(JsonObject query, List<TableSchema> tables, List<string> types, Lazy<OpaqueNode> opaque)
     {
+        var gaps = new PlanGaps(isForStream: true);
+        _compiler.Gaps = gaps;
         var nodes = 0;
-        try
-        {
-            var root = Inline(PlanBuilder.Build(_compiler, tables, query, _windows).Plan);
-            return root.Columns.Select(column => column.Type).SequenceEqual(types) || !sources.Any(source => source.Rules.HasDeletes)
-                ? root : root with { WhyNotSplit = "its stages would return other types" };
-        }
-        catch (CannotSplitException e)
-        {
-            return opaque.Value with { WhyNotSplit = e.Message };
-        }
+        var root = Inline(PlanBuilder.Build(_compiler, tables, query, _windows).Plan);
+        if (gaps.WhyNoPlan is { } reason) return opaque.Value with { WhyNotSplit = reason };
+        return root.Columns.Select(column => column.Type).SequenceEqual(types) || !sources.Any(source => source.Rules.HasDeletes)
+            ? root : root with { WhyNotSplit = "its stages would return other types" };
 
         PlanNode Inline(PlanNode node)
         {
-            if (++nodes > MaxNodes) throw CannotSplitException.TooComplex();
+            if (++nodes > MaxNodes) return gaps.Placeholder(node, PlanGaps.TooComplex);
             return node is SharedNode shared ? Inline(shared.Plan.Root).Rename(shared.Columns) : node.MapInputs(Inline) with { };
         }
     }

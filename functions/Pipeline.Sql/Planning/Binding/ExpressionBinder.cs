@@ -22,7 +22,6 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
     private ExpressionCompiler Compiler => builder.Compiler;
 
     /// <summary>A copy of a tree with columns of the plan in place of names and aliases, and with its subqueries planned.</summary>
-    /// <exception cref="CannotSplitException">A name is unknown.</exception>
     public JsonObject Resolve(JsonObject tree) => Resolve(tree, []).WithAlias("");
 
     /// <summary>Compiles a resolved tree, and adds the operators for its subqueries to a plan.</summary>
@@ -95,18 +94,18 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
         return new ApplyNode(input, plan, SubqueryKind.Any, null)
         {
             Operands = operands,
-            Comparison = s_comparisons.GetValueOrDefault(node.Text("comparison_type")) ?? throw PlanBuilder.Unsupported("this comparison"),
+            Comparison = s_comparisons.GetValueOrDefault(node.Text("comparison_type")) ?? builder.Unsupported("this comparison", "="),
         };
     }
 
     private JsonObject Resolve(JsonObject tree, IReadOnlyList<string> parameters) => tree.Replace(node => (node.Text("class") switch
     {
         "COLUMN_REF" => ResolveColumn(node.Texts("column_names"), parameters)
-            ?? throw PlanBuilder.Unsupported($"the name {string.Join('.', node.Texts("column_names"))}"),
+            ?? builder.Unsupported($"the name {string.Join('.', node.Texts("column_names"))}", TreeBuilder.Null()),
         "POSITIONAL_REFERENCE" => TreeBuilder.Column(scope.Qualified[node["index"]!.GetValue<int>() - 1].Column.Name),
         "SUBQUERY" => ResolveSubquery(node, parameters),
         "FUNCTION" => ResolveCall(node, parameters),
-        "STAR" => throw PlanBuilder.Unsupported("* in this place"),
+        "STAR" => builder.Unsupported("* in this place", TreeBuilder.Null()),
         _ => null,
     })?.WithAlias(node.Text("alias")));
 
@@ -185,8 +184,9 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
     {
         if (!AggregateCall.Is(node)) return null;
         builder.PreventSplit(GroupBinder.OuterAggregate);
-        if (node.Everything().Any(part => part.IsExpression("SUBQUERY"))) throw PlanBuilder.Unsupported(GroupBinder.OuterAggregate);
-        var call = Compiler.Define([Compiler.Compile(node)], areRowWise: false)[0];
+        if (node.Everything().Any(part => part.IsExpression("SUBQUERY")))
+            return builder.Unsupported(GroupBinder.OuterAggregate, TreeBuilder.Null());
+        var call = builder.Define([Compiler.Compile(node)], areRowWise: false)[0];
         owner.AggregatesOfSubqueries.Add(call);
         return TreeBuilder.Column(call.Column.Name).WithAlias(node.Text("alias"));
     });

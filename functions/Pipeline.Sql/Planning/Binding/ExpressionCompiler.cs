@@ -5,14 +5,16 @@ namespace Pipeline.Sql;
 /// <summary>Creates the columns and expressions of one plan. DuckDB prints their SQL and gives their types.</summary>
 internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken cancellationToken)
 {
+    public const string Untyped = "the planner cannot determine the type of an expression";
+
     private const int MaxTitle = 80;
 
     private readonly Dictionary<string, PlanColumn> _columns = new(StringComparer.Ordinal);
 
     public SqlParser Parser => binder.Parser;
 
-    /// <summary>Is told why <see cref="EnsureSame"/> has failed.</summary>
-    public Action<string> OnDifference { get; set; } = reason => throw new CannotSplitException(reason);
+    /// <summary>Those of the query that was bound last.</summary>
+    public PlanGaps Gaps { get; set; } = new(isForStream: false);
 
     public PlanColumn NewColumn(string title, string type, IReadOnlyList<(string, string)>? origins = null, bool isUntypedNull = false) =>
         Add(new PlanColumn(_columns.Count, title, type) { Origins = origins, IsUntypedNull = isUntypedNull });
@@ -65,12 +67,12 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
     public string PrintQuery(JsonObject query) => binder.Parser.Print(query);
 
     /// <summary>Checks that the SQL that DuckDB printed for a user's query or expression means the same.</summary>
-    /// <exception cref="CannotSplitException">It does not.</exception>
+    /// <exception cref="CannotSplitException">It does not, and the query is that of a job.</exception>
     public string EnsureSame(JsonObject tree, string sql)
     {
         var (written, printed) = tree.IsQuery() ? (tree, ParseQuery(sql)) : (tree.Without("alias"), Parse([sql])[0]);
         if (TreeComparer.Difference(written, printed) is { } difference)
-            OnDifference($"the SQL that DuckDB generates differs from this query: {difference}");
+            Gaps.PreventSplit($"the SQL that DuckDB generates differs from this query: {difference}");
         return sql;
     }
 
@@ -117,24 +119,28 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
     /// <summary>Gives each expression a new column.</summary>
     /// <param name="values">The expressions.</param>
     /// <param name="areRowWise">Whether each value follows from one row alone.</param>
-    public IReadOnlyList<Assignment> Define(IReadOnlyList<SqlExpr> values, bool areRowWise) =>
-        [.. values.Zip(Types(values), (value, type) => new Assignment(ColumnFor(value, type, areRowWise), value))];
+    public IReadOnlyList<Assignment> Define(IReadOnlyList<SqlExpr> values, bool areRowWise) => Define(values, Types(values), areRowWise);
+
+    /// <summary>The same for expressions whose types are known.</summary>
+    public IReadOnlyList<Assignment> Define(IReadOnlyList<SqlExpr> values, IEnumerable<string> types, bool areRowWise) =>
+        [.. values.Zip(types, (value, type) => new Assignment(ColumnFor(value, type, areRowWise), value))];
 
     /// <summary>The types of expressions that can stand in one select list.</summary>
-    public IReadOnlyList<string> Types(IReadOnlyList<SqlExpr> values)
+    /// <exception cref="CannotSplitException">They do not bind.</exception>
+    public IReadOnlyList<string> Types(IReadOnlyList<SqlExpr> values) => TryTypes(values) ?? throw new CannotSplitException(Untyped);
+
+    /// <summary>The same; null if they do not bind.</summary>
+    public IReadOnlyList<string>? TryTypes(IReadOnlyList<SqlExpr> values)
     {
         var computed = values.Where(value => value.AsColumn is null).ToList();
-        var types = new Queue<ColumnSchema>(computed.Count == 0 ? []
-            : Describe(SqlExpr.Over($"SELECT {string.Join(", ", computed.Select((value, i) => $"{value} AS c{i}"))}", computed)));
+        var columns = computed.Count == 0 ? []
+            : TryDescribe(SqlExpr.Over($"SELECT {string.Join(", ", computed.Select((value, i) => $"{value} AS c{i}"))}", computed));
+        if (columns is null) return null;
+        var types = new Queue<ColumnSchema>(columns);
         return [.. values.Select(value => value.AsColumn?.Type ?? types.Dequeue().Type)];
     }
 
-    /// <summary>The columns of a SELECT without FROM, over the columns that it references.</summary>
-    /// <exception cref="CannotSplitException">It does not bind.</exception>
-    public IReadOnlyList<ColumnSchema> Describe(SqlExpr select) =>
-        TryDescribe(select) ?? throw new CannotSplitException("the planner cannot determine the type of an expression");
-
-    /// <summary>The columns of a SELECT without FROM; null if it does not bind.</summary>
+    /// <summary>The columns of a SELECT without FROM, over the columns that it references; null if it does not bind.</summary>
     public IReadOnlyList<ColumnSchema>? TryDescribe(SqlExpr select) => TryDescribe($"SELECT * FROM ({select} FROM {Stub(select.Columns)})");
 
     /// <summary>The columns of a query that reads no table; null if it does not bind.</summary>

@@ -12,7 +12,7 @@ internal sealed class FromBinder(PlanBuilder builder)
     public (PlanNode Plan, NameScope Scope) Bind(JsonObject from, NameScope? outer)
     {
         if (from.Type() == "JOIN") return BindJoin(from, outer);
-        if (from.Type() == "EMPTY") return (OpaqueNode.OneRow, new NameScope([], [], outer));
+        if (from.Type() == "EMPTY") return (OpaqueNode.OneRow, Scope([], [], outer));
         var (query, name) = from.Type() switch
         {
             "BASE_TABLE" => (builder.BindTable(from.Text("table_name")), from.Text("table_name")),
@@ -24,8 +24,12 @@ internal sealed class FromBinder(PlanBuilder builder)
         };
         var (aliases, columns) = (from.Texts("column_name_alias"), query.Plan.Columns);
         var names = aliases.Count >= columns.Count ? aliases : [.. aliases, .. query.Names.Value.Skip(aliases.Count)];
-        return (query.Plan, NameScope.Of(from.Text("alias") is { Length: > 0 } alias ? alias : name, names, columns, outer));
+        var relation = from.Text("alias") is { Length: > 0 } alias ? alias : name;
+        return (query.Plan, NameScope.Of(relation, names, columns, outer, builder.Gaps));
     }
+
+    private NameScope Scope(IReadOnlyList<NamedColumn> qualified, IReadOnlyList<NamedColumn> visible, NameScope? outer) =>
+        new(qualified, visible, outer, builder.Gaps);
 
     private string Unnamed(JsonObject from) =>
         from.Text("alias").Length > 0 ? "" : $"unnamed_subquery{(++_unnamed > 1 ? SqlText.Number(_unnamed) : "")}";
@@ -35,7 +39,7 @@ internal sealed class FromBinder(PlanBuilder builder)
     {
         if (from.Everything().Any(node => node.IsExpression("SUBQUERY")))
             return BindVerbatim(from, outer, "a subquery in a table function");
-        var expressions = new ExpressionBinder(builder, new NameScope([], [], outer));
+        var expressions = new ExpressionBinder(builder, Scope([], [], outer));
         return builder.BindOpaque(SelectAll(from.Replace(node => node.IsExpression() ? expressions.Resolve(node) : null)), []);
     }
 
@@ -81,9 +85,11 @@ internal sealed class FromBinder(PlanBuilder builder)
     private (PlanNode, NameScope) BindJoin(JsonObject join, NameScope? outer)
     {
         var kind = Enum.TryParse<JoinKind>(join.Text("join_type"), ignoreCase: true, out var known) ? known
-            : throw PlanBuilder.Unsupported($"{join.Text("join_type")} JOIN");
+            : builder.Unsupported($"{join.Text("join_type")} JOIN", JoinKind.Inner);
         var (left, leftScope) = Bind(join.Object("left")!, outer);
+        if (builder.Gaps.HasPlaceholders) return (left, leftScope);
         var (right, rightScope) = Bind(join.Object("right")!, leftScope);
+        if (builder.Gaps.HasPlaceholders) return (left, leftScope);
         var leftColumns = left.Columns.ToHashSet();
         var method = join.Text("ref_type") switch
         {
@@ -93,7 +99,7 @@ internal sealed class FromBinder(PlanBuilder builder)
         };
         var isInner = kind == JoinKind.Inner && method == JoinMethod.Regular;
         if ((isInner && right is InnerJoinNode ? right.Inputs : [right]).Any(input => input.OuterColumns().Overlaps(leftColumns)))
-            method = method == JoinMethod.Regular ? JoinMethod.Lateral : throw PlanBuilder.Unsupported("this lateral join");
+            method = method == JoinMethod.Regular ? JoinMethod.Lateral : builder.Unsupported("this lateral join", method);
 
         var names = join.Text("ref_type") != "NATURAL" ? join.Texts("using_columns")
             : [.. leftScope.Visible.Select(column => column.Name).Where(name => rightScope.Find(name) is not null)];
@@ -103,7 +109,7 @@ internal sealed class FromBinder(PlanBuilder builder)
             : SqlExpr.Compare(SqlExpr.Equal, SqlExpr.Of(pair.Left.Column), SqlExpr.Of(pair.Right.Column)) with { IsFromUsing = true })
             .ToList();
         List<NamedColumn> all = [.. leftScope.Qualified, .. rightScope.Qualified];
-        var expressions = new ExpressionBinder(builder, new NameScope(all, [.. leftScope.Visible, .. rightScope.Visible], outer));
+        var expressions = new ExpressionBinder(builder, Scope(all, [.. leftScope.Visible, .. rightScope.Visible], outer));
         var on = join.Object("condition") is { } condition ? expressions.Resolve(condition) : null;
         if (on is not null && !isInner) conditions.AddRange(LowerOn(expressions, on, ref left, ref right).Conjuncts());
 
@@ -120,7 +126,7 @@ internal sealed class FromBinder(PlanBuilder builder)
             pair => pair.Left, pair => Merge(kind, pair.Left, pair.Right, ref plan) with { IsUsingColumn = true });
         var visible = leftScope.Visible.Select(column => merged.GetValueOrDefault(column, column))
             .Concat(rightScope.Visible.Except(pairs.Select(pair => pair.Right)));
-        return (plan, new NameScope(all, [.. visible], outer));
+        return (plan, Scope(all, [.. visible], outer));
     }
 
     private List<SqlExpr> Guards(List<SqlExpr> conditions, PlanNode left, PlanNode right)
@@ -145,7 +151,7 @@ internal sealed class FromBinder(PlanBuilder builder)
     private NamedColumn Merge(JoinKind kind, NamedColumn left, NamedColumn right, ref PlanNode plan)
     {
         if (kind != JoinKind.Full) return kind == JoinKind.Right ? right with { Name = left.Name } : left;
-        var either = Compiler.Define([Compiler.FromText($"COALESCE({left.Column}, {right.Column})")], areRowWise: true)[0];
+        var either = builder.Define([Compiler.FromText($"COALESCE({left.Column}, {right.Column})")], areRowWise: true)[0];
         plan = new ProjectNode(plan, [.. plan.Columns.Select(Assignment.Keep), either]);
         return new NamedColumn("", left.Name, either.Column);
     }

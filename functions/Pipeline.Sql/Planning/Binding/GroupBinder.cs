@@ -3,15 +3,15 @@ using System.Text.Json.Nodes;
 namespace Pipeline.Sql;
 
 /// <summary>Binds the grouping keys and aggregates of a SELECT, and rewrites the expressions above them to read their columns.</summary>
-/// <param name="compiler">That of the plan.</param>
+/// <param name="builder">That of the plan.</param>
 /// <param name="expressions">That of the SELECT.</param>
 /// <param name="input">The rows that are grouped.</param>
 /// <param name="aliasOf">Gives the select item whose alias is the name of a column, or null.</param>
-internal sealed class GroupBinder(
-    ExpressionCompiler compiler, ExpressionBinder expressions, PlanNode input, Func<PlanColumn, JsonObject?> aliasOf)
+internal sealed class GroupBinder(PlanBuilder builder, ExpressionBinder expressions, PlanNode input, Func<PlanColumn, JsonObject?> aliasOf)
 {
     public const string OuterAggregate = "an aggregate of the outer query";
 
+    private readonly ExpressionCompiler _compiler = builder.Compiler;
     private readonly HashSet<PlanColumn> _ungrouped = [.. input.Columns];
     private readonly ExpressionList _keys = [];
     private IReadOnlyList<IReadOnlyList<int>> _sets = [[]];
@@ -34,7 +34,7 @@ internal sealed class GroupBinder(
 
         foreach (var node in ExpressionList.Outermost([having], node => IsCall(node) || node.IsExpression("COLUMN_REF")))
         {
-            if (compiler.ColumnOf(node) is { } column && _ungrouped.Contains(column) && _keys.IndexOf(node) < 0) _keys.Add(node);
+            if (_compiler.ColumnOf(node) is { } column && _ungrouped.Contains(column) && _keys.IndexOf(node) < 0) _keys.Add(node);
         }
 
         _sets = [[.. Enumerable.Range(0, _keys.Count)]];
@@ -50,16 +50,16 @@ internal sealed class GroupBinder(
     public AggregateNode Build(IEnumerable<Assignment> ofSubqueries)
     {
         if (_calls.Any(call => expressions.ColumnsOf(call).ToList() is { Count: > 0 } used && !used.Exists(_ungrouped.Contains)))
-            throw PlanBuilder.Unsupported(OuterAggregate);
+            builder.Gaps.PreventPlan(PlanGaps.Unsupported(OuterAggregate));
         var plan = input;
         var keys = _keys.Select(key => expressions.Lower(key, ref plan)).ToList();
         var calls = _calls.Select(call => expressions.Lower(call, ref plan)).ToList();
-        var groups = keys.Zip(compiler.Define(keys, areRowWise: true), (key, defined) =>
+        var groups = keys.Zip(builder.Define(keys, areRowWise: true), (key, defined) =>
             key.AsColumn is { } column && _ungrouped.Remove(column) ? Assignment.Keep(column) : defined).ToList();
         // GROUPING() binds only beside its GROUP BY.
-        var aggregates = new Queue<Assignment>(compiler.Define([.. calls.Where(call => !IsGrouping(call))], areRowWise: false));
+        var aggregates = new Queue<Assignment>(builder.Define([.. calls.Where(call => !IsGrouping(call))], areRowWise: false));
         var assigned = calls.ConvertAll(call =>
-            IsGrouping(call) ? new Assignment(compiler.NewColumn(call.Title, "BIGINT", []), call) : aggregates.Dequeue());
+            IsGrouping(call) ? new Assignment(_compiler.NewColumn(call.Title, "BIGINT", []), call) : aggregates.Dequeue());
         return _node = new AggregateNode(plan, groups, _sets, [.. assigned, .. ofSubqueries]);
     }
 
@@ -76,9 +76,9 @@ internal sealed class GroupBinder(
         var column = _keys.IndexOf(node) is var key and >= 0 ? _node!.Groups[key].Column
             : _calls.IndexOf(node) is var call and >= 0 ? _node!.Calls[call].Column : null;
         if (column is not null) return TreeBuilder.Column(column.Name).WithAlias(node.Text("alias"));
-        if (compiler.ColumnOf(node) is not { } own || !_ungrouped.Contains(own)) return null;
+        if (_compiler.ColumnOf(node) is not { } own || !_ungrouped.Contains(own)) return null;
         // In HAVING, an alias wins over a column that is not grouped.
         return allowsAliases && aliasOf(own) is { } item ? Rewrite(item, allowsAliases: false).WithAlias(node.Text("alias"))
-            : throw new CannotSplitException($"column {own.Title} is neither grouped nor aggregated");
+            : builder.Gaps.Placeholder(TreeBuilder.Null(), $"column {own.Title} is neither grouped nor aggregated");
     });
 }

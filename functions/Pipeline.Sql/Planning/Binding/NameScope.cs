@@ -16,7 +16,8 @@ internal sealed record NamedColumn(string Relation, string Name, PlanColumn Colu
 /// <param name="qualified">The columns of each relation.</param>
 /// <param name="visible">The columns that <c>*</c> stands for: those of USING appear once.</param>
 /// <param name="outer">The scope of the enclosing query.</param>
-internal sealed class NameScope(IReadOnlyList<NamedColumn> qualified, IReadOnlyList<NamedColumn> visible, NameScope? outer)
+/// <param name="gaps">Is notified of a name that several columns have.</param>
+internal sealed class NameScope(IReadOnlyList<NamedColumn> qualified, IReadOnlyList<NamedColumn> visible, NameScope? outer, PlanGaps gaps)
 {
     private readonly ILookup<string, NamedColumn> _qualified = qualified.ToLookup(c => c.Name, StringComparer.OrdinalIgnoreCase);
     private readonly ILookup<string, NamedColumn> _visible = visible.ToLookup(c => c.Name, StringComparer.OrdinalIgnoreCase);
@@ -40,10 +41,11 @@ internal sealed class NameScope(IReadOnlyList<NamedColumn> qualified, IReadOnlyL
     }
 
     /// <summary>The scope of one relation. Names that repeat get a number, as in DuckDB.</summary>
-    public static NameScope Of(string relation, IEnumerable<string> names, IReadOnlyList<PlanColumn> columns, NameScope? outer)
+    public static NameScope Of(
+        string relation, IEnumerable<string> names, IReadOnlyList<PlanColumn> columns, NameScope? outer, PlanGaps gaps)
     {
         List<NamedColumn> named = [.. Unique(names).Zip(columns, (name, column) => new NamedColumn(relation, name, column))];
-        return new NameScope(named, named, outer);
+        return new NameScope(named, named, outer, gaps);
     }
 
     public static IReadOnlyList<string> Unique(IEnumerable<string> names) =>
@@ -51,19 +53,17 @@ internal sealed class NameScope(IReadOnlyList<NamedColumn> qualified, IReadOnlyL
 
     public static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
 
-    /// <exception cref="CannotSplitException">Several columns have that name.</exception>
     public NamedColumn? Find(string name) => Only(_visible[name], name);
 
-    /// <exception cref="CannotSplitException">Several columns have that name.</exception>
     public NamedColumn? Find(string relation, string name) => Only(_qualified[name].Where(c => Same(c.Relation, relation)), name);
 
     public IReadOnlyList<NamedColumn> ColumnsOf(string relation) => [.. qualified.Where(c => Same(c.Relation, relation))];
 
-    private static NamedColumn? Only(IEnumerable<NamedColumn> found, string name) => found.ToList() switch
+    private NamedColumn? Only(IEnumerable<NamedColumn> found, string name) => found.ToList() switch
     {
         [] => null,
         [var only] => only,
         var all when all.FindAll(column => column.IsUsingColumn) is [var merged] => merged,
-        _ => throw new CannotSplitException($"the name {name} is ambiguous"),
+        [var first, ..] => gaps.Placeholder(first, $"the name {name} is ambiguous"),
     };
 }

@@ -19,63 +19,73 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     // The rules recurse over the plan, and each subquery in an expression makes it one level deeper.
     private const int MaxDepth = 100;
     private const int MaxSubqueries = 200;
+    private const string PlaceholderType = "INTEGER";
 
     private static readonly string[] s_beforeGrouping = ["from_table", "where_clause", "group_expressions"];
 
     private readonly Dictionary<string, (SharedPlan Plan, IReadOnlyList<string> Names)> _shared = [];
     private int _depth;
-    private string? _whyNotSplit;
 
     public ExpressionCompiler Compiler => compiler;
+
+    public PlanGaps Gaps => compiler.Gaps;
 
     /// <summary>The windows that the SELECTs of a stream refer to.</summary>
     public IReadOnlyList<TimeWindow> Windows { get; private init; } = [];
 
-    private bool IsForStream { get; init; }
-
     /// <summary>The plan of a whole query, and the CTEs that it shares, each after those that it reads.</summary>
-    /// <exception cref="CannotSplitException">The query uses something that the planner does not model.</exception>
+    /// <remarks>What the plan does not model is reported to the compiler's <see cref="ExpressionCompiler.Gaps"/>.</remarks>
     public static (PlanNode Plan, IReadOnlyList<SharedPlan> Shared) Build(
         ExpressionCompiler compiler, IReadOnlyList<TableSchema> tables, JsonObject query, IReadOnlyList<TimeWindow>? windows = null)
     {
+        var gaps = compiler.Gaps;
         var hasCollation = query.Everything().Any(Ordering.IsNeededLater);
-        if (hasCollation && windows is null) throw new CannotSplitException(LosesCollation);
-        if (query.Everything().Any(node => node["sample"] is not null)) throw new CannotSplitException("it samples rows");
+        if (hasCollation) gaps.PreventSplit(LosesCollation);
+        if (query.Everything().Any(node => node["sample"] is not null)) gaps.PreventPlan("it samples rows");
         query = query.Copy();
-        var ctes = CteInliner.Run(query, IsCheap);
+        var ctes = CteInliner.Run(query, IsCheap, gaps);
         if (ctes.Select(cte => cte.Body).Append(query).SelectMany(Tree.Everything).Count(n => n.IsExpression("SUBQUERY")) > MaxSubqueries)
-            throw CannotSplitException.TooComplex();
-        var builder = new PlanBuilder(compiler, tables, ctes) { Windows = windows ?? [], IsForStream = windows is not null };
-        // The result of a stream has the types of the printed query, in which 1e3 is 1000.0.
-        if (builder.IsForStream) compiler.OnDifference = reason => builder._whyNotSplit = reason;
+            gaps.PreventPlan(PlanGaps.TooComplex);
+        var builder = new PlanBuilder(compiler, tables, ctes) { Windows = windows ?? [] };
         var plan = builder.Bind(query, null).Plan;
         if (hasCollation) plan = plan with { WhyNotSplit = LosesCollation };
-        return plan.OuterColumns().Count > 0 ? throw Unsupported("this correlated subquery")
-            : (plan, [.. builder._shared.Values.Select(shared => shared.Plan)]);
+        if (plan.OuterColumns().Count > 0) gaps.PreventPlan(PlanGaps.Unsupported("this correlated subquery"));
+        return (plan, [.. builder._shared.Values.Select(shared => shared.Plan)]);
     }
 
-    public static CannotSplitException Unsupported(string what) => new($"the planner does not support {what}");
+    /// <summary>Reports that the query that is being bound has a plan, but must run as one statement.</summary>
+    public void PreventSplit(string what) => Gaps.PreventSplit(PlanGaps.Unsupported(what));
 
-    /// <summary>Marks the query that is being bound. A stream needs a plan to find its state; a job runs in one task without.</summary>
-    /// <exception cref="CannotSplitException">It is not that of a stream.</exception>
-    public void PreventSplit(string what) => _whyNotSplit = IsForStream ? Unsupported(what).Message : throw Unsupported(what);
+    /// <summary>Reports a part that has no plan, and returns what stands for it.</summary>
+    public T Unsupported<T>(string what, T placeholder) => Gaps.Placeholder(placeholder, PlanGaps.Unsupported(what));
+
+    /// <summary>What stands for a query without a plan. It lacks that query's columns, so nothing that reads it is bound.</summary>
+    public BoundQuery PlaceholderQuery() => new(OpaqueNode.OneRow with { Output = [compiler.NewColumn("", PlaceholderType)] }, [""]);
+
+    /// <summary>Gives each expression a new column, with a placeholder for its type if DuckDB cannot bind it by itself.</summary>
+    public IReadOnlyList<Assignment> Define(IReadOnlyList<SqlExpr> values, bool areRowWise)
+    {
+        var types = compiler.TryTypes(values) ?? Gaps.Placeholder(values.Select(_ => PlaceholderType), ExpressionCompiler.Untyped);
+        return compiler.Define(values, types, areRowWise);
+    }
 
     public BoundQuery Bind(JsonObject query, NameScope? outer)
     {
-        if (++_depth + _shared.Count > MaxDepth) throw CannotSplitException.TooComplex();
-        var ofEnclosing = _whyNotSplit;
-        _whyNotSplit = null;
+        if (++_depth + _shared.Count > MaxDepth) Gaps.PreventPlan(PlanGaps.TooComplex);
+        if (Gaps.HasPlaceholders) return PlaceholderQuery();
+        var ofEnclosing = Gaps.WhyNotSplit;
+        Gaps.WhyNotSplit = null;
         if (HasAggregateBeforeGrouping(query)) PreventSplit(GroupBinder.OuterAggregate);
         var bound = query.Type() switch
         {
             _ when ModifierBinder.LimitOf(query) is { } limit && !AggregateStates.IsConstant(limit) => BindLimit(query, limit, outer),
             "SELECT_NODE" => new SelectBinder(this, query, outer).Bind(),
             "SET_OPERATION_NODE" => BindSetOperation(query, outer),
-            var other => throw Unsupported(other),
+            var other => Unsupported(other, PlaceholderQuery()),
         };
         _depth--;
-        var plan = bound.Plan with { Syntax = query, WhyNotSplit = _whyNotSplit };
-        _whyNotSplit = ofEnclosing;
+        var plan = bound.Plan with { Syntax = query, WhyNotSplit = Gaps.WhyNotSplit };
+        Gaps.WhyNotSplit = ofEnclosing;
         return bound with { Plan = plan };
     }
 
@@ -84,7 +94,8 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     {
         if (ctes.FirstOrDefault(cte => cte.Name == name) is not { } cte)
         {
-            var table = tables.FirstOrDefault(t => NameScope.Same(t.Name, name)) ?? throw Unsupported($"the table {name}");
+            if (tables.FirstOrDefault(t => NameScope.Same(t.Name, name)) is not { } table)
+                return Unsupported($"the table {name}", PlaceholderQuery());
             // A schema may spell a type otherwise than DuckDB prints it.
             var spelled = table.Columns.Select(column => column.Type).Distinct().ToList();
             var types = spelled.Zip(compiler.Types(spelled.ConvertAll(type => new SqlExpr($"CAST(NULL AS {type})", [])))).ToDictionary();
@@ -107,7 +118,7 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     /// <param name="query">The SELECT, which is changed. It reads the inputs as <see cref="SplitNames.Input"/>.</param>
     /// <param name="inputs">The inputs. The tables that it reads by name are added.</param>
     public BoundQuery BindOpaque(JsonObject query, List<BoundQuery> inputs) =>
-        TryBindOpaque(query, inputs) ?? throw Unsupported("this kind of table reference");
+        TryBindOpaque(query, inputs) ?? Unsupported("this kind of table reference", PlaceholderQuery());
 
     /// <summary>As <see cref="BindOpaque"/>; null if the SELECT does not bind by itself.</summary>
     public BoundQuery? TryBindOpaque(JsonObject query, List<BoundQuery> inputs)
@@ -174,6 +185,7 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     private BoundQuery BindSetOperation(JsonObject query, NameScope? outer)
     {
         var sides = query.Objects("children").Select(side => Bind(side, outer)).ToList();
+        if (Gaps.HasPlaceholders) return PlaceholderQuery();
         var (kind, keepsDuplicates) = (query.Text("setop_type"), query.Flag("setop_all"));
         var names = sides[0].Names;
         var columns = sides.ConvertAll(side => (IReadOnlyList<PlanColumn?>)side.Plan.Columns);
@@ -183,31 +195,31 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
             columns = sides.ConvertAll(side => ByName(side, names.Value));
         }
 
-        var output = CommonColumns(columns);
+        if (CommonColumns(columns) is not { } output) return Unsupported("the column types of this set operation", PlaceholderQuery());
         var inputs = sides.Zip(columns, (side, own) => Convert(side.Plan, own, output));
         PlanNode plan = kind is "UNION" or "UNION_BY_NAME" ? new SetNode(SetNode.UnionAll, [.. inputs], output)
             : new SetNode(keepsDuplicates ? $"{kind} ALL" : kind, [.. inputs], output);
         if (plan is SetNode { IsUnion: true } && !keepsDuplicates) plan = new DistinctNode(plan, [], []);
-        var modifiers = new ModifierBinder(compiler, query, output.Count, key => key.Texts("column_names") is [var name]
+        return new BoundQuery(new ModifierBinder(compiler, query, output.Count, PositionsOf).Apply(plan), names);
+
+        List<int> PositionsOf(JsonObject key) => key.Texts("column_names") is [var name]
             && sides.Select(side => side.Names).Prepend(names).Select(all => IndexOf(all.Value, name)).FirstOrDefault(at => at >= 0, -1)
-                is var position and >= 0 ? [position] : throw Unsupported("this ORDER BY of a set operation"));
-        return new BoundQuery(modifiers.Apply(plan), names);
+                is var position and >= 0 ? [position] : Unsupported<List<int>>("this ORDER BY of a set operation", []);
     }
 
     private static int IndexOf(IReadOnlyList<string> names, string name) => names.ToList().FindIndex(own => NameScope.Same(own, name));
 
-    private static IReadOnlyList<PlanColumn?> ByName(BoundQuery side, IReadOnlyList<string> names)
+    private IReadOnlyList<PlanColumn?> ByName(BoundQuery side, IReadOnlyList<string> names)
     {
-        var scope = NameScope.Of("", side.Names.Value, side.Plan.Columns, null);
+        var scope = NameScope.Of("", side.Names.Value, side.Plan.Columns, null, Gaps);
         return [.. names.Select(name => scope.Find(name)?.Column)];
     }
 
-    private List<PlanColumn> CommonColumns(List<IReadOnlyList<PlanColumn?>> sides)
+    private List<PlanColumn>? CommonColumns(List<IReadOnlyList<PlanColumn?>> sides)
     {
         var selects = sides.Select(side => "SELECT " + string.Join(", ", side.Select((column, i) =>
             $"{(column is { IsUntypedNull: false } ? $"CAST(NULL AS {column.Type})" : "NULL")} AS c{i}"))).Distinct();
-        var types = compiler.TryDescribe($"SELECT * FROM ({string.Join(" UNION ALL ", selects)})")
-            ?? throw Unsupported("the column types of this set operation");
+        if (compiler.TryDescribe($"SELECT * FROM ({string.Join(" UNION ALL ", selects)})") is not { } types) return null;
         return [.. types.Select((common, i) =>
         {
             var typed = sides.Select(side => side[i]).OfType<PlanColumn>().Where(column => !column.IsUntypedNull).ToList();

@@ -33,6 +33,7 @@ internal sealed class SelectBinder
 
     public BoundQuery Bind()
     {
+        if (_builder.Gaps.HasPlaceholders) return _builder.PlaceholderQuery();
         var values = _items.ConvertAll(Resolve);
         var keys = new Queue<List<int>>();
         var modifiers = new ModifierBinder(_compiler, _select, _items.Count, key =>
@@ -56,7 +57,9 @@ internal sealed class SelectBinder
         if (Aggregates(values, qualify)) qualify = BindGroups(values, qualify);
         qualify = BindWindows(values, qualify);
         if (qualify is not null) _plan = _expressions.Filter(_plan, qualify);
-        if (BindUnnests(values) is not { } fields)
+        var fields = BindUnnests(values);
+        if (_builder.Gaps.HasPlaceholders) return _builder.PlaceholderQuery();
+        if (fields is null)
             return new BoundQuery(modifiers.Apply(Project(values)), new Lazy<IReadOnlyList<string>>(() => _items.ConvertAll(NameOf)));
 
         // The fields of a struct move the later columns to the right. A key that is written as a number counts them already.
@@ -109,7 +112,7 @@ internal sealed class SelectBinder
     private JsonObject? BindGroups(List<JsonObject> values, JsonObject? qualify)
     {
         var having = _select.Object("having") is { } written ? _expressions.Resolve(written) : null;
-        var groups = new GroupBinder(_compiler, _expressions, _plan, AliasOf);
+        var groups = new GroupBinder(_builder, _expressions, _plan, AliasOf);
         if (_select.Text("aggregate_handling") == "FORCE_AGGREGATES")
         {
             groups.GroupByAll(values.Take(_items.Count), having);
@@ -140,7 +143,7 @@ internal sealed class SelectBinder
         var calls = ExpressionList.Outermost([.. values, qualify], node => node.IsExpression("WINDOW"));
         if (calls.Count == 0) return qualify;
         var compiled = calls.Select(call => _expressions.Lower(call, ref _plan)).ToList();
-        List<Assignment> windows = [.. _compiler.Define(compiled, areRowWise: false).Zip(calls, (window, call) => window with
+        List<Assignment> windows = [.. _builder.Define(compiled, areRowWise: false).Zip(calls, (window, call) => window with
         {
             PartitionBy = [.. call.Objects("partitions")
                 .Where(key => !key.Everything().Any(n => n.Text("class") is "SUBQUERY" or "COLLATE"))
@@ -157,16 +160,20 @@ internal sealed class SelectBinder
         var calls = ExpressionList.Outermost(values, IsUnnest);
         if (calls.Count == 0) return null;
         var compiled = calls.Select(call => _expressions.Lower(call, ref _plan)).ToList();
-        var added = compiled.ConvertAll(call => _compiler.Describe(SqlExpr.Over($"SELECT {call} AS {SplitNames.None}", call))
-            .Select(column => _compiler.NewColumn(column.Name == SplitNames.None ? "" : column.Name, column.Type)).ToList());
+        var added = compiled.ConvertAll(ColumnsOfUnnest);
         _plan = new UnnestNode(_plan, compiled, [.. added.SelectMany(columns => columns)]);
         var items = values.Select((value, i) => calls.IndexOf(value) is var at and >= 0 && added[at][0].Title.Length > 0
-            ? added[at].ConvertAll(field => new Item(TreeBuilder.Column(field.Name), field.Title))
+            ? added[at].Select(field => new Item(TreeBuilder.Column(field.Name), field.Title)).ToList()
             : [new Item(calls.Replace(value, call => added[call][0].Name), i < _items.Count ? NameOf(_items[i]) : "")]).ToList();
         values.Clear();
         values.AddRange(items.SelectMany(own => own).Select(item => item.Tree));
         return added.Exists(columns => columns[0].Title.Length > 0) ? items.ConvertAll(own => own.ConvertAll(NameOf)) : null;
     }
+
+    private IReadOnlyList<PlanColumn> ColumnsOfUnnest(SqlExpr call) =>
+        _compiler.TryDescribe(SqlExpr.Over($"SELECT {call} AS {SplitNames.None}", call)) is { } columns
+            ? [.. columns.Select(column => _compiler.NewColumn(column.Name == SplitNames.None ? "" : column.Name, column.Type))]
+            : _builder.Gaps.Placeholder(_builder.PlaceholderQuery().Plan.Columns, ExpressionCompiler.Untyped);
 
     private ProjectNode Project(List<JsonObject> values)
     {
@@ -174,7 +181,7 @@ internal sealed class SelectBinder
         // A column passes through once; a second use needs a column of its own.
         var available = _plan.Columns.ToHashSet();
         var kept = compiled.ConvertAll(value => value.AsColumn is { } column && available.Remove(column) ? Assignment.Keep(column) : null);
-        var computed = new Queue<Assignment>(_compiler.Define([.. compiled.Where((_, i) => kept[i] is null)], areRowWise: true));
+        var computed = new Queue<Assignment>(_builder.Define([.. compiled.Where((_, i) => kept[i] is null)], areRowWise: true));
         return new ProjectNode(_plan, kept.ConvertAll(item => item ?? computed.Dequeue()));
     }
 

@@ -88,7 +88,8 @@ internal sealed class StarExpander(PlanBuilder builder, NameScope scope)
         var item = builder.Compiler.Print(unqualified) + (alias.Length > 0 ? $" AS {SqlText.Name(alias)}" : "");
         var tables = typed.Select(column => $"({SqlText.EmptySelect([column])})");
         var matching = builder.Compiler.TryDescribe($"SELECT {item} FROM {string.Join(", ", tables)}");
-        if (matching is null || !matching.All(column => byType.ContainsKey(column.Type))) throw PlanBuilder.Unsupported(Selection);
+        if (matching is null || !matching.All(column => byType.ContainsKey(column.Type)))
+            return builder.Unsupported<List<(JsonObject, string?)>>(Selection, []);
         return matching.Select(column => (TreeBuilder.Column(byType[column.Type].Name), (string?)column.Name));
     }
 }

@@ -15,7 +15,7 @@ internal sealed class SubqueryRule(Distributor distributor)
 
     public Placement Place(JoinNode join)
     {
-        if (!join.IsRowWiseOnLeft) throw PlanBuilder.Unsupported("this lateral join");
+        if (!join.IsRowWiseOnLeft) throw new CannotSplitException(PlanGaps.Unsupported("this lateral join"));
         var (outer, right) = PlaceCorrelated(distributor.Place(join.Left), join.Right, ignoresDuplicates: false);
         return outer.Then(left => join with { Left = left, Right = right });
     }

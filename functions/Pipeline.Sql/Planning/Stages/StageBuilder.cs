@@ -90,7 +90,7 @@ internal sealed class StageBuilder(Distributor distributor)
         var identity = $"{exchange.Tasks > 0} {hash} {string.Join(' ', stage.RuntimeFilters)} {sql}";
         if (!isResult && _bySql.TryGetValue(identity, out var same)) return same;
 
-        if (_blocks.Count + _derived.Count == MaxStages) throw CannotSplitException.TooComplex();
+        if (_blocks.Count + _derived.Count == MaxStages) throw new CannotSplitException(PlanGaps.TooComplex);
         var name = exchange.Tasks == 0 ? SplitNames.Derived(_derived.Count) : SplitNames.Block(_blocks.Count);
         if (exchange.Tasks == 0) _derived.Add(new DerivedTable(name, sql, columns, stage.Inputs) { Description = stage.Describe() });
         else _blocks.Add(Block(name, sql, columns, exchange, stage) with { IsIntermediate = !isResult });
