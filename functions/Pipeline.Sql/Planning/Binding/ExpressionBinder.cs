@@ -101,11 +101,11 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
     private JsonObject Resolve(JsonObject tree, IReadOnlyList<string> parameters) => tree.Replace(node => (node.Text("class") switch
     {
         "COLUMN_REF" => ResolveColumn(node.Texts("column_names"), parameters)
-            ?? builder.Unsupported($"the name {string.Join('.', node.Texts("column_names"))}", TreeBuilder.Null()),
+            ?? builder.Unsupported($"the name {string.Join('.', node.Texts("column_names"))}", builder.PlaceholderValue()),
         "POSITIONAL_REFERENCE" => TreeBuilder.Column(scope.Qualified[node["index"]!.GetValue<int>() - 1].Column.Name),
         "SUBQUERY" => ResolveSubquery(node, parameters),
         "FUNCTION" => ResolveCall(node, parameters),
-        "STAR" => builder.Unsupported("* in this place", TreeBuilder.Null()),
+        "STAR" => builder.Unsupported("* in this place", builder.PlaceholderValue()),
         _ => null,
     })?.WithAlias(node.Text("alias")));
 
@@ -130,7 +130,20 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
                 return Compiler.Parse([$"struct_pack({string.Join(", ", row.Select(c => $"{SqlText.Name(c.Name)} := {c.Column}"))})"])[0];
         }
 
-        return null;
+        return ResolvePrefixed(names, parameters);
+    }
+
+    // DuckDB also takes main.table.column, and alias.name for a select item.
+    private JsonObject? ResolvePrefixed(IReadOnlyList<string> names, IReadOnlyList<string> parameters)
+    {
+        var resolved = names switch
+        {
+            [var prefix, var name] when NameScope.Same(prefix, "alias") => scope.Alias(name)?.Copy(),
+            [var prefix, _, ..] when NameScope.Same(prefix, "main") => ResolveColumn([.. names.Skip(1)], parameters),
+            _ => null,
+        };
+        if (resolved is not null) builder.PreventSplit($"the name {string.Join('.', names)}");
+        return resolved;
     }
 
     // The tree keeps the number of the plan. Equal subqueries get the same one, so that their trees stay equal.
@@ -185,7 +198,7 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
         if (!AggregateCall.Is(node)) return null;
         builder.PreventSplit(GroupBinder.OuterAggregate);
         if (node.Everything().Any(part => part.IsExpression("SUBQUERY")))
-            return builder.Unsupported(GroupBinder.OuterAggregate, TreeBuilder.Null());
+            return builder.Unsupported(GroupBinder.OuterAggregate, builder.PlaceholderValue());
         var call = builder.Define([Compiler.Compile(node)], areRowWise: false)[0];
         owner.AggregatesOfSubqueries.Add(call);
         return TreeBuilder.Column(call.Column.Name).WithAlias(node.Text("alias"));

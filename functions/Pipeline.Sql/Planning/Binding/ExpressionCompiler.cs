@@ -127,14 +127,16 @@ internal sealed class ExpressionCompiler(QueryBinder binder, CancellationToken c
 
     /// <summary>The types of expressions that can stand in one select list.</summary>
     /// <exception cref="CannotSplitException">They do not bind.</exception>
-    public IReadOnlyList<string> Types(IReadOnlyList<SqlExpr> values) => TryTypes(values) ?? throw new CannotSplitException(Untyped);
+    public IReadOnlyList<string> Types(IReadOnlyList<SqlExpr> values) => TryTypes(values, Stub) ?? throw new CannotSplitException(Untyped);
 
     /// <summary>The same; null if they do not bind.</summary>
-    public IReadOnlyList<string>? TryTypes(IReadOnlyList<SqlExpr> values)
+    /// <param name="values">The expressions.</param>
+    /// <param name="from">Writes a subquery with the columns that they reference.</param>
+    public IReadOnlyList<string>? TryTypes(IReadOnlyList<SqlExpr> values, Func<IReadOnlyList<PlanColumn>, string> from)
     {
         var computed = values.Where(value => value.AsColumn is null).ToList();
-        var columns = computed.Count == 0 ? []
-            : TryDescribe(SqlExpr.Over($"SELECT {string.Join(", ", computed.Select((value, i) => $"{value} AS c{i}"))}", computed));
+        var select = SqlExpr.Over($"SELECT {string.Join(", ", computed.Select((value, i) => $"{value} AS c{i}"))}", computed);
+        var columns = computed.Count == 0 ? [] : TryDescribe($"SELECT * FROM ({select} FROM {from(select.Columns)})");
         if (columns is null) return null;
         var types = new Queue<ColumnSchema>(columns);
         return [.. values.Select(value => value.AsColumn?.Type ?? types.Dequeue().Type)];

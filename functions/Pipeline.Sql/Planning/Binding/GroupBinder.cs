@@ -79,6 +79,6 @@ internal sealed class GroupBinder(PlanBuilder builder, ExpressionBinder expressi
         if (_compiler.ColumnOf(node) is not { } own || !_ungrouped.Contains(own)) return null;
         // In HAVING, an alias wins over a column that is not grouped.
         return allowsAliases && aliasOf(own) is { } item ? Rewrite(item, allowsAliases: false).WithAlias(node.Text("alias"))
-            : builder.Gaps.Placeholder(TreeBuilder.Null(), $"column {own.Title} is neither grouped nor aggregated");
+            : builder.Gaps.Placeholder(builder.PlaceholderValue(), $"column {own.Title} is neither grouped nor aggregated");
     });
 }

@@ -59,13 +59,21 @@ internal sealed class PlanBuilder(ExpressionCompiler compiler, IReadOnlyList<Tab
     /// <summary>Reports a part that has no plan, and returns what stands for it.</summary>
     public T Unsupported<T>(string what, T placeholder) => Gaps.Placeholder(placeholder, PlanGaps.Unsupported(what));
 
+    /// <summary>What stands for an expression without a plan. Unlike a constant, a column may stand anywhere in SQL.</summary>
+    public JsonObject PlaceholderValue() => TreeBuilder.Column(compiler.NewColumn("", PlaceholderType).Name);
+
     /// <summary>What stands for a query without a plan. It lacks that query's columns, so nothing that reads it is bound.</summary>
     public BoundQuery PlaceholderQuery() => new(OpaqueNode.OneRow with { Output = [compiler.NewColumn("", PlaceholderType)] }, [""]);
 
     /// <summary>Gives each expression a new column, with a placeholder for its type if DuckDB cannot bind it by itself.</summary>
     public IReadOnlyList<Assignment> Define(IReadOnlyList<SqlExpr> values, bool areRowWise)
     {
-        var types = compiler.TryTypes(values) ?? Gaps.Placeholder(values.Select(_ => PlaceholderType), ExpressionCompiler.Untyped);
+        if (compiler.TryTypes(values, ExpressionCompiler.Stub) is { } known) return compiler.Define(values, known, areRowWise);
+
+        // A tuple and a bare NULL keep their types only within one statement.
+        Gaps.PreventSplit(ExpressionCompiler.Untyped);
+        var types = compiler.TryTypes(values, SampleRow.Sql)
+            ?? Gaps.Placeholder(values.Select(_ => PlaceholderType), ExpressionCompiler.Untyped);
         return compiler.Define(values, types, areRowWise);
     }
 
