@@ -26,7 +26,8 @@ internal sealed class DeltaRules(StreamShape shape, IReadOnlyList<CurrentRows> s
     /// <summary>Plans the maintenance of a result. One that cannot be split is computed again after each change.</summary>
     public IncrementalPlan Plan(PlanNode root, bool canSplit)
     {
-        if (!canSplit) root = new ProjectNode(root, [.. root.Columns.Select(WithoutCollation)]);
+        canSplit = canSplit && shape.Stateful(root).TrueForAll(CanBeMaterialized);
+        if (!canSplit) root = new ProjectNode(root, [.. root.Columns.Select(AsEmitted)]);
         var flow = canSplit && shape.Changes(root) ? Of(root) : Whole(root);
         var changes = SqlNode.Writer.Write(flow.Changes!, [.. root.Columns.Select((_, i) => SplitNames.Column(i)), Weight]);
         return new IncrementalPlan(sources, _writer.Build, _writer.Update, SqlNode.Result(flow.Rows), changes)
@@ -71,9 +72,24 @@ internal sealed class DeltaRules(StreamShape shape, IReadOnlyList<CurrentRows> s
 
     private static bool ReadsClock(ScanNode scan) => scan.Conditions.Any(TemporalFilter.ReadsClock);
 
-    // A change from 'a' to 'A' would cancel itself.
-    private Assignment WithoutCollation(PlanColumn column) => column.Type != "VARCHAR" ? Assignment.Keep(column)
-        : new Assignment(shape.Compiler.CopyOf(column), shape.Compiler.FromText($"decode(encode({column}))"));
+    private static bool IsStorable(string type) => ParquetCarrier.Exact(type) is not null;
+
+    // A table cannot hold a tuple such as (a, b), neither in the rows of an operator nor in its keys.
+    private bool CanBeMaterialized(PlanNode node)
+    {
+        var keys = node is WindowNode window ? window.CommonKeys
+            : [.. (node as JoinNode)?.Conditions.SelectMany(c => c.Conjuncts()).SelectMany(c => c.Operands) ?? []];
+        return node.Inputs.Append(node).SelectMany(own => own.Columns).All(column => IsStorable(column.Type))
+            && shape.Compiler.TryTypes(keys, ExpressionCompiler.Stub)?.All(IsStorable) == true;
+    }
+
+    // A tuple is emitted as a string. A string loses its collation, under which a change from 'a' to 'A' would cancel itself.
+    private Assignment AsEmitted(PlanColumn column)
+    {
+        if (column.Type != "VARCHAR" && IsStorable(column.Type)) return Assignment.Keep(column);
+        var value = shape.Compiler.FromText($"decode(encode(CAST({column} AS VARCHAR)))");
+        return new Assignment(shape.Compiler.NewColumn(column.Title, "VARCHAR"), value);
+    }
 
     private PlanNode Rows(ScanNode scan) => SqlNode.Scan(scan, sources[shape.SourceOf(scan)].Table, sources[shape.SourceOf(scan)].ValueOf);
 

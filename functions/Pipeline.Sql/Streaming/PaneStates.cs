@@ -67,6 +67,19 @@ internal sealed class PaneStates
 
     private List<string> StateTypes => _states.ConvertAll(state => state.Value.Column.Type);
 
+    /// <summary>Why a checkpoint cannot hold the states of an aggregation; null if it can.</summary>
+    public static string? FindProblem(ExpressionCompiler compiler, AggregateNode node)
+    {
+        var calls = node.Calls.Where(call => !GroupBinder.IsGrouping(call.Value)).ToList();
+        var plan = new AggregatePlan(
+            compiler, calls.ConvertAll(compiler.AggregateOf), calls.ConvertAll(call => call.Column.Type), allowsFinerGroups: true);
+        var types = node.Groups.Select(group => group.Column.Type)
+            .Concat(compiler.Types([.. plan.Keys.Select(compiler.Compile)]))
+            .Concat(compiler.Types([.. plan.Partials.Select(compiler.Compile)]));
+        return types.FirstOrDefault(type => ParquetCarrier.Exact(type) is null) is not { } unfit ? null
+            : $"A stream's state cannot store the type {unfit}. Name the fields of a tuple, as in {{a: x, b: y}}; cast other values";
+    }
+
     public string PartialSql(PlanNode input)
     {
         var values = All.ConvertAll(item => item.Value);

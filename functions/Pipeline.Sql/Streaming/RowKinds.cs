@@ -89,6 +89,7 @@ internal sealed class RowKinds(BoundStream query)
             RetractedRows when Retractions.FindProblem(query, node) is { } retraction => retraction,
             _ => ProblemOfTime(node, window),
         };
+        problem ??= PaneStates.FindProblem(query.Compiler, node);
         if (problem is not null) return query.Unbounded(node, problem);
         return window is null ? new TotalRows(first) : new WindowRows(first, window);
     }

@@ -64,6 +64,7 @@ public sealed class MultiStepQueryTests : IAsyncLifetime, IDisposable
         "as each closes")]
     [LongData("select o.id from offers o join (select max(amount) as most, window_end as e from offers group by tumble(t, '10 seconds')) "
         + "on amount = most where t between e - interval 10 seconds and e", "stores every")]
+    [LongData("select lot, count(distinct (buyer, amount > 50)) from offers group by lot, tumble(t, '10 seconds')", "as each closes")]
     [LongData($"select lot, max(n), count(*) from ({Tens}) group by lot", "")]
     [InlineData($"{Totals} select lot, if(n % 2 = 0, 'a', 'A') collate nocase as v from c where v = 'A'", "reads all rows")]
     [LongData($"{Totals} select lot, n from c order by columns('^n') desc, lot limit (select 2)", "reads all rows")]

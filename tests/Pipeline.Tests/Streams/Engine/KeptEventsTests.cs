@@ -35,6 +35,9 @@ public sealed class KeptEventsTests : IDisposable
     [LongData("select columns('^size') from trades a asof join trades b on a.symbol = b.symbol and a.time > b.time")]
     [LongData($"select u, lag(size) {Over} from trades t, unnest((select list(symbol) from symbols where symbol = t.symbol)) r(u)")]
     [LongData($"select size as v, -size as v, v + 1, lag(size) {Over} from trades")]
+    [InlineData($"select size, (size // 9, symbol) <> lag((size // 9, symbol)) {Over} as changed from trades")]
+    [LongData($"select p[1][2].a[2], coalesce(n, 'x') from (select null as n, lag([(size, {{a: (1, symbol)}})]) {Over} as p from trades)")]
+    [LongData($"select size + 1 as size, alias.size * 2, lag(size) {Over} from trades")]
     [Trait("Tier", "Full")]
     public async Task Query_AfterOldEventsAreForgotten_IsThatOfDuckDb(string sql)
     {
@@ -81,6 +84,9 @@ public sealed class KeptEventsTests : IDisposable
     [Theory]
     [InlineData($"select row_number() {Over} from trades", "QUALIFY row_number() OVER (…) = 1")]
     [InlineData($"select size from trades qualify row_number() {Over} > 1", "QUALIFY row_number() OVER (…) = 1")]
+    [InlineData("select count(distinct (symbol, size)) from trades", "Name the fields of a tuple")]
+    [InlineData("select arg_max(price, (time, size)) from trades group by session(time, '1s')", "Name the fields of a tuple")]
+    [InlineData("select count(*) from trades group by (symbol, size) is null, [(symbol, size)]", "Name the fields of a tuple")]
     [InlineData("select rank() over (order by time rows 3 preceding) from trades", "needs a bounded look-back")]
     [InlineData("select first_value(size order by price) over (order by time) from trades", "needs a bounded look-back")]
     [InlineData("select a.size from trades a asof join trades b on a.time > b.time and a.size <> b.size", "move those on both sides to WHERE")]
