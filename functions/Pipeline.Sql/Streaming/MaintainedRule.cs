@@ -66,7 +66,7 @@ internal sealed class MaintainedRule(BoundStream query)
         foreach (var (i, column) in columns.Index())
         {
             var isUsable = IsOfRelease11 ? _released.FollowsKey(first.Select, column is null ? null : groups[i].Column)
-                : areSelected && query.CanSplit;
+                : areSelected && _released.CanPartition(isOverTotals: true);
             if (isUsable && ResultsOf(shape, root, [column]) is { } results)
                 partitioning.Add(totals.PartitionColumnOf(i) with { Results = results });
         }
@@ -148,7 +148,7 @@ internal sealed class MaintainedRule(BoundStream query)
     // Tries one column of each source at a time.
     private IEnumerable<PartitionColumn> Partitioning(TableState state, PlanNode root)
     {
-        if (!query.CanSplit && !IsOfRelease11) yield break;
+        if (!_released.CanPartition(isOverTotals: false) && !IsOfRelease11) yield break;
         IEnumerable<List<(ColumnSchema Column, string State)>> choices = state.Tables[0].Stable.Select(column => new[] { column }.ToList());
         foreach (var table in state.Tables.Skip(1))
         {

@@ -9,6 +9,9 @@ namespace Pipeline.Sql;
 /// </summary>
 internal sealed partial class ReleasedPlans(BoundStream query)
 {
+    private static readonly string[] s_aggregatingMacros =
+        ["geomean", "geometric_mean", "wavg", "weighted_avg", "json_group_array", "json_group_object", "json_group_structure"];
+
     private bool IsCurrent => query.Rules.Layout == StateLayout.Current;
 
     /// <summary>Whether the sources' rows are stored although the states of an aggregation would do.</summary>
@@ -19,9 +22,13 @@ internal sealed partial class ReleasedPlans(BoundStream query)
         var items = first.Select.Syntax!.Objects("select_list").SelectMany(RowWise.WithoutSubqueries);
         var names = TimeWindowNode.Below(first.Node) is null ? expressions
             : expressions.Where(AggregateCall.Is).SelectMany(Tree.Everything);
+        if (first.Input is RetractedRows && expressions.Exists(SumsConstant)) return true;
         return StoresRowsAround(first.Node) || items.Any(node => node.IsExpression("STAR")) || names.Any(StoredWindows.IsWindowName)
             || (first.Input is BufferedRows && (!query.ReadsDirectly(first.Node) || expressions.Exists(IsNameOfBothSides)
                 || query.References(first.Select).Count() > query.References(first.Node).Count()));
+
+        static bool SumsConstant(JsonObject node) => node.Text("function_name") is "sum" or "avg" or "mean"
+            && node.Objects("children").Any(argument => argument.IsExpression("CONSTANT") && !argument.Object("value")!.Flag("is_null"));
 
         bool IsNameOfBothSides(JsonObject node) => node.Texts("column_names") is [var name]
             && query.Sources.All(source => source.HasColumn(name))
@@ -36,7 +43,7 @@ internal sealed partial class ReleasedPlans(BoundStream query)
         var outer = query.Above(query.SelectOf(stateful)).ToList();
         var joins = (stateful is AggregateNode ? outer : query.Above(stateful)).OfType<JoinNode>();
         return (outer.Count > 0 && selects.Distinct().Count() < selects.Count)
-            || joins.Any(join => JoinsOf(join).Any(own => own.Text("join_type") == "RIGHT" && !HasSource(own.Object("left")!)))
+            || joins.Any(IsWrittenAsRightJoin)
             || (TimeWindowNode.Below(stateful) is not null && outer.Exists(LosesWindow));
 
         bool LosesWindow(PlanNode node)
@@ -51,6 +58,20 @@ internal sealed partial class ReleasedPlans(BoundStream query)
             return node.Syntax is not null && items.Exists(item => item.IsExpression("STAR") && item.Below().Any())
                 && !query.Above(node).All(query.IsStateless);
         }
+    }
+
+    /// <summary>Whether a maintained result may be partitioned. Version 1.2 had no plan for ORDER BY * and aggregating macros.</summary>
+    /// <param name="isOverTotals">Whether the SELECT that reads the source has a plan of its own.</param>
+    public bool CanPartition(bool isOverTotals)
+    {
+        var selects = query.Written.Everything().Where(node => node.IsQuery() && !(isOverTotals && ReadsSource(node)));
+        return query.CanSplit && (IsCurrent || !selects.SelectMany(RowWise.OwnExpressions).Any(HadNoPlan));
+
+        bool ReadsSource(JsonObject select) =>
+            select.Object("from_table") is { } from && HasSource(from) && !from.Everything().Any(Tree.IsQuery);
+
+        static bool HadNoPlan(JsonObject node) => s_aggregatingMacros.Contains(node.Text("function_name"))
+            || (ModifierBinder.IsOrderByAll(node) && !node.Object("expression")!.Flag("columns"));
     }
 
     /// <summary>Whether an interval join knows a condition: it is in its own ON or in WHERE, and names no alias.</summary>
@@ -130,6 +151,7 @@ internal sealed partial class ReleasedPlans(BoundStream query)
             {
                 AggregateNode aggregate => isKnown && !isRenamed && aggregate.Sets.Count == 1,
                 WindowNode over => isKnown && !isRenamed && (IsKnownToOver(over, "partitions", key!) || !HasAliasFor(select, key!)),
+                JoinNode join when IsWrittenAsRightJoin(join) => false,
                 _ => node is not SetNode && query.IsStateless(node),
             };
             if (!isApart) return false;
@@ -198,6 +220,9 @@ internal sealed partial class ReleasedPlans(BoundStream query)
 
     private IEnumerable<JsonObject> JoinsOf(PlanNode node) =>
         query.SelectOf(node).Syntax!.Object("from_table")!.Everything().Where(own => own.Type() == "JOIN");
+
+    private bool IsWrittenAsRightJoin(JoinNode join) =>
+        JoinsOf(join).Any(own => own.Text("join_type") == "RIGHT" && !HasSource(own.Object("left")!));
 
     private bool HasSource(JsonObject from) =>
         from.Everything().Any(table => query.Sources.Any(source => NameScope.Same(source.Schema.Name, table.Text("table_name"))));

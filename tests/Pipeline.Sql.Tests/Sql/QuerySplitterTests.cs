@@ -113,6 +113,8 @@ public sealed class QuerySplitterTests(QuerySplitterTests.Data data, ITestOutput
     [InlineData("select 1 as one from big having count(*) > 3")]
     [LongData("select k, median(k + 1), min(distinct s) filter (where s >= 'b'), sum(distinct k + 1) from big group by k")]
     [LongData("select k, i from big where i > 21 limit 3")]
+    [InlineData("select x, k from big order by * desc limit 3")]
+    [LongData("select s, sum(i) from big group by s order by * limit 3")]
     [LongData("select i from big where k = 3 limit 4 offset 3")]
     // Names and operators that the planner binds itself.
     [LongData("select big.k, a.i from big asof left join (values (1, 5), (1, null), (null, 2)) a(k, i) on big.k = a.k and big.i >= a.i")]
@@ -172,6 +174,8 @@ public sealed class QuerySplitterTests(QuerySplitterTests.Data data, ITestOutput
 
     [Theory]
     [InlineData("select k, sum(random()) from big group by k", "random() is non-deterministic")]
+    [InlineData("select x, k from big order by columns(*), i limit 3", "the planner does not support * in this place")]
+    [InlineData("select distinct on (columns(*)) k from big", "the planner does not support * in this place")]
     [InlineData("select row_number() over (order by i) from big", "a window function needs all rows")]
     [InlineData("select count(*) over (partition by k), count(*) over (partition by s, i) from big",
         "a window function needs all rows of a partition")]

@@ -28,17 +28,24 @@ internal sealed class ModifierBinder
         IEnumerable<Key> Keys(JsonObject key, JsonObject? order)
         {
             var (value, collate) = Ordering.WithoutCollation(key);
-            IEnumerable<int> positions = value.IsExpression("STAR") && value.Flag("columns") && !value.Below().Any()
-                && value.Texts("exclude_list").Count == 0 ? Enumerable.Range(0, selected)
-                : value.WholeNumber() is { } number ? [(int)number - 1]
-                : value.IsExpression("POSITIONAL_REFERENCE") ? [value["index"]!.GetValue<int>() - 1]
-                : positionsOf(value);
+            IEnumerable<int> positions = value switch
+            {
+                _ when IsOrderByAll(order) => Enumerable.Range(0, selected),
+                _ when value.WholeNumber() is { } number => [(int)number - 1],
+                _ when value.IsExpression("POSITIONAL_REFERENCE") => [value["index"]!.GetValue<int>() - 1],
+                _ => positionsOf(value),
+            };
             return positions.Select(position => new Key(position, collate, order));
         }
     }
 
     public static JsonObject? LimitOf(JsonObject query) =>
         query.Objects("modifiers").FirstOrDefault(modifier => modifier.Type() is "LIMIT_MODIFIER" or "LIMIT_PERCENT_MODIFIER");
+
+    /// <summary>Whether a sort key is ALL, or a star by itself. Beside other keys, a star stands for the columns of FROM.</summary>
+    public static bool IsOrderByAll(JsonObject? order) => order?.Parent is JsonArray { Count: 1 }
+        && order.Object("expression") is { } star && star.IsExpression("STAR") && !star.Below().Any()
+        && star.Texts("exclude_list").Count == 0;
 
     /// <summary>Applies the modifiers to the projection, and drops its hidden columns.</summary>
     public PlanNode Apply(PlanNode projection)

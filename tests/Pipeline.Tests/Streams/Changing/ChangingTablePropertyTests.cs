@@ -10,6 +10,8 @@ public sealed class ChangingTablePropertyTests
     private const string Extremes = "select shop, min(qty), max(qty), count(distinct qty), median(qty) from events group by shop";
     private const string Top = "select shop, id, qty from events qualify row_number() over (partition by shop order by qty desc, id) <= 2";
     private const string Windows = "select shop, window_start, sum(qty), count(*) from events group by shop, tumble(t, '10 minutes')";
+    private const string Countdown = "select id, n from events, "
+        + "lateral (with recursive r(n) as (select qty union all select n - 4 from r where n > 4) from r)";
     private const string BatchWindows = "select shop, time_bucket(interval '10 minutes', t), sum(qty), count(*) from events group by all";
 
     [Theory]
@@ -24,6 +26,12 @@ public sealed class ChangingTablePropertyTests
     [LongData(WithTime, "select window_end, sum(qty) from events group by hop(t, '1 minute', '2 minutes')",
         "select t + to_minutes(i), sum(qty) from events, range(1, 3) r(i) group by all")]
     [InlineData(WithKey, Top, null)]
+    [InlineData(WithKey, Countdown, null)]
+    [InlineData(TableBed.Debezium, "select (shop, qty > 5) as p, count(*) from events group by p",
+        "select (shop, qty > 5)::varchar as p, count(*) from events group by p")]
+    [LongData(WithKey, "select id, rank() over (partition by (shop, qty > 5) order by qty) from events", null)]
+    [LongData(WithKey, "select a.id, b.id from events a left join events b on (a.shop, a.qty) = (b.shop, b.qty + 1)", null)]
+    [LongData(WithKey, "select shop, max((qty, id))[2] from events group by shop", null)]
     [LongData(WithKey, Windows, BatchWindows)]
     [LongData(TableBed.Keyed, "select id, shop, qty from events", null)]
     [LongData(TableBed.Keyed, Sums, null)]
@@ -52,6 +60,8 @@ public sealed class ChangingTablePropertyTests
     [LongData("with t as (select symbol from trades), c as (select symbol as s, count(*) as n from t group by symbol) "
         + "select s, n from c order by n desc, s limit 3")]
     [InlineData("select s, count(*) from (select left(symbol, 1) as s from (select symbol, count(*) from trades group by 1)) group by s")]
+    [LongData("select count(*) as n, symbol from trades group by symbol order by * desc limit 3")]
+    [LongData("select symbol, count(distinct {a: price // 9, b: id % 2}), arg_max(id, {p: price, i: id}) from trades group by symbol")]
     [LongData("select id % 3 as d, symbol, count(*) from trades group by rollup (d, symbol)")]
     [LongData("select id % 3 as d, symbol, count(*) from trades group by rollup (d), symbol")]
     public async Task Query_OverRunningTotals_IsThatOfTheBatch(string query)
