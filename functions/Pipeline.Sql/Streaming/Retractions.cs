@@ -91,7 +91,8 @@ internal sealed class Retractions
         {
             "sum" => _countsValues ? $"CASE WHEN {Values()} > 0 THEN {Total()} END" : Total(),
             "avg" or "mean" => $"{Total()} / nullif({Values()}, 0)",
-            "count_if" or "countif" => Sum($"CASE WHEN NOT coalesce({value}, false) THEN 0 ELSE {Sign} END", filter),
+            "count_if" or "countif" when _query.Rules.Layout == StateLayout.Current => $"CASE WHEN {Values()} > 0 THEN {Matches()} END",
+            "count_if" or "countif" => Matches(),
             _ => value == "" ? Count(Sign) : Values(),
         };
         return item with { Value = compiler.FromText($"CAST({sql} AS {item.Column.Type})") };
@@ -100,9 +101,18 @@ internal sealed class Retractions
 
         string Values() => Count($"CASE WHEN {value} IS NULL THEN 0 ELSE {Sign} END");
 
-        string Total() => _query.Rules.Layout > StateLayout.Release11 && compiler.Types([compiler.FromText(value)]) is ["DOUBLE" or "FLOAT"]
-            ? ExactSum.Sql(value, Sign, part => Sum(part, filter))
-            : Sum($"CASE WHEN {_gone} THEN -{value} ELSE {value} END", filter);
+        string Matches() => Sum($"CASE WHEN NOT coalesce({value}, false) THEN 0 ELSE {Sign} END", filter);
+
+        // An unsigned integer would wrap around when it is negated.
+        string Total() => DuckDbType.Parse(compiler.Types([compiler.FromText(value)])[0]) switch
+        {
+            { Name: "DOUBLE" or "FLOAT" } when _query.Rules.Layout > StateLayout.Release11 =>
+                ExactSum.Sql(value, Sign, part => Sum(part, filter)),
+            { IsInteger: true, Name: ['U', ..] } => Signed($"CAST({value} AS HUGEINT)"),
+            _ => Signed(value),
+        };
+
+        string Signed(string number) => Sum($"CASE WHEN {_gone} THEN -{number} ELSE {number} END", filter);
     }
 
     // The column of a sum, which is added at its first use.
