@@ -21,6 +21,7 @@ internal sealed class WindowCloser : IDisposable
     private readonly EmptyWindows? _empty;
     private readonly long _since;
     private readonly string _block;
+    private readonly List<ColumnSchema> _result;
     private readonly string _names;
     private readonly string _finalSql;
     private PreparedSql _due;
@@ -40,10 +41,12 @@ internal sealed class WindowCloser : IDisposable
         var windowed = plan.State;
         (_block, _finalSql) = (windowed.Block, windowed.FinalSql);
         _empty = windowed.EmptyStateSql is null ? null : new EmptyWindows(session, windowed, window, state, since);
-        _names = string.Join(", ", plan.Result.Select((_, i) => SplitNames.Column(i)));
+        // A table cannot hold a tuple, which sinks get as a string anyway.
+        _result = [.. ParquetCarrier.WithStoredNames(plan.Result).Select((column, i) => column with { Name = SplitNames.Column(i) })];
+        _names = string.Join(", ", _result.Select(column => column.Name));
         IReadOnlyList<ColumnSchema> unit = [new(WindowSql.Start, "BIGINT"), new(WindowSql.End, "BIGINT"), new(WindowSql.Revision, "BIGINT")];
         Create(_block, [.. windowed.BlockColumns, new(SplitNames.Order, "HUGEINT"), .. unit]);
-        Create(Closed, [new(Row, "BIGINT"), unit[0], unit[1], .. plan.Result.Select((c, i) => new ColumnSchema(SplitNames.Column(i), c.Type))]);
+        Create(Closed, [new(Row, "BIGINT"), unit[0], unit[1], .. _result]);
         Create(Units, [.. unit, new(Rows, "BIGINT")]);
         _due = session.Prepare(InsertBlock(state.Sql.Due));
         _final = session.Prepare($"INSERT INTO {Closed} SELECT row_number() OVER () - 1, epoch_us({WindowedPlan.Start}), epoch_us({WindowedPlan.End}), {_names} FROM ({windowed.FinalSql})");
@@ -114,8 +117,9 @@ internal sealed class WindowCloser : IDisposable
             InsertBlock(_state.Sql.Emitted(last, windows)), cancellationToken, _state.Sql.DueParameters(last.Horizon, last.Watermark));
         _empty?.Fill(windows, cancellationToken);
         _session.Execute($"DROP TABLE IF EXISTS {Retracted}");
+        var typed = string.Join(", ", _result.Select(column => $"CAST({column.Name} AS {column.Type}) AS {column.Name}"));
         var rows =
-            _session.Create(Retracted, $"SELECT {_names} FROM ({_finalSql}) EXCEPT SELECT {_names} FROM {Closed}", cancellationToken);
+            _session.Create(Retracted, $"SELECT {typed} FROM ({_finalSql}) EXCEPT SELECT {_names} FROM {Closed}", cancellationToken);
         _clearBlock.Run(cancellationToken);
         return rows;
     }

@@ -69,8 +69,11 @@ internal sealed record SqlExpr(string Text, IReadOnlyList<PlanColumn> Columns)
     {
         SqlExpr ValueOf(PlanColumn column) => values.GetValueOrDefault(column) ?? Of(column);
 
-        // A literal would adapt its type to its new place.
-        var text = Print(column => ValueOf(column).AsColumn?.Name ?? $"CAST({ValueOf(column)} AS {column.Type})");
+        // A literal would adapt its type to its new place. No cast can name the type of a tuple.
+        string Typed(PlanColumn column) =>
+            ParquetCarrier.Exact(column.Type) is null ? $"({ValueOf(column)})" : $"CAST({ValueOf(column)} AS {column.Type})";
+
+        var text = Print(column => ValueOf(column).AsColumn?.Name ?? Typed(column));
         var result = Over(text, [.. Columns.Select(ValueOf)]);
         return result with
         {

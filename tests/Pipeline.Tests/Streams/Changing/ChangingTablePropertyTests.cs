@@ -16,6 +16,8 @@ public sealed class ChangingTablePropertyTests
 
     [Theory]
     [InlineData(TableBed.Debezium, Sums, null)]
+    [InlineData(TableBed.Debezium,
+        "select shop, sum(qty::utinyint), avg(qty::ubigint), count_if(qty > 9), count_if(qty > null) from events group by shop", null)]
     [LongData(TableBed.Debezium, Extremes, null)]
     [LongData(TableBed.Debezium, "select * from events where qty > 5", null)]
     [LongData(TableBed.Debezium, "select n, count(*) from (select shop, count(*) as n from events group by shop) group by n", null)]
@@ -23,6 +25,8 @@ public sealed class ChangingTablePropertyTests
     [LongData(TableBed.Debezium,
         "select unnest({a: shop, b: n}), -n as c from (select shop, count(*) as n from events group by shop) order by c, 1 limit 2", null)]
     [LongData(WithTime, Windows, BatchWindows)]
+    [LongData(WithTime, "select (shop, count(*)), window_start from events group by shop, tumble(t, '10 minutes')",
+        "select (shop, count(*))::varchar, time_bucket(interval '10 minutes', t) as w from events group by shop, w")]
     [LongData(WithTime, "select window_end, sum(qty) from events group by hop(t, '1 minute', '2 minutes')",
         "select t + to_minutes(i), sum(qty) from events, range(1, 3) r(i) group by all")]
     [InlineData(WithKey, Top, null)]
@@ -60,6 +64,8 @@ public sealed class ChangingTablePropertyTests
     [LongData("with t as (select symbol from trades), c as (select symbol as s, count(*) as n from t group by symbol) "
         + "select s, n from c order by n desc, s limit 3")]
     [InlineData("select s, count(*) from (select left(symbol, 1) as s from (select symbol, count(*) from trades group by 1)) group by s")]
+    [LongData("select id from trades order by (price, id) desc limit 3")]
+    [InlineData("select id from (select id, (symbol, price) as p from trades) where p[2] > 50")]
     [LongData("select count(*) as n, symbol from trades group by symbol order by * desc limit 3")]
     [LongData("select symbol, count(distinct {a: price // 9, b: id % 2}), arg_max(id, {p: price, i: id}) from trades group by symbol")]
     [LongData("select id % 3 as d, symbol, count(*) from trades group by rollup (d, symbol)")]
