@@ -65,13 +65,15 @@ internal sealed partial class ReleasedPlans(BoundStream query)
     public bool CanPartition(bool isOverTotals)
     {
         var selects = query.Written.Everything().Where(node => node.IsQuery() && !(isOverTotals && ReadsSource(node)));
-        return query.CanSplit && (IsCurrent || !selects.SelectMany(RowWise.OwnExpressions).Any(HadNoPlan));
+        return query.CanSplit && (IsCurrent || !selects.Any(HadNoPlan));
 
         bool ReadsSource(JsonObject select) =>
             select.Object("from_table") is { } from && HasSource(from) && !from.Everything().Any(Tree.IsQuery);
 
-        static bool HadNoPlan(JsonObject node) => s_aggregatingMacros.Contains(node.Text("function_name"))
-            || (ModifierBinder.IsOrderByAll(node) && !node.Object("expression")!.Flag("columns"));
+        // Without GROUP BY or another aggregate, such a macro passed for a scalar function.
+        static bool HadNoPlan(JsonObject select) => RowWise.OwnExpressions(select).Any(node =>
+            (s_aggregatingMacros.Contains(node.Text("function_name")) && RowWise.Aggregates(select))
+            || (ModifierBinder.IsOrderByAll(node) && !node.Object("expression")!.Flag("columns")));
     }
 
     /// <summary>Whether an interval join knows a condition: it is in its own ON or in WHERE, and names no alias.</summary>
