@@ -218,6 +218,9 @@ public sealed class StreamTask : IDisposable
         return Task.CompletedTask;
     }
 
+    /// <summary>Whether any of its states meets a condition.</summary>
+    internal bool HasStates(string condition) => _context.Session.Count($"(FROM {WindowSql.State} WHERE {condition} LIMIT 1)") > 0;
+
     /// <summary>
     /// Closes the windows that are complete by a watermark and were not given out for good before, and again those that were corrected since. Their
     /// rows can be had with <see cref="WriteClosedAsync"/> until the next call. Windows come again at every call until

@@ -307,6 +307,12 @@ internal sealed class PartitionWorker(ActiveStream stream, StreamPlace place, Wo
     private async Task<Loaded> LoadAsync(CancellationToken cancellationToken)
     {
         var session = await PartitionSession.OpenAsync(stream, place, services, _garbage, cancellationToken);
+        if (ReleasedPartitions.HasMisplacedStates(session))
+        {
+            session.Dispose();
+            throw new InvalidDataException(ReleasedPartitions.Mismatch);
+        }
+
         IPartitionProcessor processor = place.Stage == StreamStage.Input
             ? new InputProcessor(session, services, this)
             : new ShuffleProcessor(session, services);

@@ -214,6 +214,30 @@ public sealed class TableHistoryTests : IAsyncLifetime, IAsyncDisposable
         Assert.Empty((await table.Host.StateAsync("s")).Alarms);
     }
 
+    [Fact]
+    public async Task Stream_WhoseStateIsPartitionedInAnotherWay_StopsUntilItIsRewound()
+    {
+        // Layout 1 has this query in one partition, and the current one partitions it by id.
+        const string Query = "select id, qty from events order by *";
+        await using var table = new TableBed(partitions: 3);
+        await table.PutAsync(WithKey, Query, Copy);
+        var random = new Random(1);
+        for (var i = 0; i < 40; i++) table.Change(random, isDebezium: true);
+        await table.FlushAsync();
+        await table.SetLayoutAsync(1);
+        for (var i = 0; i < 40; i++) table.Change(random, isDebezium: true);
+
+        await Assert.ThrowsAnyAsync<Exception>(table.FlushAsync);
+        Assert.Contains((await table.Host.StateAsync("s")).Alarms,
+            alarm => alarm.Kind == StreamAlarm.Failing && alarm.Message.EndsWith(ReleasedPartitions.Mismatch, StringComparison.Ordinal));
+
+        await table.Host.RewindAsync("s", "\"earliest\"");
+        await table.FlushAsync();
+        var rows = await DatasetFetcher.ReadAsync(table.Bed.Store, "copy", "json_array(id, qty)::varchar");
+        Assert.Equal(table.Batch(Query), rows.Order(StringComparer.Ordinal));
+        Assert.Empty((await table.Host.StateAsync("s")).Alarms);
+    }
+
     [Theory]
     [InlineData("select qty from (select *, row_number() over (partition by id order by proctime() desc) as n from events) where n = 1")]
     [LongData("select qty from events qualify row_number() over (partition by id order by t desc) = 1")]
