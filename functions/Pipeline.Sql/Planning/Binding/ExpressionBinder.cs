@@ -136,6 +136,7 @@ internal sealed class ExpressionBinder(PlanBuilder builder, NameScope scope)
     // DuckDB also takes main.table.column, and alias.name for a select item.
     private JsonObject? ResolvePrefixed(IReadOnlyList<string> names, IReadOnlyList<string> parameters)
     {
+        SqlNesting.EnsureStack();
         var resolved = names switch
         {
             [var prefix, var name] when NameScope.Same(prefix, "alias") => scope.Alias(name)?.Copy(),
