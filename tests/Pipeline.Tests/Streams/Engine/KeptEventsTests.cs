@@ -85,7 +85,7 @@ public sealed class KeptEventsTests : IDisposable
     [InlineData($"select row_number() {Over} from trades", "QUALIFY row_number() OVER (…) = 1")]
     [InlineData($"select size from trades qualify row_number() {Over} > 1", "QUALIFY row_number() OVER (…) = 1")]
     [InlineData("select count(distinct (symbol, size)) from trades", "Name the fields of a tuple")]
-    [InlineData("select arg_max(price, (time, size)) from trades group by session(time, '1s')", "Name the fields of a tuple")]
+    [InlineData("select arg_max(price, (time, size)) from trades group by symbol", "Name the fields of a tuple")]
     [InlineData("select count(*) from trades group by (symbol, size) is null, [(symbol, size)]", "Name the fields of a tuple")]
     [InlineData("select rank() over (order by time rows 3 preceding) from trades", "needs a bounded look-back")]
     [InlineData("select first_value(size order by price) over (order by time) from trades", "needs a bounded look-back")]
