@@ -28,7 +28,6 @@ public sealed class BatchCrashTests(ITestOutputHelper output) : IDisposable
 
     [Fact]
     [Trait("Tier", "Quick")]
-    [Trait("Tier", "Long")]
     public Task Jobs_HostKilledAgainAndAgain_GiveDuckDbsOwnAnswersAndRepeatNoCommittedTask() => CrashAsync(overBlobs: false);
 
     [SkippableFact]

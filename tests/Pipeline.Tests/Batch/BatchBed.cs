@@ -74,12 +74,16 @@ internal sealed class BatchBed : IDisposable
 
     /// <summary>Runs all tasks of a stage, with its merges.</summary>
     /// <returns>How many tasks it had, merges aside.</returns>
-    public async Task<int> RunStageAsync(JobRun run, BatchShape shape, int stage)
+    public Task<int> RunStageAsync(JobRun run, BatchShape shape, int stage) =>
+        RunStageAsync(Activities, run, shape.Stages[stage], stage, Reports);
+
+    /// <summary>The same with the activities of any app.</summary>
+    public static async Task<int> RunStageAsync(
+        BatchActivities activities, JobRun run, BatchShapeStage of, int stage, List<(BatchTaskRef Task, TaskReport Report)> reports)
     {
-        var of = shape.Stages[stage];
         if (of.Reduces)
         {
-            var layout = await Activities.LayOutPartitions(new BatchTaskRef(run.JobId, run.Run, stage, 0, 0, of.Name), default);
+            var layout = await activities.LayOutPartitions(new BatchTaskRef(run.JobId, run.Run, stage, 0, 0, of.Name), default);
             Assert.True(layout.Error is null, $"{layout.Error}");
             of = of.With(layout.Tasks);
         }
@@ -89,9 +93,9 @@ internal sealed class BatchBed : IDisposable
             for (var task = 0; task < tasks; task++)
             {
                 var at = new BatchTaskRef(run.JobId, run.Run, stage, level, task, of.Name);
-                var report = await (level == 0 ? Activities.RunStageTask(at, default) : Activities.RunMergeTask(at, default));
+                var report = await (level == 0 ? activities.RunStageTask(at, default) : activities.RunMergeTask(at, default));
                 Assert.True(report.Error is null, $"{report.Error}");
-                Reports.Add((at, report));
+                reports.Add((at, report));
             }
         }
 

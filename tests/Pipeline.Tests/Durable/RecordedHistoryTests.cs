@@ -48,6 +48,15 @@ public sealed class RecordedHistoryTests(RecordedHistoryTests.Fixture recorded) 
             .Distinct());
     }
 
+    [Theory]
+    [InlineData("BatchJob", "ClaimSlots")]
+    [InlineData("BatchJob", "LayOutPartitions")]
+    [InlineData("TrainingJob", "ClaimSlots")]
+    [InlineData("TrainingJob", "TrainEstimator")]
+    [InlineData("SimulationJob", "ClaimSlots")]
+    public void Activity_ThatOnlySomeJobsCall_IsRecorded(string orchestrator, string activity) => Assert.Contains(
+        recorded.Of(orchestrator).SelectMany(instance => instance.Stored.History).OfType<ActivityScheduled>(), s => s.Name == activity);
+
     // xUnit cuts the elements of a collection short, and what is wrong stands at their end.
     private static void None(IEnumerable<string> faults)
     {

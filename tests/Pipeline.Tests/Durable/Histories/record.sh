@@ -3,11 +3,13 @@
 #   PROGRAM       Pipeline.Embedded as that version builds it
 #   FILE          the SQL to write: its task hub, after one small job of each kind
 #   ORCHESTRATOR  keep the histories of this one only
+# With WORKER set to that version's Azure app, jobs run there and take the paths of several instances, such as claims on slots.
 # Needs curl, jq, sqlite3 and faketime.
 set -euo pipefail
 program=$(realpath "$1")
 file=$(realpath "$2")
 only=${3:-}
+worker=${WORKER:+$(realpath "$WORKER")}
 here=$(dirname "$(realpath "$0")")
 work=$(mktemp -d)
 trap 'stop 2> /dev/null; rm -rf "$work"' EXIT
@@ -16,7 +18,7 @@ ln -s "$here/../../../../samples/data" "$work/data"
 cd "$work"
 
 serve() { # [COMMAND…]
-    "$@" "$program" serve --port 0 --root root > serve.log 2>&1 &
+    "$@" "$program" serve --port 0 --root root ${worker:+--worker "$worker"} > serve.log 2>&1 &
     until [ -n "$(jq -r '.url // empty' root/app.json 2> /dev/null)" ]; do sleep 0.2; done
     url=$(jq -r .url root/app.json)
 }
@@ -42,6 +44,20 @@ unfinished() {
     sqlite3 root/taskhub-pipeline.db 'select count(*) from instances where status not in (1, 3, 5)'
 }
 
+save() {
+    # One of the two chunks, the large one, adds nothing. The paths in stack traces are those of whoever built the program.
+    sqlite3 root/taskhub-pipeline.db "
+        create temp table unwanted as select key from history group by key having count(*) > 500
+            union select key from instances where '$only' not in ('', name);
+        delete from history where key in unwanted; delete from payloads where key in unwanted; delete from instances where key in unwanted;
+        vacuum;"
+    {
+        sqlite3 root/taskhub-pipeline.db .dump | sed -E 's# in /[^ ]*/functions/# in functions/#g'
+        echo "PRAGMA user_version = $(sqlite3 root/taskhub-pipeline.db 'pragma user_version');"
+    } > "$file"
+    echo "$(wc -c < "$file") bytes: $(sqlite3 root/taskhub-pipeline.db "select group_concat(name || ' ' || n, ', ') from (select name, count(*) n from instances group by name)")"
+}
+
 # An app in another region, with totals that this one may have.
 if "$program" release --help > /dev/null 2>&1; then
     PipelineRegion=westeurope PipelineReleaseKeys__eastus=$(printf %s a-key | sha256sum | cut -d ' ' -f 1) "$program" serve --port 0 --root there > there.log 2>&1 &
@@ -54,7 +70,7 @@ if "$program" release --help > /dev/null 2>&1; then
     "$program" release apply release.json --root there > answer.txt
 fi
 
-export PipelineCommandRole=submitter
+export PipelineCommandRole=submitter PipelineMaxSlots=8
 serve
 run '{ "kind": "batch", "id": "batch", "name": "one task", "tables": { "flights": "flights" },
     "query": "select month, count(*) as flights from flights where month < '"'2001-04'"' group by month" }'
@@ -66,8 +82,13 @@ run '{ "kind": "batch", "id": "batch-failed", "name": "a query that fails", "tab
 run '{ "kind": "batch", "id": "batch-output", "name": "with output", "tables": { "airports": "airports" },
     "query": "select * from (select row_number() over (order by iata) as n, latitude, (select string_agg(sha256(iata || i), '"''"') from range(20) r(i)) as t from airports) where n <= 258",
     "output": { "dataset": "texts", "partitionBy": ["n"], "compression": "uncompressed" } }'
-run '{ "kind": "batch", "id": "batch-wide", "name": "chunks and merges", "tables": { "texts": "texts" }, "options": { "taskSize": "1KB" },
+run '{ "kind": "batch", "id": "batch-wide", "name": "chunks and merges", "tables": { "texts": "texts" }, "options": { "taskSize": "1KB", "shufflePartitions": 2 },
     "query": "select count(*) as n, sum(latitude) as latitude, max(length(t)) as t from texts" }'
+run '{ "kind": "batch", "id": "batch-shuffle", "name": "a shuffle", "options": { "taskSize": "100KB", "shufflePartitions": 3 },
+    "query": "select iata, count(*) as n from airports a join airports b using (iata) group by iata order by iata" }'
+run '{ "kind": "batch", "id": "batch-create", "name": "create", "query": "create table sizes as select i as x, i // 50 as size from range(200) r(i)" }'
+run '{ "kind": "batch", "id": "batch-update", "name": "update", "query": "update sizes set size = 2 where size = 3" }'
+run '{ "kind": "batch", "id": "batch-optimize", "name": "optimize", "query": "optimize sizes" }'
 run '{ "kind": "training", "id": "training", "name": "places", "workers": 2, "epochs": 2, "batchSize": 1024, "metrics": ["mae"],
     "data": { "dataset": "airports", "features": ["latitude"], "label": "longitude", "validation": 0.2 },
     "model": { "layers": ["linear"] }, "loss": "huber", "optimizer": { "type": "adam", "learningRate": 0.01 } }'
@@ -75,6 +96,9 @@ run '{ "kind": "training", "id": "training-federated", "name": "places-apart", "
     "data": { "dataset": "airports", "features": ["latitude"], "label": "longitude", "validation": 0.2 },
     "strategy": { "type": "federated", "shardBy": "state", "fraction": 0.05, "localEpochs": 1, "deadlineSeconds": 60 },
     "model": { "layers": ["linear"] }, "loss": "huber", "optimizer": { "type": "sgd", "learningRate": 0.001, "momentum": 0 } }'
+sizes='"data": { "dataset": "sizes", "features": ["x"], "label": "size" }'
+run '{ "kind": "training", "id": "training-trees", "name": "trees", "model": "trees", '"$sizes }"
+run '{ "kind": "training", "id": "training-best", "name": "best", "model": "best", "epochs": 2, '"$sizes }"
 run '{ "kind": "scoring", "id": "scoring", "name": "scoring", "model": "places", "dataset": "airports", "output": "said" }'
 run '{ "kind": "evaluation", "id": "evaluation", "name": "evaluation", "models": ["places"], "dataset": "airports", "promote": true }'
 # A part of a larger scoring job, over the files of this one. Later versions score in batch jobs.
@@ -104,6 +128,9 @@ if "$program" exec --help > /dev/null 2>&1; then
     run '{ "kind": "command", "id": "command-gang", "name": "gang", "command": ["true"], "gang": { "launcher": "mpi", "ranks": 2 },
         "env": { "PATH": "'"$work"'/bin:/usr/bin:/bin" } }'
 fi
+
+# The rest is the same on several instances, or needs blob triggers, which a worker has only on Blob storage.
+if [ -n "$worker" ]; then stop; save; exit; fi
 
 # A schedule whose table is gone.
 "$program" query 'create table gone as select 1 as n' --root root --quiet
@@ -155,14 +182,4 @@ serve faketime -m --exclude-monotonic -f +70m
 until [ "$(unfinished)" = 0 ]; do sleep 1; done
 stop
 
-# One of the two chunks, the large one, adds nothing. The paths in stack traces are those of whoever built the program.
-sqlite3 root/taskhub-pipeline.db "
-    create temp table unwanted as select key from history group by key having count(*) > 500
-        union select key from instances where '$only' not in ('', name);
-    delete from history where key in unwanted; delete from payloads where key in unwanted; delete from instances where key in unwanted;
-    vacuum;"
-{
-    sqlite3 root/taskhub-pipeline.db .dump | sed -E 's# in /[^ ]*/functions/# in functions/#g'
-    echo "PRAGMA user_version = $(sqlite3 root/taskhub-pipeline.db 'pragma user_version');"
-} > "$file"
-echo "$(wc -c < "$file") bytes: $(sqlite3 root/taskhub-pipeline.db "select group_concat(name || ' ' || n, ', ') from (select name, count(*) n from instances group by name)")"
+save

@@ -10,14 +10,12 @@ public sealed class PlanSnapshotTests
 {
     private static readonly string s_path = Path.Combine(Repository.Root, "tests", "Pipeline.Tests", "Streams", "Plans", "plans.txt");
 
-    [Theory]
-    [InlineData(13)]
-    [LongData(1)]
-    public async Task Plans_OfEveryKind_AreAsRecorded(int step)
+    [Fact]
+    public async Task Plans_OfEveryKind_AreAsRecorded()
     {
         var plans = (await File.ReadAllTextAsync(s_path)).ReplaceLineEndings("\n").TrimEnd().Split("\n\n");
         var isUpdate = Environment.GetEnvironmentVariable("UPDATE_PLANS") == "1";
-        for (var i = 0; i < plans.Length; i += isUpdate ? 1 : step)
+        for (var i = 0; i < plans.Length; i += TestTier.IsQuick && !isUpdate ? 13 : 1)
         {
             var plan = await PlanSnapshot.PrintAsync(plans[i].Split('\n')[0]);
             if (isUpdate) plans[i] = plan;
