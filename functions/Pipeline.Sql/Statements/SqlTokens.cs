@@ -53,10 +53,20 @@ internal sealed partial class SqlTokens
     /// <summary>Where the tokens of SQL are.</summary>
     public static List<(int Start, int End)> Spans(string sql)
     {
-        var spans = new List<(int Start, int End)>();
-        for (var at = SkipBlanks(sql, 0); at < sql.Length; at = SkipBlanks(sql, spans[^1].End)) spans.Add((at, at + LengthAt(sql, at)));
+        var spans = Scan(sql).ToList();
         while (spans.Count > 0 && sql[spans[^1].Start] == ';') spans.RemoveAt(spans.Count - 1);
         return spans;
+    }
+
+    /// <summary>The same with the final semicolons. An unterminated string or comment runs to the end.</summary>
+    public static IEnumerable<(int Start, int End)> Scan(string sql)
+    {
+        for (var start = SkipBlanks(sql, 0); start < sql.Length;)
+        {
+            var end = start + LengthAt(sql, start);
+            yield return (start, end);
+            start = SkipBlanks(sql, end);
+        }
     }
 
     /// <summary>Whether SQL has a keyword or parameter among its tokens.</summary>
