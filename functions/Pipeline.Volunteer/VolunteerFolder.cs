@@ -31,6 +31,7 @@ internal sealed class VolunteerFolder : IDisposable
             Directory.CreateDirectory(root, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         var claim = new FileStream(Path.Combine(root, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         var folder = new VolunteerFolder(root, claim);
+        GitIgnore.Ensure(root, ["/volunteer.json", "/lock", "/files/", "/tasks/"]);
         Directory.CreateDirectory(folder.Files);
         Directory.CreateDirectory(folder.Tasks);
         return folder;

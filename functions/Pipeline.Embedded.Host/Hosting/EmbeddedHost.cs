@@ -166,6 +166,7 @@ public sealed class EmbeddedHost : IAsyncDisposable
     public static async Task<EmbeddedHost> StartAsync(EmbeddedHostOptions? options = null, CancellationToken cancellationToken = default)
     {
         options ??= new EmbeddedHostOptions();
+        GitIgnore.EnsureForApp(options.Root);
         var membership = options.Member is { } member ? await Membership.JoinAsync(options, member, cancellationToken) : null;
         var host = new EmbeddedHost(options, membership);
         try

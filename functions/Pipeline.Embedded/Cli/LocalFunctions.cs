@@ -29,9 +29,14 @@ internal sealed class LocalFunctions : HttpMessageHandler
         [typeof(QueryFunctions), typeof(DatasetFunctions), typeof(JobsFunctions), typeof(GrantFunctions), typeof(SnapshotFunctions)];
 
     private readonly ServiceProvider _services;
+    private readonly string _root;
     private readonly List<Route> _routes = [.. s_classes.SelectMany(type => type.GetMethods()).Select(Route.Of).OfType<Route>()];
 
-    private LocalFunctions(ServiceProvider services) => _services = services;
+    private LocalFunctions(ServiceProvider services, string root)
+    {
+        _services = services;
+        _root = root;
+    }
 
     /// <summary>A client for them.</summary>
     /// <param name="options">Where the app's folder is, and its settings.</param>
@@ -43,7 +48,7 @@ internal sealed class LocalFunctions : HttpMessageHandler
         services.AddSingleton(Topology.SingleProcess);
         options.Configure(new FunctionsWorkerBuilder(services), configuration);
         foreach (var type in s_classes) services.AddTransient(type);
-        return new PipelineClient(new HttpClient(new LocalFunctions(services.BuildServiceProvider()))
+        return new PipelineClient(new HttpClient(new LocalFunctions(services.BuildServiceProvider(), options.Root))
         {
             BaseAddress = new Uri("http://localhost/"),
             Timeout = Timeout.InfiniteTimeSpan,
@@ -51,6 +56,19 @@ internal sealed class LocalFunctions : HttpMessageHandler
     }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await RespondAsync(request, cancellationToken);
+        }
+        finally
+        {
+            // Any request may have created the folder, and one that stores nothing must not.
+            if (Directory.Exists(_root)) GitIgnore.EnsureForApp(_root);
+        }
+    }
+
+    private async Task<HttpResponseMessage> RespondAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var (path, values) = (new PathString(Uri.UnescapeDataString(request.RequestUri!.AbsolutePath)), new RouteValueDictionary());
         var route = _routes.Find(r => r.Method == request.Method && r.Matcher.TryMatch(path, values))

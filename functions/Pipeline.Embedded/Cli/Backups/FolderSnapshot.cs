@@ -81,6 +81,7 @@ internal sealed class FolderSnapshot : IDisposable
             CliFault.Conflict($"Another backup of {root} is running.", "Try again when it has finished.")));
         try
         {
+            GitIgnore.EnsureForApp(root);
             DeleteStaging(root);
             OwnerOnly.Restrict(Directory.CreateDirectory(staging).FullName);
             await fill(snapshot);

@@ -107,6 +107,7 @@ internal sealed class RestoreCommand : Verb
             throw;
         }
 
+        GitIgnore.EnsureForApp(root);
         foreach (var entry in staging.GetFileSystemInfos()) Directory.Move(entry.FullName, Path.Combine(root, entry.Name));
         staging.Delete();
         DurableFolder.Flush(root);
@@ -117,7 +118,7 @@ internal sealed class RestoreCommand : Verb
     {
         if (Directory.Exists(root)
             && Directory.EnumerateFileSystemEntries(root).Any(path =>
-                Path.GetFileName(path) is not ("lost+found" or Staging or "app.lock" or "app.json" or "backup.lock")))
+                Path.GetFileName(path) is not ("lost+found" or Staging or "app.lock" or "app.json" or "backup.lock" or GitIgnore.FileName)))
         {
             throw new CliException(CliFault.Conflict(
                 $"{root} is not empty, and a restore never overwrites.", "Choose a new folder with --root DIR, or move this one aside."));
