@@ -11,6 +11,8 @@ internal sealed class PostgresTranslator(ISqlCatalog catalog, TranslationOptions
     public async Task<Translation> TranslateAsync(string sql, CancellationToken ct)
     {
         var tokens = new TokenCursor(sql);
+        if (SchemaPrivileges.Translate(tokens) is { } grant)
+            return new Translation(grant, [], ["ALL on a schema includes the rows of its tables"], []);
         var statement = new StatementScanner(tokens);
         statement.Scan();
         var tables = new Dictionary<string, IReadOnlyList<ColumnSchema>?>();

@@ -3,6 +3,9 @@ namespace Pipeline.Sql;
 /// <summary>Parses the statements about grants and owners.</summary>
 internal sealed class AccessParser(SqlTokens tokens)
 {
+    public const string HowToRevokeRows =
+        "To take away the right to rows, write REVOKE SELECT ON a table or ON SCHEMA. To stop writing and creating, revoke MODIFY.";
+
     // ALTER MATERIALIZED VIEW db . schema . name
     private const int MaxTokensBeforeOwner = 8;
 
@@ -14,8 +17,9 @@ internal sealed class AccessParser(SqlTokens tokens)
     ];
 
     /// <summary>The statement; null if another kind comes next.</summary>
-    public AccessStatement? Statement()
+    public UntargetedStatement? Statement()
     {
+        if (tokens.Peek() is AccessStatement.Grant or AccessStatement.Revoke && tokens.Peek(1) is "USAGE" or "CREATE") return SchemaUsage();
         if (tokens.Accept(AccessStatement.Grant)) return GrantOrRevoke(AccessStatement.Grant, "TO");
         if (tokens.Accept(AccessStatement.Revoke)) return GrantOrRevoke(AccessStatement.Revoke, "FROM");
         if (!IsAtOwnerChange()) return null;
@@ -52,6 +56,21 @@ internal sealed class AccessParser(SqlTokens tokens)
         return new AccessStatement(operation, on, [.. privileges.Distinct()], principals);
     }
 
+    // Dumps of PostgreSQL have these. To skip a REVOKE would leave open what it is meant to close.
+    private NoticeStatement SchemaUsage()
+    {
+        if (tokens.Accept(AccessStatement.Revoke)) throw tokens.Unsupported($"REVOKE {tokens.Peek()}", HowToRevokeRows);
+        tokens.Expect(AccessStatement.Grant);
+        var hasNoOthers = tokens.Items(() => tokens.Accept("USAGE") || tokens.Accept("CREATE")).TrueForAll(isKnown => isKnown);
+        if (!hasNoOthers || !tokens.Accept("ON SCHEMA")) throw tokens.Unsupported("This privilege", "Write SELECT, MODIFY or ALL.");
+        tokens.Items(() => tokens.Name("a schema"));
+        tokens.Expect("TO");
+        tokens.Items(Principal);
+        tokens.Accept("WITH GRANT OPTION");
+        return new NoticeStatement(AccessStatement.Grant, "PostgreSQL's privileges on a schema give no right to rows. "
+            + "To grant rows, write GRANT SELECT ON a table, or ON SCHEMA for all of its tables. MODIFY allows writing and creating them");
+    }
+
     private Privilege NextPrivilege()
     {
         if (tokens.Accept("SELECT")) return Privilege.Select;
@@ -64,7 +83,8 @@ internal sealed class AccessParser(SqlTokens tokens)
 
     private Securable Object()
     {
-        if (tokens.At("ALL TABLES")) throw tokens.Unsupported("ALL TABLES IN SCHEMA", "Write ON SCHEMA, which covers later tables too.");
+        if (tokens.At("ALL TABLES"))
+            throw tokens.Unsupported("ALL TABLES IN SCHEMA", "Write ON SCHEMA with SELECT or MODIFY, which covers later tables too.");
         // A table may be called model.
         var isName = tokens.Peek(1) is "TO" or "FROM" or "FOR" or "." or "";
         var type = isName ? SecurableType.Table : Array.Find(s_types, one => tokens.Accept(one.Words)).Type;
