@@ -58,6 +58,7 @@ public sealed class StreamService
         await AuditScope.FlushAsync();
         // A statement is tried out first, and rejected then. A spec may be applied before its table exists.
         var warnings = await SinkTargets.CheckAsync(made, areRequired: isTrial && DefinedBy.Of(document) is not null, cancellationToken);
+        warnings.AddRange(await _compiler.WarnOfLiveViewsAsync(made.Spec, cancellationToken));
         var newHubs = await _sources.PrepareAsync(made, isTrial, cancellationToken);
         var compiled = made.GathersEvents && !(isTrial && newHubs.Count > 0)
             && (await HubPartition.AllAsync(_log, made.Spec.Sources.Select(s => s.Hub), cancellationToken)).Count == 1

@@ -33,6 +33,20 @@ internal sealed class StreamCompiler(IEnumerable<IStreamSinkKind> kinds, Dataset
         return JsonSerializer.SerializeToElement(tables.Root);
     }
 
+    /// <summary>A warning for each reference table that is a view over a source, which the stream sees only after a delay.</summary>
+    public async Task<List<string>> WarnOfLiveViewsAsync(StreamSpec spec, CancellationToken ct)
+    {
+        var warnings = new List<string>();
+        foreach (var dataset in spec.Tables.Select(table => table.Value).Distinct())
+        {
+            if (await StreamingViews.FindPartAsync(datasets, dataset, ct) is not { Stream.Kind: StreamPartKind.View }) continue;
+            warnings.Add($"The join with '{dataset}' can lose rows: events meet a copy of that view that is seconds old, and "
+                + "are not joined again when it changes. Join the view's sources instead.");
+        }
+
+        return warnings;
+    }
+
     /// <summary>Compiles a spec.</summary>
     /// <param name="name">The stream.</param>
     /// <param name="document">The spec.</param>

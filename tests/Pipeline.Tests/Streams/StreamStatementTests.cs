@@ -119,6 +119,23 @@ public sealed class StreamStatementTests : GovernedApp
         Assert.Equal(before, await Http.GetStringAsync("streams"));
     }
 
+    [Fact]
+    public async Task Source_JoinedWithALiveView_IsWarnedOfAtOnce()
+    {
+        const string Warning = "The join with 'per_page' can lose rows";
+        const string Join = "select page, clicks.n from clicks join per_page using (page)";
+        await SqlAsync(Clicks, PerPage, "create table pages as select 'a' as page");
+        var spec = App.Write("spec.json", """
+            { "name": "spec", "hub": "events", "columns": { "page": "VARCHAR" }, "tables": { "p": "per_page" },
+              "query": "select page, n from events join p using (page)" }
+            """);
+
+        Assert.Contains(Warning, await NoticesAsync($"create materialized view joined as {Join}"));
+        Assert.Contains(Warning, await NoticesAsync($"create sink copied with (dataset = 'copies') as {Join}"));
+        Assert.Contains(Warning, (await App.TryAsync("stream", "apply", spec)).Error);
+        Assert.DoesNotContain("lose rows", await NoticesAsync("create materialized view known as from clicks join pages using (page)"));
+    }
+
     private Task<string> SendAsync(params string[] events) =>
         App.RunAsync("send", "events", App.Write("events.jsonl", string.Join('\n', events)));
 
