@@ -31,8 +31,11 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
         {
             await JobCancellation.ForgetAsync(store, run.JobId, run.StartedAt, cancellationToken);
             run = run with { StartedAt = null };
+            if (await RunMarkers.FindRemainderAsync(store, run, cancellationToken) is { } remainder) return remainder;
             var spec = await specs.ReadAsync(run.JobId, cancellationToken);
-            var plan = spec.Find<BatchPlan>() ?? await planner.PlanAsync(spec.Once(BatchSpec.Read), run.JobId, cancellationToken);
+            // The run's own commit may have made the spec invalid.
+            var plan = run.Restarts > 0 ? await plans.FindAsync<BatchPlan>(run, "plan", cancellationToken) : null;
+            plan ??= spec.Find<BatchPlan>() ?? await planner.PlanAsync(spec.Once(BatchSpec.Read), run.JobId, cancellationToken);
             if (plan.Stages.Count > 0 && TaskSessions.IsLocal(store, plan))
                 plan = plan with { Cores = Math.Min(plan.Options.ParallelTasks, TaskSessions.Cores) };
             plan = await plans.WriteAsync(run, plan, cancellationToken);
@@ -72,6 +75,7 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
         GuardAsync(run, plan => Enumerable.Range(0, plan.Stages.Count),
             async (plan, token) =>
             {
+                if (plan.Stages.Count > 0) await RunMarkers.MarkStagesDoneAsync(store, run, token);
                 var warnings = ReadWarnings.Collect();
                 var outcome = await runner.RunFinalTaskAsync(plan, run, token);
                 return outcome with { Report = outcome.Report with { Warnings = warnings.All } };
@@ -80,8 +84,13 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
 
     /// <summary>Removes what the tasks of a job that failed have left for each other.</summary>
     [Function(nameof(RemoveBatchRemains))]
-    public async Task RemoveBatchRemains([ActivityTrigger] JobRun run, CancellationToken cancellationToken) =>
-        await runner.RemoveRemainsAsync(await plans.ReadAsync<BatchPlan>(run, cancellationToken), run, cancellationToken);
+    public async Task RemoveBatchRemains([ActivityTrigger] JobRun run, CancellationToken cancellationToken)
+    {
+        var plan = await plans.ReadAsync<BatchPlan>(run, cancellationToken);
+        // First, because a full disk has no room for the marker.
+        await runner.RemoveRemainsAsync(plan, run, cancellationToken);
+        await RunMarkers.MarkFailedAsync(store, run, cancellationToken);
+    }
 
     private Task<TaskReport> GuardAsync(BatchTaskRef task, Func<BatchPlan, BatchTaskRef, CancellationToken, Task<TaskReport>> work, CancellationToken cancellationToken) =>
         GuardAsync(new JobRun(task.JobId, task.Run), plan =>

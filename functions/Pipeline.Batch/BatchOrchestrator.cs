@@ -20,8 +20,8 @@ public static class BatchOrchestrator
     [Function(Name)]
     public static async Task<JobOutput> RunAsync([OrchestrationTrigger] TaskOrchestrationContext context, JobInput job)
     {
-        var first = context.StartRun(job);
-        var run = first.Run;
+        var first = context.StartRun(job) with { Restarts = job.Restarts?.Count };
+        var run = first with { StartedAt = null };
         var progress = new BatchProgress(context);
         progress.Planning();
         BatchShape shape;
@@ -38,20 +38,20 @@ public static class BatchOrchestrator
 
         progress.Planned(shape);
         var slots = new JobSlots(context, job.Share, job.FirstWindow);
-        var stages = new StageGraphOrchestrator(context, new JobRun(job.Id, run), shape, progress, slots);
+        var stages = new StageGraphOrchestrator(context, run, shape, progress, slots);
         try
         {
             await EndAsync(stages.RunAsync());
             // It runs beside the final task, and is awaited below.
             _ = slots.ReleaseAsync();
-            var final = await RunFinalAsync(context, new JobRun(job.Id, run), "final", progress);
+            var final = await RunFinalAsync(context, run, "final", progress);
             // Only in the histories of released versions, whose plans lack this stage.
             if (final.Rewrites > 0)
             {
                 var rewrite = new BatchShapeStage("rewrite", final.Rewrites, Merges: false);
                 progress.Extend("final", rewrite, "commit");
                 await EndAsync(stages.RunAsync(rewrite));
-                final = await RunFinalAsync(context, new JobRun(job.Id, run), "commit", progress);
+                final = await RunFinalAsync(context, run, "commit", progress);
             }
 
             return progress.Output(final, shape.PlanMs);
@@ -59,7 +59,7 @@ public static class BatchOrchestrator
         catch (JobFailedException) when (shape.Shuffles)
         {
             await Task.WhenAll(stages.Overtaken);
-            await RemoveRemainsAsync(context, new JobRun(job.Id, run));
+            await RemoveRemainsAsync(context, run);
             throw;
         }
         finally

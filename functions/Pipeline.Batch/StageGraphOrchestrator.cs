@@ -101,11 +101,31 @@ internal sealed class StageGraphOrchestrator(
                 Share = shared.Share,
                 FirstWindow = i < atOnce ? shared.FirstWindow / atOnce : 0,
             };
-            var options = new SubOrchestrationOptions(
-                instanceId: OrchestrationId.Of(context.InstanceId, $"{first.Run}-{first.Stage}-{first.Level}-{i}"));
-            return InSlotsAsync(chunk.Parallel, () =>
-                context.CallSubOrchestratorAsync<TaskReport>(BatchOrchestrator.ChunkName, chunk, options), done);
+            var name = $"{first.Run}-{first.Stage}-{first.Level}-{i}{JobRecovery.ChunkSuffix(run.Restarts)}";
+            return InSlotsAsync(chunk.Parallel, () => RunChunkAsync(chunk, OrchestrationId.Of(context.InstanceId, name)), done);
         });
+    }
+
+    // A chunk returns the errors of its tasks, and those may run twice.
+    private async Task<TaskReport> RunChunkAsync(BatchChunk chunk, string id)
+    {
+        for (var restarts = 0; restarts <= JobRestarts.Max; restarts++)
+        {
+            try
+            {
+                var report = await context.CallSubOrchestratorAsync<TaskReport>(
+                    BatchOrchestrator.ChunkName, chunk, new SubOrchestrationOptions(instanceId: id));
+                return restarts == 0 ? report
+                    : report with { Warnings = [JobRestarts.Describe("A part of the job", restarts), .. report.Warnings ?? []] };
+            }
+            catch (TaskFailedException e) when (run.Restarts is not null && InstanceShutdown.Caused(e))
+            {
+                // The instance that is stopping may still hold the chunk's queue.
+                await context.CreateTimer(TimeSpan.FromSeconds(1 << restarts), CancellationToken.None);
+            }
+        }
+
+        return new TaskReport(Error: JobRestarts.Stopped);
     }
 
     // Slots are granted in the order of the requests, which a replay repeats.

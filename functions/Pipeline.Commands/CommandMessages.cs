@@ -19,6 +19,10 @@ public sealed record CommandInput(string Id, string Name, DateTimeOffset? Submit
     /// <summary>The spec's priority; null for the default.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Priority { get; init; }
+
+    /// <inheritdoc cref="JobInput.Restarts"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal JobRestarts? Restarts { get; init; }
 }
 
 /// <summary>What the orchestrator must know of a plan.</summary>

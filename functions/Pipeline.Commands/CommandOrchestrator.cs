@@ -52,7 +52,8 @@ public static class CommandOrchestrator
     private static async Task<CommandState> PlanAsync(TaskOrchestrationContext context, CommandInput job)
     {
         var run = context.StartRun(job.Id, job.RunSeed, job.SubmittedAt);
-        var shape = await context.CallActivityAsync<CommandShape>(nameof(CommandActivities.PlanCommand), run, JobOrchestration.Retries);
+        var shape = await context.CallActivityAsync<CommandShape>(
+            nameof(CommandActivities.PlanCommand), run with { Restarts = job.Restarts?.Count }, JobOrchestration.Retries);
         return new CommandState(run with { StartedAt = null }, shape);
     }
 

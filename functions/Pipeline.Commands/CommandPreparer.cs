@@ -12,7 +12,9 @@ internal sealed class CommandPreparer(
     public async Task<CommandShape> PrepareAsync(JobRun run, CancellationToken ct)
     {
         var job = await specs.ReadAsync(run.JobId, ct);
-        var plan = job.Find<CommandPlan>() ?? await planner.PlanAsync(job.Once(CommandSpecReader.Read), ct);
+        // The run's own commit may have made the spec invalid.
+        var stored = run.Restarts > 0 ? await plans.FindAsync<CommandPlan>(run, "plan", ct) : null;
+        var plan = stored ?? job.Find<CommandPlan>() ?? await planner.PlanAsync(job.Once(CommandSpecReader.Read), ct);
         var spec = plan.Spec;
         var sources = plan.Shared.Concat(plan.Tasks.SelectMany(task => task.Files)).Select(file => file.Source).Distinct();
         foreach (var bundle in sources.OfType<ObjectInfo>().Where(blob => spec.Bundles.Contains(blob.Path)))

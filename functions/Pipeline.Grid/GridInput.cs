@@ -13,6 +13,10 @@ public sealed record GridInput(string Id, string Name, GridJobState? State = nul
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? RunSeed { get; init; }
 
+    /// <inheritdoc cref="Jobs.JobInput.Restarts"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Jobs.JobRestarts? Restarts { get; init; }
+
     /// <inheritdoc cref="Jobs.JobInput.Owner"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Jobs.Owner? Owner { get; init; }

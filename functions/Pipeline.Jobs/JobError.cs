@@ -14,6 +14,9 @@ public sealed class JobFailedException : Exception
     /// <summary>The reason.</summary>
     public JobError Error { get; }
 
+    /// <summary>Whether a job that failed as a sub-orchestration has ended with this exception.</summary>
+    internal static bool Is(TaskFailureDetails? failure) => failure?.ErrorType == typeof(JobFailedException).FullName;
+
     /// <summary>The code of a job that failed as a sub-orchestration; null if it has none.</summary>
     internal static string? CodeOf(TaskFailureDetails? failure) =>
         failure?.InnerFailure is { } inner && inner.ErrorType == typeof(ErrorCodeException).FullName ? inner.ErrorMessage : null;

@@ -14,6 +14,12 @@ public sealed record JobInput(string Id, string Name, DateTimeOffset? SubmittedA
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? RunSeed { get; init; }
 
+    /// <summary>
+    /// Null for a job that is never restarted: in a single process, and before version 1.4, whose failed jobs users may have repeated.
+    /// </summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal JobRestarts? Restarts { get; init; }
+
     /// <summary>Who the job runs as; null if it has no owner.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Owner? Owner { get; init; }

@@ -29,13 +29,17 @@ internal static class JobOrchestration
         if (seed is null)
             return new JobRun(jobId, context.NewGuid().ToString("n")[..12], context.CurrentUtcDateTime);
         // The task hub's restart copies the input to a new instance, which is another run.
-        var run = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{seed}/{context.InstanceId}")))[..12];
+        var run = RunOf(seed, context.InstanceId);
         return new JobRun(jobId, run, context.InstanceId == jobId ? submittedAt?.UtcDateTime : context.CurrentUtcDateTime);
     }
 
     /// <inheritdoc cref="StartRun(TaskOrchestrationContext, string, string?, DateTimeOffset?)"/>
     public static JobRun StartRun(this TaskOrchestrationContext context, JobInput job) =>
         context.StartRun(job.Id, job.RunSeed, job.SubmittedAt);
+
+    /// <summary>The run that a seed names.</summary>
+    public static string RunOf(string seed, string instanceId) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{seed}/{instanceId}")))[..12];
 
     /// <summary>Retries a task that has committed, but not finished. Whatever becomes of that, the job has not failed.</summary>
     /// <returns>The outcome of the attempt that finished, or else <paramref name="committed"/>.</returns>

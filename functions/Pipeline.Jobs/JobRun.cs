@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Serialization;
 using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
@@ -9,6 +10,10 @@ namespace Pipeline.Jobs;
 /// <param name="StartedAt">When the run began, told to its first task alone: see <see cref="JobCancellation.ForgetAsync"/>.</param>
 public sealed record JobRun(string JobId, string Run, DateTime? StartedAt = null)
 {
+    /// <summary>For the tasks that plan and end a run: see <see cref="JobInput.Restarts"/>.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Restarts { get; init; }
+
     /// <summary>The folder, in the container of jobs, of what the run keeps between its tasks.</summary>
     internal string Folder => JobFiles.Work(JobId, Run);
 }

@@ -39,6 +39,9 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>The id that the current caller's query must have; null for any.</summary>
     internal string? NewQueryId() => AnalystJobs.NewId(time.GetUtcNow());
 
+    /// <summary>Restarts jobs whose instance was stopped.</summary>
+    internal JobRecovery Recovery => new(_kinds.Values, store, time);
+
     /// <summary>Handles the steps of workflows.</summary>
     internal WorkflowService Workflows => new(this, store, time);
 
@@ -70,6 +73,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         var input = new JobInput(id, spec.Name, time.GetUtcNow(), spec.Kind)
         {
             RunSeed = Topology.IsSingleProcess ? null : Guid.NewGuid().ToString("n"),
+            Restarts = Topology.IsSingleProcess ? null : new JobRestarts(0, IsStep: false),
             Owner = Owner.OfCaller(),
             Priority = spec.Priority,
             FirstWindow = (Queue as SlotLedger)?.FirstWindow ?? 0,
@@ -372,7 +376,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     /// <summary>One job; null where there is none with that id.</summary>
     internal async Task<JobView?> FindAsync(DurableTaskClient client, string id, CancellationToken cancellationToken) =>
         JobId.Fault(id) is null && await client.GetInstanceAsync(id, getInputsAndOutputs: true, cancellationToken) is { } metadata
-            && await ViewAsync(metadata, cancellationToken) is { } job
+            && await ViewAsync(await Recovery.RestartIfDueAsync(client, metadata, cancellationToken), cancellationToken) is { } job
             ? await ErasedErrors.ShowAsync(store, job, cancellationToken)
             : null;
 
@@ -407,7 +411,11 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         };
         if (status == JobStatus.Running && state?.LiveRun is { } run)
             job = await LiveProgress.ApplyAsync(store, job, run, cancellationToken);
-        return Queue is null ? job : await Queue.ExplainAsync(job, cancellationToken);
+        if (Queue is not null)
+            job = await Queue.ExplainAsync(job, cancellationToken);
+        if (status == JobStatus.Failed)
+            job = await Recovery.ExplainAsync(job, metadata, cancellationToken);
+        return input?.Restarts?.ShowOn(job) ?? job;
     }
 
     private static JobStatus Status(OrchestrationRuntimeStatus status) => status switch

@@ -13,6 +13,10 @@ public sealed record SimulationInput(string Id, string Name, SimulationState? St
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? RunSeed { get; init; }
 
+    /// <inheritdoc cref="Jobs.JobInput.Restarts"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Jobs.JobRestarts? Restarts { get; init; }
+
     /// <inheritdoc cref="Jobs.JobInput.Owner"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Jobs.Owner? Owner { get; init; }

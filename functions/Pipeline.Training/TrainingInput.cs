@@ -20,6 +20,10 @@ public sealed record TrainingInput(string Id, string Name, TrainingCursor? At = 
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? RunSeed { get; init; }
 
+    /// <inheritdoc cref="Jobs.JobInput.Restarts"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Jobs.JobRestarts? Restarts { get; init; }
+
     /// <inheritdoc cref="Jobs.JobInput.Owner"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Jobs.Owner? Owner { get; init; }

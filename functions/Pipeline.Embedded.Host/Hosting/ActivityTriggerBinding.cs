@@ -17,8 +17,6 @@ internal sealed class ActivityTriggerBinding(ActivityTriggerAttribute attribute)
 
     public override string AllowedTypes => "any JSON-deserialisable type";
 
-    public override bool AllowsDurableClient => false;
-
     public override ParameterBinder BindTrigger(ParameterInfo parameter)
     {
         var type = parameter.ParameterType;

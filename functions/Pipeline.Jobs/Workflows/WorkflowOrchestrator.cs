@@ -104,13 +104,14 @@ public sealed class WorkflowOrchestrator
     private async Task<int> RunStepAsync(int index)
     {
         var step = _shape.Steps[index];
-        for (var attempt = 1; ; attempt++)
+        var earlier = _job.Restarts is { Count: > 0 } ? await CountEarlierAttemptsAsync(index) : 0;
+        for (var attempt = Math.Max(earlier, 1); ; attempt++)
         {
             _states[index] = new StepState(StepStatus.Running, attempt);
             Show();
-            var error = await AttemptAsync(index, attempt);
+            var error = await (attempt == earlier ? RecoverAsync(index, attempt) : AttemptAsync(index, attempt));
             var status = error is null ? StepStatus.Completed : error.IsCancellation ? StepStatus.Canceled
-                : attempt > step.Retries ? StepStatus.Failed : StepStatus.Retrying;
+                : attempt > step.Retries || MayHaveCommitted(error) ? StepStatus.Failed : StepStatus.Retrying;
             _states[index] = new StepState(status, attempt);
             if (status != StepStatus.Retrying)
             {
@@ -146,17 +147,19 @@ public sealed class WorkflowOrchestrator
             var input = new JobInput(id, admitted.Name, started, admitted.Kind)
             {
                 RunSeed = _job.RunSeed,
+                Restarts = _job.Restarts is null ? null : new JobRestarts(0, IsStep: true),
                 Owner = _job.Owner,
                 Priority = admitted.Priority ?? _job.Priority,
                 FirstWindow = _job.FirstWindow,
             };
             var output = await _context.CallSubOrchestratorAsync<JobOutput>(
                 admitted.Orchestrator, input, new SubOrchestrationOptions(instanceId: id));
-            (_rows[index], _milliseconds[index]) = (output.Rows, (long)(_context.CurrentUtcDateTime - started).TotalMilliseconds);
-            _warnings = ReadWarnings.Join(_warnings, ReadWarnings.ForFile(step.Name, output.Warnings ?? []));
-            return step.Kind == WorkflowSpec.Check && output.Rows > 0
-                ? new JobError(CheckFailure(output.Rows), Advice: $"See the result of job {id}. ") { Code = ErrorCodes.CheckViolation }
-                : null;
+            return Complete(index, id, output, _context.CurrentUtcDateTime - started);
+        }
+        catch (TaskFailedException e) when (_job.Restarts is not null && !JobFailedException.Is(e.FailureDetails))
+        {
+            // The job itself must say whether its instance was stopped: a parent does not always get the details.
+            return await RecoverAsync(index, attempt);
         }
         catch (TaskFailedException e)
         {
@@ -165,6 +168,39 @@ public sealed class WorkflowOrchestrator
             var error = isCancelled ? JobError.Cancellation() : new JobError(e.FailureDetails.ErrorMessage) { Code = code };
             return error with { Advice = $"See job {id}. " };
         }
+    }
+
+    // A retry is another job, which would write the rows again.
+    private static bool MayHaveCommitted(JobError error) => error.Message == JobRestarts.Stopped.Message;
+
+    private JobError? Complete(int index, string id, JobOutput output, TimeSpan duration)
+    {
+        var step = _shape.Steps[index];
+        _rows[index] = output.Rows;
+        _milliseconds[index] = (long)duration.TotalMilliseconds;
+        _warnings = ReadWarnings.Join(_warnings, ReadWarnings.ForFile(step.Name, output.Warnings ?? []));
+        return step.Kind == WorkflowSpec.Check && output.Rows > 0
+            ? new JobError(CheckFailure(output.Rows), Advice: $"See the result of job {id}. ") { Code = ErrorCodes.CheckViolation }
+            : null;
+    }
+
+    // From the last one down, because an attempt that was not admitted has no job.
+    private async Task<int> CountEarlierAttemptsAsync(int index)
+    {
+        var step = _shape.Steps[index];
+        var attempt = step.Retries + 1;
+        while (attempt > 0 && !await _context.WasStartedAsync(WorkflowFiles.JobIdOf(_job.Id, step.Name, attempt)))
+            attempt--;
+        return attempt;
+    }
+
+    private async Task<JobError?> RecoverAsync(int index, int attempt)
+    {
+        var id = WorkflowFiles.JobIdOf(_job.Id, _shape.Steps[index].Name, attempt);
+        var job = await _context.RunToEndAsync(id);
+        if (job.Output is { } output)
+            return Complete(index, id, output, job.Duration);
+        return (job.Error ?? JobError.Cancellation()) with { Advice = $"See job {id}. " };
     }
 
     internal static string CheckFailure(long rows) =>

@@ -32,7 +32,7 @@ public sealed class FunctionCatalogTests
     [InlineData(typeof(WrongPayload), "WrongPayload.Run: its parameter 'context' is String, but the Orchestration trigger binds to TaskOrchestrationContext")]
     [InlineData(typeof(Unbindable), "Unbindable.Run: its parameter 'what' (List<Uri>) cannot be bound")]
     [InlineData(typeof(ClientUnmarked), "ClientUnmarked.Run: its parameter 'client' (DurableTaskClient) cannot be bound. Did you forget [DurableClient]?")]
-    [InlineData(typeof(ClientInActivity), "ClientInActivity.Run: its parameter 'client' is a task hub client, which an Activity cannot have")]
+    [InlineData(typeof(ClientInOrchestrator), "ClientInOrchestrator.Run: its parameter 'client' is a task hub client")]
     [InlineData(typeof(NotPublic), "NotPublic.Run: it is not public")]
     [InlineData(typeof(ByReference), "ByReference.Run: its parameter 'x' is passed by reference")]
     [InlineData(typeof(AsyncVoid), "AsyncVoid.Run: it is 'async void'")]
@@ -134,10 +134,11 @@ public sealed class FunctionCatalogTests
         public static void Run([HttpTrigger("get")] HttpRequest request, DurableTaskClient client) => _ = (request, client);
     }
 
-    public static class ClientInActivity
+    public static class ClientInOrchestrator
     {
         [Function("F")]
-        public static void Run([ActivityTrigger] string input, [DurableClient] DurableTaskClient client) => _ = (input, client);
+        public static void Run([OrchestrationTrigger] TaskOrchestrationContext context, [DurableClient] DurableTaskClient client) =>
+            _ = (context, client);
     }
 
     public static class NotPublic
