@@ -59,7 +59,7 @@ internal sealed class WorkerApp : IAsyncDisposable
     }
 
     /// <summary>Orchestrators and activities, for the task hub.</summary>
-    public IDurableFunctions Durable(FunctionCatalog catalog) => new WorkerDurableFunctions(catalog, Host);
+    public IDurableFunctions Durable(FunctionCatalog catalog) => new WorkerDurableFunctions(catalog, Host, _invoker);
 
     /// <summary>Runs a function that a trigger sets off.</summary>
     public Task RunAsync(FunctionContext context) => _invoker.RunAsync(context);

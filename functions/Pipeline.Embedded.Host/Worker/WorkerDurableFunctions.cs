@@ -8,7 +8,8 @@ using Pipeline.Embedded.Hosting;
 namespace Pipeline.Embedded.Worker;
 
 /// <summary>Runs orchestrators and activities in the worker, for the task hub here.</summary>
-internal sealed class WorkerDurableFunctions(FunctionCatalog catalog, WorkerHost worker) : IDurableFunctions, IRemoteOrchestrators
+internal sealed class WorkerDurableFunctions(FunctionCatalog catalog, WorkerHost worker, WorkerInvoker invoker)
+    : IDurableFunctions, IRemoteOrchestrators
 {
     // An activity that takes the worker's process down each time would go on doing so for ever.
     private const int MaxAttempts = 3;
@@ -46,7 +47,7 @@ internal sealed class WorkerDurableFunctions(FunctionCatalog catalog, WorkerHost
         {
             var answer = await InvokeAsync(name, (function, inputs) =>
             {
-                inputs.AddText(function.Bindings[0], serializedInput);
+                invoker.Bind(inputs, function, trigger => inputs.AddText(trigger, serializedInput));
                 inputs.Describe([new("instanceId", instanceId)]);
             }, cancellationToken);
             return Json(answer["returnValue"]);

@@ -39,14 +39,19 @@ internal sealed class WorkerInvoker(WorkerHost worker, HttpForwarder http, Func<
         }
     }
 
-    private void Fill(WorkerInputs inputs, WorkerFunction function, EmbeddedFunctionContext call)
+    /// <summary>Gives a function its task hub client, if it has one, and its trigger.</summary>
+    public void Bind(WorkerInputs inputs, WorkerFunction function, Action<JsonNode> addTrigger)
     {
         foreach (var binding in function.Bindings.Where(binding => binding["direction"]?.GetValue<string>() == "In"))
         {
             if (binding["type"]!.GetValue<string>() == "durableClient") inputs.AddText(binding, JsonSerializer.Serialize(durableClient()));
-            else Trigger(inputs, binding, call.TriggerData);
+            else addTrigger(binding);
         }
+    }
 
+    private void Fill(WorkerInputs inputs, WorkerFunction function, EmbeddedFunctionContext call)
+    {
+        Bind(inputs, function, trigger => Trigger(inputs, trigger, call.TriggerData));
         inputs.Describe(call.BindingContext.BindingData);
         if (call.Function.Retry is { } retry) inputs.Retry(call.Retries, retry.MaxRetries);
     }
