@@ -6,12 +6,12 @@ using Pipeline.EndToEnd.Fixtures;
 namespace Pipeline.EndToEnd.Dashboard;
 
 /// <summary>The files of the page over HTTP; no browser is needed.</summary>
-public sealed partial class DashboardFilesTests
+public sealed partial class DashboardFilesTests(OneApp shared) : IClassFixture<OneApp>
 {
     [Fact]
     public async Task Get_FilesOfThePage_ComeWithoutKeyAndWithAStrictPolicy()
     {
-        await using var app = await RunningApp.StartAsync();
+        var app = shared.App;
         using var anybody = new HttpClient { BaseAddress = app.Http.BaseAddress };
         foreach (var (path, type) in new[] { ("", "text/html"), ("script/app.js", "text/javascript"), ("style/page.css", "text/css"), ("icon.svg", "image/svg+xml") })
         {
@@ -31,7 +31,7 @@ public sealed partial class DashboardFilesTests
     [Fact]
     public async Task Get_WithTheTagOfTheLastAnswer_IsNotModified()
     {
-        await using var app = await RunningApp.StartAsync();
+        var app = shared.App;
         using var first = await app.Http.GetAsync(new Uri("script/app.js", UriKind.Relative));
         using var again = new HttpRequestMessage(HttpMethod.Get, "script/app.js") { Headers = { IfNoneMatch = { first.Headers.ETag! } } };
 
@@ -44,7 +44,7 @@ public sealed partial class DashboardFilesTests
     [Fact]
     public async Task Get_BrotliAccepted_IsSmallerAndHasAnotherTag()
     {
-        await using var app = await RunningApp.StartAsync();
+        var app = shared.App;
         using var plain = await app.Http.GetAsync(new Uri("style/page.css", UriKind.Relative));
         using var asked = new HttpRequestMessage(HttpMethod.Get, "style/page.css") { Headers = { AcceptEncoding = { new StringWithQualityHeaderValue("br") } } };
 
@@ -58,7 +58,7 @@ public sealed partial class DashboardFilesTests
     [Fact]
     public async Task Get_WhatThereIsNot_Is404()
     {
-        await using var app = await RunningApp.StartAsync();
+        var app = shared.App;
         foreach (var (path, type) in new[] { ("api/nothing", "application/problem+json"), ("nothing.html", "text/plain") })
         {
             using var response = await app.Http.GetAsync(new Uri(path, UriKind.Relative));
@@ -71,7 +71,7 @@ public sealed partial class DashboardFilesTests
     [Fact]
     public async Task Files_WhatTheyName_IsServed()
     {
-        await using var app = await RunningApp.StartAsync();
+        var app = shared.App;
         var (seen, open) = (new HashSet<string>(), new Queue<string>(["index.html"]));
         while (open.TryDequeue(out var path))
         {

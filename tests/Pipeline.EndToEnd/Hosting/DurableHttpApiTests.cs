@@ -5,13 +5,10 @@ using System.Text.RegularExpressions;
 namespace Pipeline.EndToEnd.Hosting;
 
 /// <summary>The Durable HTTP API over real HTTP, as observed in the official host.</summary>
-public sealed class DurableHttpApiTests : IAsyncLifetime
+public sealed class DurableHttpApiTests(DurableHttpApiTests.Fixture shared) : IClassFixture<DurableHttpApiTests.Fixture>
 {
-    private DurableHttpApi _api = null!;
-
-    public async Task InitializeAsync() => _api = await DurableHttpApi.StartAsync();
-
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    // Tests that count instances or calls start a host of their own.
+    private readonly DurableHttpApi _api = shared.Api;
 
     [Theory]
     [InlineData(null, 401)]
@@ -321,50 +318,62 @@ public sealed class DurableHttpApiTests : IAsyncLifetime
     [Fact]
     public async Task PurgeMany_ByTimeAndStatus_TellsHowMany()
     {
-        await _api.RunAsync("Greet", "p1");
-        await _api.RunAsync("Greet", "p2");
-        await _api.RunAsync("Rewindable", "p3");
+        await using var api = await DurableHttpApi.StartAsync();
+        await api.RunAsync("Greet", "p1");
+        await api.RunAsync("Greet", "p2");
+        await api.RunAsync("Rewindable", "p3");
 
-        var missing = await _api.ExpectAsync(HttpStatusCode.BadRequest, "DELETE", "instances");
+        var missing = await api.ExpectAsync(HttpStatusCode.BadRequest, "DELETE", "instances");
         Assert.Equal("Please provide value for 'createdTimeFrom' parameter.", missing.GetString());
-        await _api.ExpectAsync(HttpStatusCode.BadRequest, "DELETE", "instances?createdTimeFrom=yesterday");
-        await _api.ExpectAsync(HttpStatusCode.NotFound, "DELETE", "instances?createdTimeFrom=2000-01-01&createdTimeTo=2001-01-01");
-        var failed = await _api.ExpectAsync(HttpStatusCode.OK, "DELETE", "instances?createdTimeFrom=2000-01-01&runtimeStatus=Failed");
+        await api.ExpectAsync(HttpStatusCode.BadRequest, "DELETE", "instances?createdTimeFrom=yesterday");
+        await api.ExpectAsync(HttpStatusCode.NotFound, "DELETE", "instances?createdTimeFrom=2000-01-01&createdTimeTo=2001-01-01");
+        var failed = await api.ExpectAsync(HttpStatusCode.OK, "DELETE", "instances?createdTimeFrom=2000-01-01&runtimeStatus=Failed");
         Assert.Equal(1, failed.GetProperty("instancesDeleted").GetInt32());
-        var rest = await _api.ExpectAsync(HttpStatusCode.OK, "DELETE", "instances?createdTimeFrom=2000-01-01&runtimeStatus=Completed,Failed");
+        var rest = await api.ExpectAsync(HttpStatusCode.OK, "DELETE", "instances?createdTimeFrom=2000-01-01&runtimeStatus=Completed,Failed");
         Assert.Equal(2, rest.GetProperty("instancesDeleted").GetInt32());
     }
 
     [Fact]
     public async Task Restart_EndedInstance_RunsItsInputAgainUnderANewOrItsOwnId()
     {
-        await _api.RunAsync("Greet", "r1", "\"you\"");
+        await using var api = await DurableHttpApi.StartAsync();
+        await api.RunAsync("Greet", "r1", "\"you\"");
 
-        var another = (await _api.ExpectAsync(HttpStatusCode.Accepted, "POST", "instances/r1/restart")).GetProperty("id").GetString()!;
-        var same = (await _api.ExpectAsync(HttpStatusCode.Accepted, "POST", "instances/r1/restart?restartWithNewInstanceId=false")).GetProperty("id").GetString()!;
+        var another = (await api.ExpectAsync(HttpStatusCode.Accepted, "POST", "instances/r1/restart")).GetProperty("id").GetString()!;
+        var same = (await api.ExpectAsync(HttpStatusCode.Accepted, "POST", "instances/r1/restart?restartWithNewInstanceId=false")).GetProperty("id").GetString()!;
 
         Assert.Equal(("r1", true), (same, another != "r1"));
-        await _api.UntilAsync(another, "Completed");
-        await _api.UntilAsync(same, "Completed");
-        Assert.Equal("Hello you", (await _api.StateAsync(another)).GetProperty("output").GetString());
-        Assert.Equal(3, _api.Switchboard.Greetings);
-        await _api.ExpectAsync(HttpStatusCode.BadRequest, "POST", "instances/nobody/restart");
-        await _api.ExpectAsync(HttpStatusCode.Accepted, "POST", "orchestrators/Wait/r2");
-        await _api.ExpectAsync(HttpStatusCode.Conflict, "POST", "instances/r2/restart?restartWithNewInstanceId=false");
+        await api.UntilAsync(another, "Completed");
+        await api.UntilAsync(same, "Completed");
+        Assert.Equal("Hello you", (await api.StateAsync(another)).GetProperty("output").GetString());
+        Assert.Equal(3, api.Switchboard.Greetings);
+        await api.ExpectAsync(HttpStatusCode.BadRequest, "POST", "instances/nobody/restart");
+        await api.ExpectAsync(HttpStatusCode.Accepted, "POST", "orchestrators/Wait/r2");
+        await api.ExpectAsync(HttpStatusCode.Conflict, "POST", "instances/r2/restart?restartWithNewInstanceId=false");
     }
 
     [Fact]
     public async Task Rewind_FailedInstance_RunsTheFailedStepAgainAndNoOther()
     {
-        await _api.RunAsync("Rewindable", "w1");
-        _api.Switchboard.Broken = false;
+        await using var api = await DurableHttpApi.StartAsync();
+        await api.RunAsync("Rewindable", "w1");
+        api.Switchboard.Broken = false;
 
-        await _api.ExpectAsync(HttpStatusCode.Accepted, "POST", "instances/w1/rewind?reason=mended");
+        await api.ExpectAsync(HttpStatusCode.Accepted, "POST", "instances/w1/rewind?reason=mended");
 
-        await _api.UntilAsync("w1", "Completed");
-        Assert.Equal("Hello first, and mended", (await _api.StateAsync("w1")).GetProperty("output").GetString());
-        Assert.Equal(1, _api.Switchboard.Greetings);
-        await _api.ExpectAsync(HttpStatusCode.PreconditionFailed, "POST", "instances/w1/rewind");
-        await _api.ExpectAsync(HttpStatusCode.NotFound, "POST", "instances/nobody/rewind");
+        await api.UntilAsync("w1", "Completed");
+        Assert.Equal("Hello first, and mended", (await api.StateAsync("w1")).GetProperty("output").GetString());
+        Assert.Equal(1, api.Switchboard.Greetings);
+        await api.ExpectAsync(HttpStatusCode.PreconditionFailed, "POST", "instances/w1/rewind");
+        await api.ExpectAsync(HttpStatusCode.NotFound, "POST", "instances/nobody/rewind");
+    }
+
+    public sealed class Fixture : IAsyncLifetime
+    {
+        internal DurableHttpApi Api { get; private set; } = null!;
+
+        public async Task InitializeAsync() => Api = await DurableHttpApi.StartAsync();
+
+        public async Task DisposeAsync() => await Api.DisposeAsync();
     }
 }
