@@ -65,5 +65,6 @@ const folders = process.argv.slice(2).filter(existsSync);
 if (folders.length === 0) console.log('No test has run: see the errors of the build above.');
 printTimes(folders);
 folders.forEach(report);
+if (process.env.PIPELINE_TIMES) console.log(process.env.PIPELINE_TIMES);
 if (process.env.PIPELINE_SEED) console.log(`PIPELINE_SEED=${process.env.PIPELINE_SEED}`);
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);

@@ -11,7 +11,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, windows-latest, macos-latest]
+        os: [ubuntu-latest]
+        part: [arrivals, packages, manual, dashboard, failover, cluster, streams, crashes, postgres, sql, compute, storage, rest]
+        include:
+          - os: windows-latest
+          - os: macos-latest
     runs-on: ${{ matrix.os }}
     timeout-minutes: 240
     env:
@@ -31,11 +35,11 @@ jobs:
         if: runner.os == 'Linux'
       - name: Test
         if: runner.os == 'Linux'
-        run: bash .ci/run --long
+        run: bash .ci/run --long ${{ matrix.part }}
       - uses: actions/upload-artifact@v4
         if: always() && runner.os == 'Linux'
         with:
-          name: test-results
+          name: test-results-${{ matrix.part }}
           path: tests/*/TestResults
       - name: Test, skipping what needs Linux
         if: runner.os != 'Linux'

@@ -33,6 +33,15 @@ public class WorkflowTests
     public void TestWorkflow_Permissions_ExcludeSigningInToAzure(string file) =>
         Assert.False(Map(Read(file), "permissions").Children.ContainsKey("id-token"));
 
+    [Fact]
+    public void Nightly_Matrix_HasEveryPartOfTheLongRun()
+    {
+        var matrix = Map(Map(Map(Map(Read("nightly.yml"), "jobs"), "test"), "strategy"), "matrix");
+        var parts = Repository.Read(".ci/parts.mjs").Split('\n').Where(line => line.Contains(": {", StringComparison.Ordinal));
+
+        Assert.Equal(parts.Select(line => line.Split(':')[0].Trim()), ((YamlSequenceNode)matrix["part"]).Select(part => $"{part}"));
+    }
+
     // azd looks for a workflow of this name, and offers to write one of its own where it finds none (pipeline.go, pipelineFileNames).
     [Fact]
     public void Deploy_SignsInByTheCredentialThatAzdMakes()
