@@ -18,6 +18,7 @@ public sealed class BlobObjectStore : IObjectStore
     private const int ParallelDeletes = 32;
 
     private const string WriteMark = "pipelinewrite";
+    private const string OneLakeDomain = ".fabric.microsoft.com";
 
     private readonly BlobServiceClient _service;
     private readonly ConcurrentDictionary<string, bool> _containers = new(StringComparer.Ordinal);
@@ -153,14 +154,18 @@ public sealed class BlobObjectStore : IObjectStore
         if (condition.ETag is not null && !content.CanSeek) await FindAsync(container, path, ct);
         var start = content.CanSeek ? content.Position : 0;
         var counted = content.CanSeek ? null : new CountingStream(content);
+        var lacksContainer = false;
         for (var attempt = 1; ; attempt++)
         {
             var actual = _restored.Actual(container, path, condition.ETag);
             if (actual is not null) options.Conditions.IfMatch = new ETag(actual);
             try
             {
-                await MakeContainerAsync(container, ct);
+                // A container's SAS may write blobs, but not create the container, even one that exists.
+                if (lacksContainer || (!content.CanSeek && await LacksContainerAsync(blob, container, ct)))
+                    await Container(container).CreateIfNotExistsAsync(cancellationToken: ct);
                 BlobContentInfo written = await blob.UploadAsync(counted ?? content, options, ct);
+                _containers[container] = true;
                 var length = counted?.Count ?? content.Length - start;
                 return new ObjectInfo(container, path, length, Name(written.ETag), written.LastModified);
             }
@@ -174,7 +179,8 @@ public sealed class BlobObjectStore : IObjectStore
             catch (RequestFailedException e) when (
                 e.ErrorCode == BlobErrorCode.ContainerNotFound || e.ErrorCode == BlobErrorCode.InvalidBlockList)
             {
-                // The container was deleted since we made it; or another writer came first, which discards our blocks.
+                // The container does not exist; or another writer came first, which discards our blocks.
+                lacksContainer = e.ErrorCode == BlobErrorCode.ContainerNotFound;
                 _containers.TryRemove(container, out _);
                 if (!content.CanSeek || attempt == 5) throw ConditionFailedException.Changed(container, path, e);
                 content.Position = start;
@@ -204,7 +210,7 @@ public sealed class BlobObjectStore : IObjectStore
     /// <inheritdoc/>
     public string? LocalPath(string container, string path)
     {
-        ObjectName.CheckContainer(container);
+        CheckContainer(container);
         ObjectName.CheckPath(path, AllowsColons);
         return null;
     }
@@ -239,9 +245,17 @@ public sealed class BlobObjectStore : IObjectStore
         }
     }
 
+    /// <summary>Checks a container's name. In OneLake it is that of a workspace, which may have capitals.</summary>
+    /// <exception cref="InvalidObjectNameException">The account can have no such container.</exception>
+    internal void CheckContainer(string container)
+    {
+        if (Account.Host.EndsWith(OneLakeDomain, StringComparison.OrdinalIgnoreCase)) ObjectName.CheckSegment(container);
+        else ObjectName.CheckContainer(container);
+    }
+
     private BlobContainerClient Container(string container)
     {
-        ObjectName.CheckContainer(container);
+        CheckContainer(container);
         return _service.GetBlobContainerClient(container);
     }
 
@@ -287,11 +301,18 @@ public sealed class BlobObjectStore : IObjectStore
     private ObjectInfo Version(string container, string path, BlobProperties found) =>
         _restored.Apply(new ObjectInfo(container, path, found.ContentLength, Name(found.ETag), found.LastModified), found.Metadata);
 
-    private async Task MakeContainerAsync(string container, CancellationToken ct)
+    // Content that cannot be sent twice needs to know this in advance.
+    private async Task<bool> LacksContainerAsync(BlobClient blob, string container, CancellationToken ct)
     {
-        if (_containers.ContainsKey(container)) return;
-        await Container(container).CreateIfNotExistsAsync(cancellationToken: ct);
-        _containers[container] = true;
+        try
+        {
+            if (!_containers.ContainsKey(container)) await blob.GetPropertiesAsync(cancellationToken: ct);
+            return false;
+        }
+        catch (RequestFailedException e) when (e.Status is 403 or 404)
+        {
+            return e.ErrorCode == BlobErrorCode.ContainerNotFound;
+        }
     }
 
     private async IAsyncEnumerable<ObjectInfo> ListAsync(

@@ -59,12 +59,11 @@ internal sealed record StorageConnection(IObjectStore Store, string Container, s
 
             var container = Part("container")
                 ?? throw new StorageException($"Set {shown}__container, {shown}__bucket or {shown}__directory.");
-            ObjectName.CheckContainer(container);
             var account = StorageAccountSettings.Read(configuration, settings.Path) is { } own ? own with { Name = shown }
                 : StorageAccountSettings.Read(configuration, ObjectStoreFactory.DataAccount)
                     ?? StorageAccountSettings.Read(configuration, ObjectStoreFactory.HostAccount)
                     ?? throw new StorageException($"Set {shown} to a connection string, or set {shown}__accountName.");
-            return new StorageConnection(CreateBlobStore(account), container, prefix);
+            return new StorageConnection(CreateBlobStore(account, container), container, prefix);
         }
 
         string? Part(string key) => settings[key];
@@ -72,5 +71,10 @@ internal sealed record StorageConnection(IObjectStore Store, string Container, s
 
     // The Azure libraries load only where they are used.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static BlobObjectStore CreateBlobStore(StorageAccountSettings account) => new(account.CreateClient()) { AllowsColons = true };
+    private static BlobObjectStore CreateBlobStore(StorageAccountSettings account, string container)
+    {
+        var store = new BlobObjectStore(account.CreateClient()) { AllowsColons = true };
+        store.CheckContainer(container);
+        return store;
+    }
 }

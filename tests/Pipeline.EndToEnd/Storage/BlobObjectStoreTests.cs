@@ -1,6 +1,7 @@
 using Azure.Core;
 using Azure.Core.Pipeline;
 using Azure.Storage.Blobs;
+using Azure.Storage.Sas;
 using Microsoft.Extensions.Configuration;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Storage;
@@ -45,6 +46,24 @@ public sealed class BlobObjectStoreTests(AzuriteFixture fixture) : ObjectStoreCo
 
         await WriteAsync("a", "y");
         Assert.Equal("y", await ReadAsync("a"));
+    }
+
+    [SkippableTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Write_WithAContainersSas_NeedsNoRightToCreateIt(bool canSeek)
+    {
+        await Store.WriteAsync(Container, "first", Content(), WriteCondition.None, s_ct);
+        var service = new BlobServiceClient(_connectionString);
+        var sas = service.GetBlobContainerClient(Container)
+            .GenerateSasUri(BlobContainerSasPermissions.Write, DateTimeOffset.UtcNow.AddDays(1));
+
+        await new BlobObjectStore(new BlobServiceClient(new Uri(service.Uri + sas.Query)))
+            .WriteAsync(Container, "a", Content(), WriteCondition.None, s_ct);
+
+        Assert.Equal("x", await ReadAsync("a"));
+
+        Stream Content() => canSeek ? Bytes("x") : new CountingStream(Bytes("x"));
     }
 
     [SkippableTheory]
