@@ -18,7 +18,7 @@ public partial class PipelineClient
     /// <summary>Creates a dataset from a file, or adds the file to it, and waits until its rows are available. They replace those of an
     /// earlier file with the same name; <see cref="DatasetView.Upload"/> says how many.</summary>
     /// <param name="dataset">The dataset's name.</param>
-    /// <param name="file">A Parquet, CSV, TSV, JSON, Excel or Arrow file.</param>
+    /// <param name="file">A Parquet, CSV, TSV, JSON, Avro, Excel or Arrow file.</param>
     /// <param name="text">Options for parsing a text file; null to detect them.</param>
     /// <param name="replace">Whether the file replaces all existing files.</param>
     /// <param name="cancellationToken">Cancels the upload; no partial file is stored.</param>
@@ -69,6 +69,22 @@ public partial class PipelineClient
         var content = File.OpenRead(file);
         await using (content.ConfigureAwait(false))
             sha256 = Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancellationToken).ConfigureAwait(false));
+        var gate = upload.PartGates.GetOrAdd(sha256, _ => new SemaphoreSlim(1));
+        await gate.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await SendPartsAsync(upload, sha256, file, length, onBytes, cancellationToken).ConfigureAwait(false);
+            return await UploadFileAsync(upload, path, null, sha256, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            gate.Release();
+        }
+    }
+
+    private async Task SendPartsAsync(
+        DatasetUpload upload, string sha256, string file, long length, Action<long> onBytes, CancellationToken cancellationToken)
+    {
         var offset = await GetPartsAsync(upload.Dataset, sha256, cancellationToken).ConfigureAwait(false);
         onBytes(offset);
         for (; offset < length; offset += PartBytes)
@@ -76,7 +92,6 @@ public partial class PipelineClient
             using var part = new FileUpload(file, offset, Math.Min(PartBytes, length - offset), bytes => onBytes(bytes));
             await UploadPartAsync(upload.Dataset, sha256, offset, part, cancellationToken).ConfigureAwait(false);
         }
-        return await UploadFileAsync(upload, path, null, sha256, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Lists all datasets.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Pipeline.Storage;
 
 namespace Pipeline.Client;
@@ -24,6 +25,11 @@ internal sealed record DatasetUpload(string Dataset, TextOptions Text, bool Repl
     /// Separates these files from those of concurrent uploads; null for files that must keep their names, such as a Delta table's.
     /// </summary>
     public string? Id { get; init; } = Guid.NewGuid().ToString("n")[..12];
+
+    /// <summary>
+    /// A lock for each checksum. The app names parts by it, and removes them once a file is assembled, so identical files take turns.
+    /// </summary>
+    public ConcurrentDictionary<string, SemaphoreSlim> PartGates { get; } = new();
 
     /// <summary>The query parameters that name the upload.</summary>
     public IEnumerable<string> ToQuery() => new[] { Id is null ? null : $"upload={Id}", Replaces ? "replace=1" : null }.OfType<string>();

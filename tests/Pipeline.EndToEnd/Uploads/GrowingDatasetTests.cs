@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using Pipeline.Client;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 
 namespace Pipeline.EndToEnd.Uploads;
 
@@ -24,6 +25,27 @@ public sealed class GrowingDatasetTests(OneApp one) : IClassFixture<OneApp>
             $$"""{ "kind": "batch", "name": "read", "tables": { "t": "{{dataset}}" }, "query": "select city from t" }""");
 
         Assert.Equal("N/A", rows.Rows[0][0].GetString());
+    }
+
+    [Fact]
+    public async Task Upload_IdenticalLargeFilesAtOnce_StoresEach()
+    {
+        using var folder = TaskFolder.Create();
+        using (var large = File.Create(folder.File("large"))) large.SetLength(PipelineClient.MaxFileBytes + 1);
+        var client = new PipelineClient(_app.Http);
+        var upload = new DatasetUpload("twins", TextOptions.None);
+        var hasPart = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var sent = 0L;
+        var first = client.SendFileAsync(upload, "a.dat", folder.File("large"), bytes =>
+        {
+            if ((sent += bytes) > PipelineClient.MaxFileBytes / 4) hasPart.TrySetResult();
+        }, default);
+        await Task.WhenAny(first, hasPart.Task);
+
+        // The second file is held once it has counted the parts that are there, until the first one has removed them.
+        var second = await client.SendFileAsync(upload, "b.dat", folder.File("large"), _ => first.Wait(), default);
+
+        Assert.All([await first, second], file => Assert.Equal(PipelineClient.MaxFileBytes + 1, file.Length));
     }
 
     [Fact]
