@@ -16,7 +16,7 @@ internal sealed class DatasetOutput(IObjectStore store, DatasetCatalog catalog, 
         else if (!path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase))
             throw new InvalidDataException($"The output '{path}' is no table file ({TableFile.Formats}). Narrow output.files.");
         await FooterReader.ReadAsync(file, path, ct);
-        await VariantGuard.CheckAsync(file, path, ct);
+        await NewParquet.CheckAsync(file, path, ct);
         return file;
     }
 

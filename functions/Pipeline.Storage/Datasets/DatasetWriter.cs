@@ -66,7 +66,7 @@ public sealed class DatasetWriter(
         if (format is not null || DatasetFolders.IsFileByName(path)) return await WriteRawAsync(target, received, options.Overwrites, ct);
 
         var parquet = await ConvertAsync(dataset, target, received, options, hidden, folder, ct);
-        await VariantGuard.CheckAsync(parquet ?? received.Name, DatasetFolders.DataName(target), ct);
+        await NewParquet.CheckAsync(parquet ?? received.Name, DatasetFolders.DataName(target), ct);
         if (hidden.Count > 0)
         {
             if (DatasetPseudonyms.HiddenIn(await FooterReader.ReadAsync(parquet ?? received.Name, target, ct), hidden) is { Count: > 0 } before)
@@ -129,6 +129,7 @@ public sealed class DatasetWriter(
         try
         {
             var footer = await catalog.Footers.ReadAsync(written, ct);
+            EncodingGuard.Check(footer, target);
             await ReportColumnsAsync(dataset, target, footer, options, ct);
             if (table is null && !isHeld)
             {

@@ -32,7 +32,11 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
         var (partitionBy, values) = PartitionColumns.Read(dataset, uploaded);
         var files = await catalog.LoadAsync([.. uploaded.Select((file, i) => new SnapshotFile(file, values[i]))], ct);
         foreach (var file in files)
+        {
+            EncodingGuard.Check(file);
             await VariantGuard.CheckAsync(store, file, ct);
+        }
+
         var inFiles = DatasetSchema.Join(dataset, files, partitionBy).ToTable("t", partitionBy).Columns;
         var columns = WithOriginalTypes(await tables.Rewriter.WithoutUnusedNanosecondsAsync(inFiles, files, ct), files);
         var described = files.Select(file => TableCommitter.Describe(dataset, file.Object, file.Footer, partitionBy.Zip(file.Partition)))

@@ -199,6 +199,7 @@ public sealed class TableCommitter(
         var folder = await catalog.FindAsync(dataset, ct);
         if (folder.Version is not null) return; // Somebody was quicker.
         var files = await catalog.LoadAsync(folder.Files, ct);
+        foreach (var file in before is null ? files : []) EncodingGuard.Check(file);
         var added = files.Select(f => Describe(dataset, f.Object, f.Footer, folder.PartitionColumns.Zip(f.Partition))).ToList();
         // Files that an earlier compaction has replaced go when nobody reads the folder any more.
         var (live, replaced) = (folder.Files.Select(f => f.Object.Path).ToHashSet(StringComparer.Ordinal), new List<DeltaAdd>());
