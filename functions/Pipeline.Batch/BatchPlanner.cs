@@ -209,7 +209,7 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         {
             try
             {
-                tables.Add(await OpenAsync(spec, name, dataset, cancellationToken));
+                tables.Add(await OpenAsync(spec, name, dataset, forJob, cancellationToken));
             }
             catch (DatasetNotFoundException) when (spec.Statement is CreateStatement or ViewStatement or CatalogStatement
                 && (Same(spec.Statement.Target, name) || Same((spec.Statement as CatalogStatement)?.NewName ?? "", name)))
@@ -224,10 +224,14 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         return tables;
     }
 
-    private async Task<OpenTable> OpenAsync(BatchSpec spec, string name, DatasetVersion dataset, CancellationToken ct)
+    private async Task<OpenTable> OpenAsync(BatchSpec spec, string name, DatasetVersion dataset, bool forJob, CancellationToken ct)
     {
         if (spec.Statement is InsertStatement { Load: { } load } && Same(load.Source, name))
-            return await new FileLoader(datasets, publisher.Tables, spec.Output!.Dataset, load).OpenAsync(name, dataset, ct);
+        {
+            var loader = new FileLoader(datasets, publisher.Tables, spec.Output!.Dataset, load) { IsForJob = forJob };
+            return await loader.OpenAsync(name, dataset, ct);
+        }
+
         if (dataset.Checkpoint is not null) return await IncrementalTables.OpenAsync(datasets, spec, name, dataset, ct);
         if (Catalog is null || !InformationSchema.Contains(dataset.Name)) return await OpenTable.OpenAsync(datasets, dataset, name, ct);
         return OpenTable.OfView(datasets, dataset.Name, name, await InformationSchema.DefineAsync(dataset.Name, Catalog.Value, ct));
@@ -291,7 +295,10 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             files,
             dataset.Files.Count,
             table.RowGroups,
-            dataset.Files.Sum(f => f.Object.Length));
+            dataset.Files.Sum(f => f.Object.Length))
+        {
+            Defaults = table.Load?.Defaults,
+        };
     }
 
     private static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);

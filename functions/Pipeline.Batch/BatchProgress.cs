@@ -104,7 +104,8 @@ internal sealed class BatchProgress(TaskOrchestrationContext context)
             final.Columns, final.Container ?? JobFiles.Results, [.. final.Files.Take(BatchOutcome.MaxFiles)],
             final.FileCount ?? final.Files.Count, final.Report.Rows, final.Report.Bytes, statistics)
         {
-            Warnings = ReadWarnings.Join(_sum.Warnings, final.Report.Warnings),
+            // The final task has the statement's notices, which the warnings of many files must not displace.
+            Warnings = ReadWarnings.Join(final.Report.Warnings, _sum.Warnings),
             Drift = final.Drift,
             Summary = final.Effect?.Summary,
             RowsAffected = final.Effect?.Rows,

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Sql;
 
 namespace Pipeline.Batch;
@@ -23,4 +24,9 @@ public sealed record BatchTable(
     IReadOnlyList<BatchFile> Files,
     int FilesTotal,
     int RowGroupsTotal,
-    long BytesTotal);
+    long BytesTotal)
+{
+    /// <inheritdoc cref="FileLoad.Defaults"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyDictionary<string, string>? Defaults { get; init; }
+}

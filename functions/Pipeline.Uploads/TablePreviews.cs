@@ -18,7 +18,7 @@ internal static class TablePreviews
     public static async Task<TablePreview> ReadAsync(string name, Stream content, bool isPart, int top, TextOptions options, CancellationToken cancellationToken)
     {
         var isParquet = name.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase);
-        if (!isParquet && !TableFile.Is(name))
+        if (!isParquet && !TableFile.MayBe(name))
             throw new SpecException("",
                 $"'{name}' is not a table: its extension is not that of a {TableFile.Formats} file.", ProblemTypes.InvalidRequest);
         var folder = TaskFolder.Create();
@@ -33,8 +33,7 @@ internal static class TablePreviews
 
             var (parquet, facts) = isParquet && options.Types.Count == 0 ? (file, new TableFacts("Parquet"))
                 : await TableFile.ConvertAsync(file, name, options, folder, cancellationToken);
-            var footer = await FooterReader.ReadAsync(parquet, name, cancellationToken);
-            await VariantGuard.CheckAsync(parquet, name, footer, cancellationToken);
+            var footer = await NewParquet.CheckAsync(parquet, name, cancellationToken);
             var columns = footer.Columns.Select(c => new ResultColumn(c.Name, footer.OriginalType(c))).ToList();
             using var table = OpenResult.Open(folder, columns, [new ParquetFile(parquet)]);
             return new TablePreview(facts, columns, await table.ReadAsync(0, top, cancellationToken), isPart ? null : footer.Rows);

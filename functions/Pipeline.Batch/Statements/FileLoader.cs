@@ -7,7 +7,11 @@ namespace Pipeline.Batch;
 /// <summary>What one COPY INTO does beside inserting rows.</summary>
 /// <param name="Positions">The versions of the files that its commit records.</param>
 /// <param name="Notices">What its user should know.</param>
-internal sealed record FileLoad(IReadOnlyList<ReadPosition> Positions, IReadOnlyList<string> Notices);
+internal sealed record FileLoad(IReadOnlyList<ReadPosition> Positions, IReadOnlyList<string> Notices)
+{
+    /// <summary>The SQL of the values of columns in the files that lack them; null if none has a default.</summary>
+    public IReadOnlyDictionary<string, string>? Defaults { get; init; }
+}
 
 /// <summary>
 /// Opens the files that a COPY INTO has yet to load. Each loaded file is a <see cref="ReadPosition"/> in the target's log, which commits
@@ -15,6 +19,9 @@ internal sealed record FileLoad(IReadOnlyList<ReadPosition> Positions, IReadOnly
 /// </summary>
 internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables, string target, LoadClause load)
 {
+    /// <summary>Whether the job is about to run. Options that read whole files take too long for a request that only checks it.</summary>
+    public bool IsForJob { get; init; }
+
     /// <exception cref="StorageException">The source is not plain files, or a file has changed or cannot be read.</exception>
     public async Task<OpenTable> OpenAsync(string name, DatasetVersion source, CancellationToken ct)
     {
@@ -34,28 +41,25 @@ internal sealed class FileLoader(DatasetCatalog datasets, TableCommitter tables,
         if (listing.Files.Count == 0) notices.Add($"'{source.Name}' has no files. If it should, check the path, which is case-sensitive.");
         if (pending.FindAll(file => !file.IsNew) is { Count: > 0 } changed) notices.Add(DecideOn(changed));
         var loaded = pending.FindAll(file => file.IsNew || load.OnChange == ChangedFiles.Append).ConvertAll(file => file.Object);
-        var rows = loaded.Count == 0
-            ? new DatasetSnapshot(source.Name, null, table.Columns, [], [])
-            : await (listing with { Files = loaded }).DescribeAsync(datasets, source.Name, await TypesOfAsync(table, ct), ct);
-        EnsureSameColumns(rows);
-        var missing = table.Columns.Where(column => column.Default is null).Select(column => column.Name)
-            .Except(rows.Columns.Select(column => column.Name), StringComparer.OrdinalIgnoreCase).ToList();
-        if (missing.Count > 0)
-            notices.Add($"The files lack columns of '{target}', which are null in their rows: {FileNames.Some(missing)}.");
-        return new OpenTable(datasets, rows, name) { Load = new FileLoad(pending.ConvertAll(file => file.Position), notices) };
-    }
-
-    // Read together, Parquet files would give null for a column that only some have, in place of its default. CSV has its own check.
-    private static void EnsureSameColumns(DatasetSnapshot rows)
-    {
-        var all = rows.Columns.Select(column => column.Name).Except(rows.PartitionColumns, StringComparer.OrdinalIgnoreCase).ToList();
-        foreach (var file in rows.Files.Where(file => file.Footer is not null))
+        if (!IsForJob && (load.SkipsBadFiles || load.MergesSchema)) loaded.Clear();
+        var into = new LoadTarget(table.Columns, await TypesOfAsync(table, ct), load.MergesSchema);
+        var schema = new LoadSchema(datasets, source.Name, listing, into);
+        if (load.SkipsBadFiles)
         {
-            var missing = all.Except(file.Footer!.Columns.Select(column => column.Name), StringComparer.OrdinalIgnoreCase).ToList();
-            if (missing.Count == 0) continue;
-            throw new StorageException($"'{ConnectedStore.FileOf(file.Object.Path)}' lacks columns that other new files have: "
-                + $"{FileNames.Some(missing)}. Nothing was loaded. Correct it, or load it by its own name.");
+            var validator = new FileValidator(datasets, schema, into, log);
+            var bad = await validator.FindBadAsync(loaded, ct);
+            // Without a position, the next run tries them again.
+            pending.RemoveAll(file => bad.ContainsKey(file.Object));
+            loaded.RemoveAll(bad.ContainsKey);
+            notices.AddRange(validator.Describe(bad));
         }
+
+        var rows = await schema.DescribeAsync(loaded, ct);
+        var planned = new FileLoad(pending.ConvertAll(file => file.Position), [.. schema.NoticesOf(rows), .. notices])
+        {
+            Defaults = await schema.DefaultsAsync(ct) is { Count: > 0 } defaults ? defaults : null,
+        };
+        return new OpenTable(datasets, rows, name) { Load = planned };
     }
 
     // A file is the same through any folder or glob of its connection. The log has only hashes, as a path may name a person.

@@ -133,14 +133,25 @@ internal sealed class QueryLowering(DatasetCatalog datasets, TableCommitter tabl
         var table = forJob ? await tables.FindAsync(output.Dataset, ct) : await datasets.Log.FindAsync(output.Dataset, ct);
         var dataset = table?.HasSchema == true ? DatasetCatalog.SnapshotOf(table) : await datasets.FindAsync(output.Dataset, ct);
         var target = ChangeSet.TargetOf(dataset, table, (await tables.Pseudonyms.FindAsync(output.Dataset, ct)).Columns, statement);
-        if (statement is not MergeStatement { EvolvesSchema: true } merge) return await ChangeAsync(query, statement, dataset, target, ct);
+        List<ColumnSchema> evolved = [];
+        if (statement is MergeStatement { EvolvesSchema: true } merge)
+        {
+            var described = await DescribeAsync(query, $"{ChangeQuery.Ctes(merge)} FROM {ChangeQuery.Source}", ct);
+            var source = ParquetCarrier.WithStoredNames(described);
+            statement = merge = SchemaEvolution.WithoutStars(merge, source);
+            evolved = SchemaEvolution.Changes(merge, source, target);
+        }
+        else if (statement is InsertStatement { Load.MergesSchema: true })
+        {
+            var source = query.Tables.Where(files => files.Load is not null).SelectMany(files => files.Schema.Columns);
+            evolved = [.. source.Where(column => !dataset.Columns.Any(own => NameScope.Same(own.Name, column.Name)))];
+        }
 
-        var source = ParquetCarrier.WithStoredNames(await DescribeAsync(query, $"{ChangeQuery.Ctes(merge)} FROM {ChangeQuery.Source}", ct));
-        merge = SchemaEvolution.WithoutStars(merge, source);
-        var evolved = SchemaEvolution.Changes(merge, source, target).ConvertAll(c => c with { Type = DeltaColumn.Of("", c.Type).SqlType });
+        if (evolved.Count == 0) return await ChangeAsync(query, statement, dataset, target, ct);
+        evolved = evolved.ConvertAll(column => column with { Type = DeltaColumn.Of("", column.Type).SqlType });
         dataset = dataset.With(evolved);
-        query = await ChangeAsync(query, merge, dataset, target with { Schema = dataset.Table(target.Schema.Name) }, ct);
-        return query with { Statement = query.Statement! with { Evolved = evolved.Count > 0 ? evolved : null } };
+        query = await ChangeAsync(query, statement, dataset, target with { Schema = dataset.Table(target.Schema.Name) }, ct);
+        return query with { Statement = query.Statement! with { Evolved = evolved } };
     }
 
     private async Task<LoweredQuery> ChangeAsync(

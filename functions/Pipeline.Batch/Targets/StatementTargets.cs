@@ -42,8 +42,9 @@ internal sealed class InsertTarget(BatchOutputSpec output, PlannedStatement stat
         BatchPublisher publisher, OutputWrite write, DeltaSnapshot? table, CancellationToken ct)
     {
         // An INSERT would bring back a column that was dropped or renamed meanwhile, or the table itself.
+        var existing = write.Plan.ResultColumns.Select(column => column.Name).Except(statement.Evolved?.Select(own => own.Name) ?? []);
         if (!write.Plan.HasNothingNew && Output.Mode == BatchOutputSpec.Append
-            && write.Plan.ResultColumns.Select(column => column.Name).Except(table?.Columns.Select(column => column.Name) ?? []).Any())
+            && existing.Except(table?.Columns.Select(column => column.Name) ?? []).Any())
             throw new WriteConflictException(Output.Dataset);
         // Another CREATE TABLE has come first.
         if (statement.Definition is { } defined && table is not null && Output.Mode == BatchOutputSpec.Fail

@@ -227,6 +227,7 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
             input.Slices.Enqueue((slice, fetched));
             input.Count(files[i], fetched);
             local[i] = fetched.ToFile(table.PartitionColumns, files[i].Partition) with { IsUnfiltered = isUnfiltered };
+            if (table.Defaults is { } defaults) local[i] = LoadSchema.WithDefaults(local[i], read, defaults);
             if (files[i].Number is { } number)
                 local[i] = local[i] with { Spans = await SpansAsync(number, files[i], fetched, read, cancellationToken) };
         }, cancellationToken);

@@ -14,7 +14,4 @@ public sealed record TableFacts(
 {
     /// <summary>The hint without the values that it quotes, one finding each.</summary>
     internal IReadOnlyList<string> Warnings { get; init; } = [];
-
-    /// <summary>The decimal marks of the columns that have fractions.</summary>
-    internal IReadOnlyDictionary<string, DecimalMark>? Marks { get; init; }
 }

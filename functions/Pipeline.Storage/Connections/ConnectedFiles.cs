@@ -3,18 +3,11 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Storage;
 
 /// <summary>The files that a path behind a connection stands for. They are read as one table, all of them or none.</summary>
-/// <param name="Files">The files, which are all Parquet or all CSV.</param>
-/// <param name="AreParquet">Which of the two.</param>
-internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, bool AreParquet)
+/// <param name="Files">The files.</param>
+/// <param name="Format">The format that they all have.</param>
+internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, FileFormat Format)
 {
     private const int ParallelReads = 16;
-
-    private enum Format
-    {
-        Other,
-        Parquet,
-        Csv,
-    }
 
     /// <summary>The visible, non-empty files in a folder.</summary>
     /// <param name="store">The store in which it is mounted.</param>
@@ -53,24 +46,25 @@ internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, bool AreP
     public static async Task<ConnectedFiles> ClassifyAsync(
         IObjectStore store, ConnectedName folder, IReadOnlyList<ObjectInfo> files, CancellationToken ct)
     {
-        var formats = new Format[files.Count];
+        var formats = new FileFormat?[files.Count];
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };
         await Parallel.ForAsync(0, files.Count, options, async (i, token) => formats[i] = await FormatOfAsync(store, files[i], token));
-        var format = formats.Contains(Format.Parquet) ? Format.Parquet : Format.Csv;
+        var format = FileFormat.All.FirstOrDefault(one => formats.Contains(one), FileFormat.Parquet);
         var paths = files.Index().ToLookup(file => formats[file.Index] == format, file => file.Item.Path.Split('/', 2)[1]);
-        if (!paths[false].Any()) return new ConnectedFiles(files, format == Format.Parquet);
+        if (!paths[false].Any()) return new ConnectedFiles(files, format);
         var others = FileNames.Some([.. paths[false]]);
         throw new StorageException(paths[true].Any()
-            ? $"'{folder}' has {(format == Format.Parquet ? "Parquet" : "CSV")} files, and others that would be left out: {others}. "
+            ? $"'{folder}' has {format.Name} files, and others that would be left out: {others}. "
                 + $"Move those, or choose the files with a glob, such as '{folder.Below($"**/{PatternOf([.. paths[true]])}")}'."
-            : $"'{folder}' has no Delta table, Parquet or CSV files, but {others}. Upload files of other formats as a dataset.");
+            : $"'{folder}' has no Delta table, {FileFormat.Names} files, but {others}. Upload files of other formats as a dataset.");
     }
 
     /// <summary>The files as a table of a name.</summary>
     public async Task<DatasetSnapshot> DescribeAsync(
-        DatasetCatalog catalog, string name, TextOptions? options, KnownColumns? target, CancellationToken ct)
+        DatasetCatalog catalog, string name, TextOptions? options, LoadTarget? target, CancellationToken ct)
     {
-        if (!AreParquet) return await CsvSource.DescribeAsync(catalog.Store, name, Files, options ?? TextOptions.None, target, ct);
+        if (Format != FileFormat.Parquet)
+            return await RowFiles.DescribeAsync(catalog.Store, name, Files, options ?? TextOptions.None, target, ct);
         return options is null ? await catalog.DescribeFolderAsync(name, Files, ct)
             : throw new StorageException($"'{name}' has Parquet files, which take no options.");
     }
@@ -79,13 +73,12 @@ internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, bool AreP
     private static bool HasContent(ObjectInfo file) => DatasetFolders.IsDataFile(file.Path)
         || (file.Length > 0 && !DatasetFolders.IsHiddenFile(file.Path) && !DatasetFolders.IsTableFile(file.Path));
 
-    private static async Task<Format> FormatOfAsync(IObjectStore store, ObjectInfo file, CancellationToken ct)
+    private static async Task<FileFormat?> FormatOfAsync(IObjectStore store, ObjectInfo file, CancellationToken ct)
     {
-        if (file.Path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase)) return Format.Parquet;
-        if (CsvSource.Is(file.Path)) return Format.Csv;
+        if (FileFormat.Of(file.Path) is { } named) return named;
         var magic = new byte[4];
         await store.ReadRangeAsync(file.Container, file.Path, 0, magic, null, ct);
-        return magic.AsSpan().SequenceEqual("PAR1"u8) ? Format.Parquet : Format.Other;
+        return magic.AsSpan().SequenceEqual("PAR1"u8) ? FileFormat.Parquet : null;
     }
 
     // The extension that all files share, or else the characters that their names start with.

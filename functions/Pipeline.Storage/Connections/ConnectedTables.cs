@@ -5,7 +5,7 @@ namespace Pipeline.Storage;
 /// <summary>Opens the tables that queries name as <c>CONNECTION:TABLE</c>.</summary>
 internal sealed partial class ConnectedTables(DatasetCatalog catalog, DeltaLog log)
 {
-    /// <summary>Opens a database table, a Delta table, or Parquet or CSV files.</summary>
+    /// <summary>Opens a database table, a Delta table, or plain files.</summary>
     /// <exception cref="StorageException">There is no such table, or it cannot be read.</exception>
     public async Task<DatasetSnapshot> FindAsync(ConnectedName name, DatasetVersion wanted, CancellationToken ct)
     {
@@ -24,7 +24,7 @@ internal sealed partial class ConnectedTables(DatasetCatalog catalog, DeltaLog l
             throw new StorageException($"'{name}' is a Delta table or has a policy, so it takes no options.");
         var mount = ConnectedStore.MountOf(name);
         // Spark gives the names of files to folders, too.
-        var hasExtension = DatasetFolders.IsDataFile(PathOfFile(name)) || CsvSource.Is(PathOfFile(name));
+        var hasExtension = FileFormat.Of(name.Table) is not null;
         var file = hasExtension ? await FindFileAsync(name, ct) : null;
         if (file is null && await log.FindAsync(mount, ct) is not null) return await FindMountedAsync();
 
@@ -76,7 +76,7 @@ internal sealed partial class ConnectedTables(DatasetCatalog catalog, DeltaLog l
     private static (ConnectedName Path, TextOptions? Options) SplitOptions(ConnectedName name)
     {
         var parts = OptionsMark().Split(name.Table, 2);
-        var options = parts is [_, var text] ? CsvSource.ParseOptions(text) : null;
+        var options = parts is [_, var text] ? RowFileOptions.Parse(text) : null;
         var path = name with { Table = parts[0] };
         CheckPath(path);
         return (path, options);
@@ -163,7 +163,7 @@ internal sealed partial class ConnectedTables(DatasetCatalog catalog, DeltaLog l
     }
 
     private static DatasetNotFoundException NotFound(ConnectedName name) => new(
-        $"Connection '{name.Connection}' has no Delta table, Parquet or CSV files in '{name.Table}'. "
+        $"Connection '{name.Connection}' has no Delta table, {FileFormat.Names} files in '{name.Table}'. "
         + "Check the folder's name, which is case-sensitive, and the connection's container.");
 
     // Any other question mark is a wildcard.

@@ -6,7 +6,7 @@ namespace Pipeline.Storage;
 /// <param name="Options">The options after the name; null for none.</param>
 internal sealed record FileListing(ConnectedName Folder, IReadOnlyList<ObjectInfo> Files, TextOptions? Options = null)
 {
-    /// <summary>The files as a table. CSV is read with the types of the table that it is loaded into.</summary>
-    public async Task<DatasetSnapshot> DescribeAsync(DatasetCatalog catalog, string name, KnownColumns target, CancellationToken ct) =>
+    /// <summary>The files as a table. All but Parquet are read with the types of the table that they are loaded into.</summary>
+    public async Task<DatasetSnapshot> DescribeAsync(DatasetCatalog catalog, string name, LoadTarget target, CancellationToken ct) =>
         await (await ConnectedFiles.ClassifyAsync(catalog.Store, Folder, Files, ct)).DescribeAsync(catalog, name, Options, target, ct);
 }

@@ -33,18 +33,21 @@ internal sealed record ColumnDefaults(IReadOnlyList<ColumnDefinition> ForAdded, 
     {
         var found = columns.Where(column => ColumnDefinition.DefaultOf(column) is not null && isWanted?.Invoke(column.Name) != false)
             .Select(ColumnDefinition.Of).ToList();
-        foreach (var column in found)
-        {
-            try
-            {
-                await StoredExpression.ParseAsync(column.Default!, ct);
-            }
-            catch (SqlException e)
-            {
-                throw new IncompatibleColumnsException($"The default of column '{column.Name}' is not valid. {e.Reason}");
-            }
-        }
-
+        foreach (var column in found) await CheckAsync(column.Name, column.Default!, ct);
         return found;
+    }
+
+    /// <summary>Checks that a default from a log is safe to run.</summary>
+    /// <exception cref="IncompatibleColumnsException">It is not.</exception>
+    public static async Task CheckAsync(string column, string sql, CancellationToken ct)
+    {
+        try
+        {
+            await StoredExpression.ParseAsync(sql, ct);
+        }
+        catch (SqlException e)
+        {
+            throw new IncompatibleColumnsException($"The default of column '{column}' is not valid. {e.Reason}");
+        }
     }
 }

@@ -72,7 +72,7 @@ internal static class DatasetSchema
 
     /// <summary>Whether a file was converted from CSV, JSON or Excel.</summary>
     public static bool IsInferred(DatasetFile file) =>
-        TableFile.Is(DatasetUploads.ShownName(file.Object.Path)[..^DatasetFolders.Extension.Length]);
+        TableFile.MayBe(DatasetUploads.ShownName(file.Object.Path)[..^DatasetFolders.Extension.Length]);
 
     /// <summary>Whether a file has no value in a column.</summary>
     public static bool HasOnlyNulls(DatasetFile file, string name) =>

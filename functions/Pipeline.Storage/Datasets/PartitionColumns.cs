@@ -41,6 +41,7 @@ internal static class PartitionColumns
             throw new SchemaMismatchException($"A partition folder of '{path}' has an invalid value: {e.Message}. Rename it.");
         }
 
+        pairs = AzureMonitorFolders.Normalize(pairs);
         return pairs.GroupBy(p => p.Key, StringComparer.OrdinalIgnoreCase).FirstOrDefault(g => g.Count() > 1) is { } twice
             ? throw new SchemaMismatchException($"'{path}' has two folders for the partition column '{twice.Key}'. Rename one of them.")
             : pairs;

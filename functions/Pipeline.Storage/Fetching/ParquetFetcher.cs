@@ -24,8 +24,15 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
     {
         ArgumentNullException.ThrowIfNull(slice);
         ArgumentNullException.ThrowIfNull(folder);
-        if (CsvSource.IsVersion(slice.ETag)) return await CsvSource.FetchAsync(store, slice, folder, ct);
+        if (RowFileVersion.Is(slice.ETag)) return await RowFiles.FetchAsync(store, slice, folder, ct);
         if (Databases is not null && IDatabases.IsRange(slice.ETag)) return await Databases.FetchAsync(slice, folder, ct);
+        var local = await FetchParquetAsync(slice, folder, ct);
+        await VariantGuard.CheckAsync(slice, local, ct);
+        return local;
+    }
+
+    private async Task<LocalSlice> FetchParquetAsync(ParquetSlice slice, TaskFolder folder, CancellationToken ct)
+    {
         var (file, footer) = await OpenAsync(slice, ct);
         var rowGroups = slice.RowGroups.Distinct().Order().ToList();
         if (rowGroups.Exists(g => g < 0 || g >= footer.RowGroups.Count))

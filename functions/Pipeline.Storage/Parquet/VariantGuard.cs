@@ -28,6 +28,32 @@ internal static class VariantGuard
         () => store.OpenReadAsync(file.Object.Container, file.Object.Path, ct),
         DatasetUploads.ShownName(file.Object.Path), file.Footer, ct);
 
+    /// <summary>
+    /// Checks the fetched columns that no upload has checked: variants behind a connection, and structs without the annotation, which only
+    /// a Delta log makes variants.
+    /// </summary>
+    /// <exception cref="CorruptParquetException">A value is corrupt or nested too deeply.</exception>
+    public static async Task CheckAsync(ParquetSlice slice, LocalSlice local, CancellationToken ct)
+    {
+        if (ReadColumns("\"metadata\" BLOB") is { Count: > 0 } structs) await CheckValuesAsync(local.Path, slice.Path, structs, false, ct);
+        if (!ConnectedName.Is(slice.Path) || ReadColumns("JSON") is not { Count: > 0 } annotated) return;
+        var footer = await FooterReader.ReadAsync(local.Path, slice.Path, ct);
+        if (local.IsInPlace)
+        {
+            await CheckAsync(local.Path, slice.Path, footer with { Columns = annotated }, ct);
+        }
+        else if (WithoutVariants(footer.Bytes.Span) is { } plainFooter)
+        {
+            // The task's own file is sparse, and a copy of it would not be.
+            await ReplaceFooterAsync(local.Path, plainFooter, ct);
+            await CheckValuesAsync(local.Path, slice.Path, annotated, wereAnnotated: true, ct);
+            await ReplaceFooterAsync(local.Path, footer.Bytes, ct);
+        }
+
+        List<DatasetColumn> ReadColumns(string type) => [.. local.Columns.Where(column =>
+            column.Type.Contains(type, StringComparison.Ordinal) && slice.Columns.Contains(column.Name, StringComparer.OrdinalIgnoreCase))];
+    }
+
     private static async Task CheckAsync(Func<Task<Stream>> open, string name, ParquetFooter footer, CancellationToken ct)
     {
         var columns = footer.Columns.Where(c => c.Type.Contains("JSON", StringComparison.Ordinal)).ToList();
@@ -38,18 +64,30 @@ internal static class VariantGuard
         await using (var target = File.Create(copy))
         {
             await original.CopyToAsync(target, ct);
-            target.Position -= plainFooter.Length;
-            await target.WriteAsync(plainFooter, ct);
         }
 
+        await ReplaceFooterAsync(copy, plainFooter, ct);
+        await CheckValuesAsync(copy, name, columns, wereAnnotated: true, ct);
+    }
+
+    private static async Task ReplaceFooterAsync(string file, ReadOnlyMemory<byte> footer, CancellationToken ct)
+    {
+        using var handle = File.OpenHandle(file, FileMode.Open, FileAccess.ReadWrite);
+        await RandomAccess.WriteAsync(handle, footer, RandomAccess.GetLength(handle) - footer.Length, ct);
+    }
+
+    private static async Task CheckValuesAsync(
+        string file, string name, List<DatasetColumn> columns, bool wereAnnotated, CancellationToken ct)
+    {
+        using var folder = TaskFolder.Create();
         using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
         try
         {
-            var source = $"read_parquet({SqlText.File(copy)}, hive_partitioning = false)";
+            var source = $"read_parquet({SqlText.File(file)}, hive_partitioning = false)";
             foreach (var column in columns.Select(c => $"SELECT {SqlText.Name(c.Name)} AS v FROM {source}"))
             {
-                foreach (var query in Values(DuckDbType.Parse((await session.DescribeAsync(column, ct))[0].Type), column))
-                    await session.RunAsync($"FROM ({query}) WHERE v IS NOT NULL", CheckRows, ct);
+                foreach (var query in Values(DuckDbType.Parse((await session.DescribeAsync(column, ct))[0].Type), column, wereAnnotated))
+                    await session.RunAsync($"FROM ({query}) WHERE v IS NOT NULL", rows => CheckRows(rows, wereAnnotated), ct);
             }
         }
         catch (Exception e) when (e is InvalidDataException or SqlException or SqlExecutionException { MayHeal: false })
@@ -87,17 +125,20 @@ internal static class VariantGuard
         return patched;
     }
 
-    // A query for each binary field named "value". A shredded variant has several.
-    private static IEnumerable<string> Values(DuckDbType type, string query) => type.Name switch
+    // A query for each binary field named "value". A shredded variant has several. Without the annotation, queries decode the
+    // concatenation of the metadata and the value.
+    private static IEnumerable<string> Values(DuckDbType type, string query, bool wereAnnotated) => type.Name switch
     {
-        "LIST" => Values(type.Children[0].Type, $"SELECT unnest(v) AS v FROM ({query})"),
+        "LIST" => Values(type.Children[0].Type, $"SELECT unnest(v) AS v FROM ({query})", wereAnnotated),
         "MAP" => type.Children.Zip(["map_keys", "map_values"])
-            .SelectMany(c => Values(c.First.Type, $"SELECT unnest({c.Second}(v)) AS v FROM ({query})")),
+            .SelectMany(c => Values(c.First.Type, $"SELECT unnest({c.Second}(v)) AS v FROM ({query})", wereAnnotated)),
+        _ when !wereAnnotated && type.Children.Count == 2 && type.Children.All(c => c is ("value" or "metadata", { Name: "BLOB" })) =>
+            [$"SELECT v['metadata'] || v['value'] AS v FROM ({query})"],
         _ => type.Children.SelectMany((c, i) => $"SELECT struct_extract_at(v, {i + 1}) AS v FROM ({query})" is var field
-            && c is { Field: "value", Type.Name: "BLOB" } ? [field] : Values(c.Type, field)),
+            && wereAnnotated && c is { Field: "value", Type.Name: "BLOB" } ? [field] : Values(c.Type, field, wereAnnotated)),
     };
 
-    private static bool CheckRows(DbDataReader rows)
+    private static bool CheckRows(DbDataReader rows, bool wereAnnotated)
     {
         while (rows.Read())
         {
@@ -105,10 +146,21 @@ internal static class VariantGuard
             var value = new byte[stream.Length];
             stream.ReadExactly(value);
             var budget = value.Length;
-            if (value.Length > 0) CheckValue(value, 0, depth: 0, ref budget);
+            var start = wereAnnotated ? 0 : MetadataLength(value);
+            if (start < value.Length) CheckValue(value, start, depth: 0, ref budget);
         }
 
         return true;
+    }
+
+    // All bytes if they do not start with a variant's metadata: a struct may have such fields by chance.
+    private static long MetadataLength(byte[] bytes)
+    {
+        const int Version = 1;
+        if (bytes is not [var header, ..] || (header & 0x0F) != Version) return bytes.Length;
+        var size = (header >> 6) + 1;
+        var strings = size < bytes.Length ? 1 + (size * (Number(bytes, 1, size) + 2)) : long.MaxValue;
+        return strings <= bytes.Length ? strings + Number(bytes, strings - size, size) : bytes.Length;
     }
 
     // Elements can overlap, so a budget keeps the work linear: a valid value has fewer elements than bytes.

@@ -13,19 +13,15 @@ internal enum TypeSource
 
     /// <summary>The option <c>types</c> names it.</summary>
     Option,
+
+    /// <summary>A sample of the files that are read in place has it, and it cannot be widened.</summary>
+    Sample,
 }
 
 /// <summary>A type that a column has before the file is read.</summary>
 /// <param name="Type">The type, as DuckDB prints it.</param>
 /// <param name="Source">Where it comes from.</param>
-internal sealed record KnownType(string Type, TypeSource Source)
-{
-    /// <summary>The decimal mark that this column has in another file of the table; null if that is not known.</summary>
-    public DecimalMark? Mark { get; init; }
-
-    /// <summary>Likewise, the order of day and month.</summary>
-    public DateOrder? Order { get; init; }
-}
+internal sealed record KnownType(string Type, TypeSource Source);
 
 /// <summary>The columns that the options and the target table have, by their names in any case.</summary>
 internal sealed class KnownColumns(IEnumerable<KeyValuePair<string, KnownType?>> columns)
@@ -35,6 +31,15 @@ internal sealed class KnownColumns(IEnumerable<KeyValuePair<string, KnownType?>>
 
     /// <summary>No columns.</summary>
     public static KnownColumns None { get; } = new([]);
+
+    /// <summary>Their names.</summary>
+    public IEnumerable<string> Names => _columns.Keys;
+
+    /// <summary>
+    /// Whether they are for JSON behind a connection, which services write and users cannot edit. A file may then have no rows, and the
+    /// seventh decimal of Azure's timestamps is truncated and reported for a declared type too.
+    /// </summary>
+    public bool AreForConnectedJson { get; init; }
 
     /// <summary>Whether there is such a column, with or without a type.</summary>
     public bool Contains(string name) => _columns.ContainsKey(name);
@@ -55,8 +60,7 @@ internal sealed class KnownColumns(IEnumerable<KeyValuePair<string, KnownType?>>
             {
                 _ = DuckDbType.Parse(type);
                 var described = await session.DescribeAsync(SqlText.EmptySelect([new ColumnSchema("value", type)]), ct);
-                var known = new KnownType(described[0].Type, TypeSource.Option) { Mark = TypeOf(name)?.Mark, Order = TypeOf(name)?.Order };
-                given.Add(new(name, known));
+                given.Add(new(name, new KnownType(described[0].Type, TypeSource.Option)));
             }
             catch (SqlException e) when (e.Kind == SqlErrorKind.TooLarge)
             {
@@ -68,7 +72,7 @@ internal sealed class KnownColumns(IEnumerable<KeyValuePair<string, KnownType?>>
             }
         }
 
-        return new KnownColumns([.. given, .. _columns]);
+        return new KnownColumns([.. given, .. _columns]) { AreForConnectedJson = AreForConnectedJson };
     }
 }
 
@@ -82,4 +86,7 @@ internal sealed record ReadContext(TextOptions Options, KnownColumns Known)
 
     /// <summary>Whether the file is JSON, so that each of its cells is a JSON value as it is.</summary>
     public bool IsJson { get; init; }
+
+    /// <summary>The positions of the columns in which a workbook has durations.</summary>
+    public IReadOnlyCollection<int> DurationColumns { get; init; } = [];
 }

@@ -4,7 +4,7 @@ using Pipeline.Sql;
 namespace Pipeline.Storage;
 
 /// <summary>
-/// Makes Parquet of the files in which people and programs save tables: text, JSON, Excel and Arrow, compressed or not.
+/// Makes Parquet of the files in which people and programs save tables: text, JSON, Avro, Excel and Arrow, compressed or not.
 /// </summary>
 /// <remarks>
 /// Every format takes the same way from a cell to a column, so that a value is stored as it was written:
@@ -14,7 +14,7 @@ namespace Pipeline.Storage;
 /// <item><see cref="CellSpeller"/> writes each cell as DuckDB reads it: 1.234,50 becomes the string 1234.50.</item>
 /// <item><see cref="CellCast"/> casts the strings by the rules of INSERT.</item>
 /// </list>
-/// Each step adds what it guesses, skips or changes to a <see cref="ReadReport"/>. Arrow has types, and so needs no second step.
+/// Each step adds what it guesses, skips or changes to a <see cref="ReadReport"/>. Arrow and Avro have types, and need no second step.
 /// </remarks>
 internal static class TableFile
 {
@@ -23,14 +23,23 @@ internal static class TableFile
     private static readonly string[] s_arrow = [".arrow", ".feather", ".ipc"];
 
     /// <summary>What a person may save a table as, in words.</summary>
-    public const string Formats = "Parquet, CSV, TSV, JSON, Excel or Arrow";
+    public const string Formats = "Parquet, CSV, TSV, JSON, Avro, Excel or Arrow";
 
     /// <summary>Whether a file is such a table, by its name; it may be compressed, <c>.csv.gz</c>.</summary>
     public static bool Is(string path) => Packed.Is(path, out var inner) ? inner.Length == 0 || Is(inner)
-        : LineTable.Is(path) || IsPlainText(path) || IsJson(path) || HasExtension(path, s_arrow) || Workbook.Is(path);
+        : LineTable.Is(path) || IsPlainText(path) || IsJson(path) || HasExtension(path, s_arrow) || Workbook.Is(path) || AvroTable.Is(path);
+
+    /// <summary>Whether it is such a table, or one of the <see cref="TxtFiles"/>, whose content decides.</summary>
+    public static bool MayBe(string path) => Is(path) || TxtFiles.Is(path);
 
     /// <summary>Whether a file is text that is not compressed, by its name.</summary>
     public static bool IsPlainText(string path) => HasExtension(path, s_text);
+
+    /// <summary>Whether a file is JSON or JSON Lines that is not compressed, by its name.</summary>
+    public static bool IsJson(string path) => HasExtension(path, [".json", .. s_jsonLines]);
+
+    /// <summary>Whether its name says that each object is a row.</summary>
+    public static bool IsJsonLines(string path) => HasExtension(path, s_jsonLines);
 
     /// <summary>Writes the table as Parquet.</summary>
     /// <param name="file">The file.</param>
@@ -68,11 +77,17 @@ internal static class TableFile
         if (LineTable.Is(name)) return await LineTable.ConvertAsync(file, context, folder, ct);
         if (Workbook.Is(name)) return await TextTable.ConvertWorkbookAsync(file, context, folder, ct);
         if (IsJson(name))
-            return (await JsonTable.ConvertAsync(file, HasExtension(name, s_jsonLines), context, folder, ct), new TableFacts("JSON"));
+            return (await JsonTable.ConvertAsync(file, IsJsonLines(name), context, folder, ct), new TableFacts("JSON"));
         if (HasExtension(name, s_arrow))
         {
             var converted = await ArrowTable.ConvertAsync(file, context.Report, folder, ct);
             return (await CastAsync(converted, name, context, folder, ct), new TableFacts("Arrow"));
+        }
+
+        if (AvroTable.Is(name))
+        {
+            var converted = await AvroTable.ConvertAsync(file, context.Report, folder, ct);
+            return (await CastAsync(converted, name, context, folder, ct), new TableFacts("Avro"));
         }
 
         return HasExtension(name, [DatasetFolders.Extension])
@@ -89,14 +104,12 @@ internal static class TableFile
             ? new ColumnCast(column.Name, given.Type) { From = column.Type, Source = given.Source }
             : new ColumnCast(column.Name, footer.OriginalType(column)) { From = column.Type }).ToList();
         if (casts.TrueForAll(cast => cast.Source is null)) return parquet;
-        await VariantGuard.CheckAsync(parquet, name, footer, ct);
+        await NewParquet.CheckAsync(parquet, name, ct);
         var target = folder.File("typed.parquet");
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         await CellCast.WriteAsync(session, parquet, casts, target, ct);
         return target;
     }
-
-    private static bool IsJson(string path) => HasExtension(path, [".json", .. s_jsonLines]);
 
     private static bool HasExtension(string path, string[] extensions) =>
         extensions.Any(extension => path.EndsWith(extension, StringComparison.OrdinalIgnoreCase));

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using Avro;
+using Pipeline.Storage;
 
 namespace Pipeline.Streams.Kafka;
 

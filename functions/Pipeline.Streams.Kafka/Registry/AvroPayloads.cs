@@ -1,4 +1,5 @@
 using Avro;
+using Pipeline.Storage;
 
 namespace Pipeline.Streams.Kafka;
 
@@ -22,5 +23,17 @@ internal sealed class AvroPayloads(string text, IEnumerable<ReferencedSchema> re
         record.Fields.SelectMany(field => field.Type.NonNull is { Meaning: AvroMeaning.Plain, Fields.Length: > 0 } inner
             && inner != record && !outer.Contains(inner) && path.Length + 1 < SchemaColumns.MaxDepth
                 ? Fields(inner, [.. path, field.Name], [.. outer, record])
-                : [([.. path, field.Name], field.Type.NonNull.ColumnType)]);
+                : [([.. path, field.Name], ColumnType(field.Type.NonNull))]);
+
+    private static string ColumnType(AvroType type) => (type.Meaning, type.Tag) switch
+    {
+        (AvroMeaning.Decimal, _) => JsonValues.DecimalType(type.Digits.Precision, type.Digits.Scale),
+        (AvroMeaning.VariableScaleDecimal, _) => JsonValues.VariableDecimalType,
+        (AvroMeaning.Date, _) => "DATE",
+        (not AvroMeaning.Plain, _) => "TIMESTAMP",
+        (_, Schema.Type.Boolean) => "BOOLEAN",
+        (_, Schema.Type.Int or Schema.Type.Long) => "BIGINT",
+        (_, Schema.Type.Float or Schema.Type.Double) => "DOUBLE",
+        _ => "VARCHAR",
+    };
 }

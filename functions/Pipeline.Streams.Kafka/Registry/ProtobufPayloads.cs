@@ -3,6 +3,7 @@ extern alias ProtoParser;
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Text.Json;
+using Pipeline.Storage;
 using FieldType = ProtoParser::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 
 namespace Pipeline.Streams.Kafka;

@@ -89,7 +89,7 @@ public sealed class UploadViewTests(DashboardSite site)
 
         await DropAsync(tab, "rows.docx", "a,b"u8.ToArray());
 
-        await tab.SeesAsync("No Parquet, CSV, JSON, Excel or Arrow files found");
+        await tab.SeesAsync("No Parquet, CSV, JSON, Avro, Excel or Arrow files found");
     }
 
     private static async Task DropAsync(DashboardPage tab, string name, byte[] content)

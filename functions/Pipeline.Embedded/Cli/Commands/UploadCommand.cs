@@ -27,7 +27,7 @@ internal sealed class UploadCommand : Verb
     private readonly TableOptions _table = new();
 
     public UploadCommand()
-        : base("upload", "Upload files to a dataset: Parquet, CSV, TSV, JSON, Excel or Arrow, optionally compressed")
+        : base("upload", "Upload files to a dataset: Parquet, CSV, TSV, JSON, Avro, Excel or Arrow, optionally compressed")
     {
         Arguments.Add(_path);
         Arguments.Add(_dataset);

@@ -46,7 +46,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
         public bool IsLog => Path.StartsWith($"{DeltaPath.Log}/", StringComparison.Ordinal);
 
         /// <summary>Whether its name says no more than that it is text, which may be a table.</summary>
-        public bool IsText => Path.EndsWith(".txt", StringComparison.OrdinalIgnoreCase) || Path.EndsWith(".txt.gz", StringComparison.OrdinalIgnoreCase);
+        public bool IsText => TxtFiles.Is(Path);
     }
 
     /// <summary>Reads what is at a path: a table file, a folder tree of them, a glob, or a file that programs read by name.</summary>
@@ -101,7 +101,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
         var local = Read(path, workingFolder, lines);
         if (!local.IsFileByName) return local;
         var tables = local.Files.Where(file => file.IsText)
-            .Select(file => file with { Path = Regex.Replace(file.Path, @"\.txt(?=$|\.gz$)", ".tsv", RegexOptions.IgnoreCase) }).ToList();
+            .Select(file => file with { Path = TxtFiles.AsTable(file.Path) }).ToList();
         return tables.Count > 0 ? local with { Files = tables } : throw NoTable(path);
     }
 

@@ -29,10 +29,13 @@ internal sealed record ColumnCast(string Name, string Type)
     {
         var shown = value.Length > MaxShownCharacters ? $"{value[..MaxShownCharacters]}…" : value;
         var cause = $"{place} has '{shown}' in column '{Name}', which {Type} cannot store without changing it";
-        return new FormatException(Source == TypeSource.Option
-            ? $"Cannot convert to the requested types: {cause}. Correct the value, or choose another type."
-            : $"Cannot convert to the table's types: {cause}. Correct the value, or widen the column: "
-                + $"ALTER TABLE … ALTER COLUMN {SqlText.Name(Name)} TYPE ….");
+        return new FormatException(Source switch
+        {
+            TypeSource.Option => $"Cannot convert to the requested types: {cause}. Correct the value, or choose another type.",
+            TypeSource.Sample => $"It differs from the sampled files: {cause}. To read any value, use --types {Name}=JSON.",
+            _ => $"Cannot convert to the table's types: {cause}. Correct the value, or widen the column: "
+                + $"ALTER TABLE … ALTER COLUMN {SqlText.Name(Name)} TYPE ….",
+        });
     }
 }
 

@@ -12,6 +12,10 @@ internal sealed class TimestampSpeller(CellColumn column, ReadContext context) :
 
     private static readonly DateTime s_serialEpoch = new(1899, 12, 30);
 
+    private readonly bool _truncates = column.IsStrict
+        ? context.Known.AreForConnectedJson && !column.Wanted!.Type.Contains("TIMESTAMP_NS", StringComparison.Ordinal)
+        : column.Wanted?.Type != "TIMESTAMP_NS";
+
     protected override string? Spell(CellKind kind, ReadOnlySpan<char> value)
     {
         var order = Context.Options.DateOrder is null && TextValues.IsDottedDate(value) ? DateOrder.Dmy : Column.Form.Order;
@@ -19,7 +23,7 @@ internal sealed class TimestampSpeller(CellColumn column, ReadContext context) :
         if (!hasTime) return time.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
         if (offset is { Ticks: not 0 }) Count(CellChange.ConvertedToUtc);
         var fraction = TextValues.SecondFraction(value);
-        if (fraction.Length > MicrosecondDigits && !Column.IsStrict && Column.Wanted?.Type != "TIMESTAMP_NS")
+        if (fraction.Length > MicrosecondDigits && _truncates)
         {
             Count(CellChange.TruncatedNanoseconds);
             fraction = fraction[..MicrosecondDigits];

@@ -6,19 +6,13 @@ using Apache.Arrow;
 using Apache.Arrow.Arrays;
 using Apache.Arrow.Types;
 using Pipeline.Sql;
+using static Pipeline.Storage.ScalarText;
 
 namespace Pipeline.Storage;
 
 /// <summary>Spells the values of an Arrow column, or those nested in it, as <see cref="CellCast"/> reads them.</summary>
 internal sealed class ArrowCells
 {
-    private const long NanosecondsPerMicrosecond = 1_000;
-    private const long NanosecondsPerSecond = 1_000_000_000;
-    private const long NanosecondsPerDay = NanosecondsPerSecond * TimeSpan.SecondsPerDay;
-
-    // The Gregorian calendar repeats after 400 years.
-    private const int DaysPerCycle = 146_097;
-
     private readonly IArrowType _type;
     private readonly string _column;
     private readonly ReadReport _report;
@@ -139,8 +133,6 @@ internal sealed class ArrowCells
             $"Column '{_column}' has the unsupported type {array.Data.DataType.Name}. Save the table as Parquet."),
     };
 
-    private static string Print<T>(T number) where T : IFormattable => number.ToString(null, CultureInfo.InvariantCulture);
-
     private static (int Precision, int Scale)? DecimalOf(IArrowType type) => type switch
     {
         Decimal32Type number => (number.Precision, number.Scale),
@@ -149,16 +141,6 @@ internal sealed class ArrowCells
         Decimal256Type number => (number.Precision, number.Scale),
         _ => null,
     };
-
-    private static string DecimalType(int precision, int scale) => precision > TextNumbers.DecimalDigits || scale < 0 || scale > precision
-        ? "VARCHAR" : $"DECIMAL({SqlText.Number(precision)},{SqlText.Number(scale)})";
-
-    private static string Decimal(BigInteger unscaled, int scale)
-    {
-        if (scale is <= 0 or > byte.MaxValue) return scale == 0 ? Print(unscaled) : $"{Print(unscaled)}e{SqlText.Number(-(long)scale)}";
-        var digits = Print(BigInteger.Abs(unscaled)).PadLeft(scale + 1, '0');
-        return $"{(unscaled.Sign < 0 ? "-" : "")}{digits[..^scale]}.{digits[^scale..]}";
-    }
 
     // DuckDB writes infinity as the largest number.
     private static string? Infinite(long value, long max) => (value == max, value == -max) switch
@@ -188,24 +170,9 @@ internal sealed class ArrowCells
     private string Timestamp(long value, TimeUnit unit, bool keepsNanoseconds)
     {
         if (Infinite(value, long.MaxValue) is { } infinite) return infinite;
-        var nanoseconds = Nanoseconds(value, unit);
-        var ofDay = (long)(((nanoseconds % NanosecondsPerDay) + NanosecondsPerDay) % NanosecondsPerDay);
-        var date = Date(checked((long)((nanoseconds - ofDay) / NanosecondsPerDay)));
+        var (date, ofDay) = SplitDay(Nanoseconds(value, unit));
         _hasNanoseconds |= ofDay % NanosecondsPerMicrosecond != 0;
         return $"{date} {Time(keepsNanoseconds ? ofDay : Microseconds(ofDay) * NanosecondsPerMicrosecond)}";
-    }
-
-    private static string Date(long days)
-    {
-        var cycles = (long)Math.Floor(days / (double)DaysPerCycle);
-        var date = DateOnly.FromDateTime(DateTime.UnixEpoch).AddDays((int)(days - (cycles * DaysPerCycle)));
-        return string.Create(CultureInfo.InvariantCulture, $"{date.Year + (cycles * 400):D4}-{date.Month:D2}-{date.Day:D2}");
-    }
-
-    private static string Time(long nanoseconds)
-    {
-        var (seconds, fraction) = Math.DivRem(nanoseconds, NanosecondsPerSecond);
-        return string.Create(CultureInfo.InvariantCulture, $"{seconds / 3600:D2}:{seconds / 60 % 60:D2}:{seconds % 60:D2}.{fraction:D9}");
     }
 
     // Apache.Arrow trusts the offsets in a file, and reads outside its buffers if they are corrupt. Slicing checks them.

@@ -38,6 +38,9 @@ internal sealed class JsonCells : ICellReader
     /// <summary>The number of records so far that are <c>null</c> instead of an object. They are skipped.</summary>
     public long NullRecords { get; private set; }
 
+    /// <summary>The current row as it was written.</summary>
+    public ReadOnlyMemory<byte> Record => _record.WrittenMemory;
+
     /// <summary>The columns that the current row names.</summary>
     public List<int> Present { get; } = [];
 

@@ -28,6 +28,14 @@ internal static class JsonTable
         return target;
     }
 
+    /// <summary>Opens the rows of a file, which is not compressed.</summary>
+    /// <inheritdoc cref="ConvertAsync"/>
+    public static async Task<JsonCells> OpenAsync(string file, bool isLines, ReadContext context, TaskFolder folder, CancellationToken ct)
+    {
+        file = await ToUtf8Async(file, context, folder, ct);
+        return new JsonCells(file, isLines ? null : FindWrappedRows(file, context));
+    }
+
     /// <summary>Checks the nesting of UTF-8 JSON, before anything recurses into it.</summary>
     /// <exception cref="FormatException">It is nested too deeply.</exception>
     public static async Task CheckDepthAsync(string file, CancellationToken ct)
@@ -61,7 +69,8 @@ internal static class JsonTable
         }
 
         if (reader.NullRecords > 0) context.Report.Add($"Skipped {ReadReport.Plural(reader.NullRecords, "null")} in place of an object.");
-        return (reader.Names, seen);
+        if (reader.Line > 0 || !context.Known.AreForConnectedJson) return (reader.Names, seen);
+        return ([.. context.Known.Names], [.. context.Known.Names.Select(_ => new TextColumn(context.Options))]);
     }
 
     // The position of the only array of objects in a file that is one object; null for any other file.

@@ -13,6 +13,9 @@ internal sealed class SheetBlanks
     /// <summary>The number of cells with an error such as #DIV/0!.</summary>
     public long Errors { get; private set; }
 
+    /// <summary>The number of formulas without a result, as libraries write them.</summary>
+    public long UnsavedFormulas { get; private set; }
+
     /// <summary>Whether a cell is an empty string. Rows and columns count from 1.</summary>
     public bool IsEmptyString(int row, int column) => _emptyStrings.Contains((row, column));
 
@@ -70,12 +73,27 @@ internal sealed class SheetBlanks
                 var type = xml.GetAttribute("t");
                 if (type == "e") Errors++;
                 if (type == "inlineStr" && !xml.IsEmptyElement && !HasText(xml)) _emptyStrings.Add((row, column));
+                if (type is null or "n" or "str" or "b" && IsUnsavedFormula(xml, mayBeEmpty: type == "str")) UnsavedFormulas++;
             }
         }
     }
 
     private static int ColumnOf(string reference) =>
         reference.TakeWhile(char.IsAsciiLetterUpper).Aggregate(0, (column, letter) => (column * 26) + letter - 'A' + 1);
+
+    private static bool IsUnsavedFormula(XmlReader xml, bool mayBeEmpty)
+    {
+        if (xml.IsEmptyElement) return false;
+        var (hasFormula, hasResult, element) = (false, false, "");
+        for (var depth = xml.Depth; xml.Read() && xml.Depth > depth;)
+        {
+            if (xml.NodeType == XmlNodeType.Element) element = xml.LocalName;
+            hasFormula |= element == "f";
+            hasResult |= element == "v" && (mayBeEmpty || xml.NodeType == XmlNodeType.Text);
+        }
+
+        return hasFormula && !hasResult;
+    }
 
     private static bool HasText(XmlReader xml)
     {

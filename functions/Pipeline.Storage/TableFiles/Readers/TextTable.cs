@@ -31,8 +31,8 @@ internal static class TextTable
     public static async Task<(string Parquet, TableFacts Facts)> ConvertWorkbookAsync(
         string workbook, ReadContext context, TaskFolder folder, CancellationToken ct)
     {
-        var (file, sheet) = await Workbook.ToTextAsync(workbook, context.Options.Sheet, context.Report, folder);
-        context = context with { Options = context.Options with { Separator = Workbook.Separator } };
+        var (file, sheet, durations) = await Workbook.ToTextAsync(workbook, context.Options.Sheet, context.Report, folder);
+        context = context with { Options = context.Options with { Separator = Workbook.Separator }, DurationColumns = durations };
         using var start = File.OpenText(file);
         var dialect = TextDialect.Read(start, context, mayLackQuotes: false) with { QuotesStrings = true };
         var target = folder.File("table.parquet");
@@ -130,7 +130,7 @@ internal static class TextTable
 
         List<TextColumn> Profile(TextDialect way)
         {
-            var columns = way.Names.Select(_ => new TextColumn(context.Options)).ToList();
+            var columns = way.Names.Select((_, i) => new TextColumn(context.Options, context.DurationColumns.Contains(i))).ToList();
             TextTable.Profile(Open(), way, columns, context.Report, ct);
             return columns;
         }
@@ -183,9 +183,6 @@ internal static class TextTable
         var numbers = layout.Columns.Where(column => column.Form.Type is TextType.Number or TextType.Digits).ToList();
         var separator = layout.Dialect.Separator == TextDialect.NoSeparator ? null : $"{layout.Dialect.Separator}";
         var mark = numbers is [var first, ..] ? first.Form.Mark : (DecimalMark?)null;
-        return new TableFacts("text", encoding.WebName, separator, layout.Dialect.HeaderLine, mark, layout.Order)
-        {
-            Marks = numbers.ToDictionary(column => column.Name, column => column.Form.Mark),
-        };
+        return new TableFacts("text", encoding.WebName, separator, layout.Dialect.HeaderLine, mark, layout.Order);
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using ExcelDataReader;
 using ExcelDataReader.Exceptions;
@@ -22,11 +21,12 @@ internal static class Workbook
     /// <summary>Writes a sheet as text.</summary>
     /// <param name="file">The workbook.</param>
     /// <param name="sheet">Its name; null for the only one that has rows.</param>
-    /// <param name="report">Takes the cells that have errors.</param>
+    /// <param name="report">Takes the cells that are not read as they are shown.</param>
     /// <param name="folder">Where the text goes.</param>
-    /// <returns>The text file, in UTF-8, and the sheet.</returns>
+    /// <returns>The text file, in UTF-8, the sheet, and the positions of its columns with durations.</returns>
     /// <exception cref="FormatException">It is no workbook, or it does not say which sheet is meant.</exception>
-    public static async Task<(string Text, string Sheet)> ToTextAsync(string file, string? sheet, ReadReport report, TaskFolder folder)
+    public static async Task<(string Text, string Sheet, IReadOnlyCollection<int> Durations)> ToTextAsync(
+        string file, string? sheet, ReadReport report, TaskFolder folder)
     {
         Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
         await using var content = File.OpenRead(file);
@@ -38,18 +38,25 @@ internal static class Workbook
         await using var text = new StreamWriter(target, append: false, new UTF8Encoding(false)) { NewLine = "\n" };
         var blanks = SheetBlanks.Find(file, wanted);
         if (blanks.Errors > 0) report.Add($"Read {ReadReport.Plural(blanks.Errors, "error")} such as #DIV/0! as null.");
+        if (blanks.UnsavedFormulas > 0)
+        {
+            report.Add($"Read {ReadReport.Plural(blanks.UnsavedFormulas, "formula")} without a saved result as null. "
+                + "To compute the results, open the workbook in Excel and save it.");
+        }
+
+        var cells = new SheetCells(reader, report);
         for (var row = 1; reader.Read(); row++)
         {
             for (var i = 0; i < reader.FieldCount; i++)
             {
                 if (i > 0) await text.WriteAsync(Separator);
-                await text.WriteAsync(Cell(reader.GetValue(i) ?? (blanks.IsEmptyString(row, i + 1) ? "" : null)));
+                await text.WriteAsync(cells.Spell(i) ?? (blanks.IsEmptyString(row, i + 1) ? "\"\"" : ""));
             }
 
             await text.WriteLineAsync();
         }
 
-        return (target, wanted);
+        return (target, wanted, cells.DurationColumns);
     }
 
     private static IExcelDataReader Open(FileStream content)
@@ -101,14 +108,4 @@ internal static class Workbook
 
         return false;
     }
-
-    private static string Cell(object? value) => value switch
-    {
-        null => "",
-        bool truth => truth ? "true" : "false",
-        DateTime time => time.ToString(time.TimeOfDay == TimeSpan.Zero ? "yyyy-MM-dd" : "yyyy-MM-dd HH:mm:ss.FFF", CultureInfo.InvariantCulture),
-        double number when number == Math.Truncate(number) && Math.Abs(number) < 1e15 => number.ToString("0", CultureInfo.InvariantCulture),
-        IFormattable other => other.ToString(null, CultureInfo.InvariantCulture),
-        _ => $"\"{value.ToString()!.Replace("\"", "\"\"", StringComparison.Ordinal)}\"",
-    };
 }

@@ -5,7 +5,8 @@ namespace Pipeline.Storage;
 
 /// <summary>What the cells of a column can be: each of them rules out what it is not.</summary>
 /// <param name="options">What the user says about the file.</param>
-internal sealed class TextColumn(TextOptions options)
+/// <param name="hasDurations">Whether a workbook formats some of them as durations.</param>
+internal sealed class TextColumn(TextOptions options, bool hasDurations = false)
 {
     private bool _isTruth = true;
     private bool _isUuid = true;
@@ -61,7 +62,7 @@ internal sealed class TextColumn(TextOptions options)
     {
         (true, _, _) => TextType.Truth,
         (_, true, _) => TextType.Uuid,
-        (_, _, true) => TextType.TimeOfDay,
+        (_, _, true) => hasDurations ? TextType.Duration : TextType.TimeOfDay,
         _ => null,
     };
 
@@ -99,6 +100,14 @@ internal sealed class TextColumn(TextOptions options)
         }
     }
 
+    // Of a workbook's literals, only times, durations and timestamps have colons.
+    private static bool IsTime(CellKind kind, ReadOnlySpan<char> value) => kind switch
+    {
+        CellKind.String => TimeOnly.TryParseExact(value, "HH:mm:ss", CultureInfo.InvariantCulture, DateTimeStyles.None, out _),
+        CellKind.Literal => value.Contains(':') && !value.Contains(' '),
+        _ => false,
+    };
+
     private void AddNonFinite(ReadOnlySpan<char> value)
     {
         HasScalars = true;
@@ -113,8 +122,7 @@ internal sealed class TextColumn(TextOptions options)
         _isTruth = _isTruth && TextValues.TryTruth(value, out _);
         // These come back as they were written. Delimited text has always had them as strings.
         _isUuid = _isUuid && kind == CellKind.String && Guid.TryParseExact(value, "D", out _) && !value.ContainsAnyInRange('A', 'F');
-        _isTimeOfDay = _isTimeOfDay && kind == CellKind.String
-            && TimeOnly.TryParseExact(value, "HH:mm:ss", CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
+        _isTimeOfDay = _isTimeOfDay && IsTime(kind, value);
         IsIpAddress = IsIpAddress && value.Count('.') == 3 && IPAddress.IsValid(value);
         var point = Point.Add(kind, value);
         var comma = Comma.Add(kind, value);

@@ -20,7 +20,8 @@ internal static partial class TextHints
     public static void Report(
         ICellReader reader, IReadOnlyList<CellColumn> columns, IReadOnlyList<TextColumn> seen, bool hasHeader, ReadReport report)
     {
-        var inferred = columns.Where(c => !c.IsStrict && c.Form.Type is TextType.Text or TextType.Whole or TextType.Number).ToList();
+        var inferred = columns.Where(c => !c.IsStrict || c.Wanted is { Source: TypeSource.Sample, Type: "VARCHAR" })
+            .Where(c => c.Form.Type is TextType.Text or TextType.Whole or TextType.Number).ToList();
         if (inferred.Count == 0) return;
         var rows = Sample(reader, seen.Count);
         if (hasHeader && ReportRowBelowNames(inferred.FindAll(column => column.Form.Type == TextType.Text), rows, report)) return;

@@ -18,6 +18,7 @@ internal enum TextType
     Uuid,
     TimeOfDay,
     Nested,
+    Duration,
 }
 
 /// <summary>How the cells of a column are read.</summary>
@@ -41,6 +42,7 @@ internal readonly record struct TextForm(TextType Type, DecimalMark Mark = Decim
         TextType.Moment => "TIMESTAMP WITH TIME ZONE",
         TextType.Uuid => "UUID",
         TextType.TimeOfDay => "TIME",
+        TextType.Duration => "INTERVAL",
         _ => Exact ?? "VARCHAR",
     };
 }

@@ -80,7 +80,8 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
     {
         if (context.Known.TypeOf(name) is not { } known) return new CellColumn(index, name, Infer(name, cells));
         var type = DuckDbType.Parse(known.Type);
-        if (type.Name == "VARCHAR") return new CellColumn(index, name, default) { Wanted = known with { Source = TypeSource.Declaration } };
+        if (type.Name == "VARCHAR" && known.Source != TypeSource.Sample)
+            return new CellColumn(index, name, default) { Wanted = known with { Source = TypeSource.Declaration } };
         if (known.Source != TypeSource.Table) return new CellColumn(index, name, FormFor(type, name, cells)) { Wanted = known };
 
         // A column that earlier rows gave its type may be widened, but never to a type that would change those rows.
@@ -181,7 +182,7 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
             return only;
         }
 
-        if ((_options.Decimal ?? context.Known.TypeOf(name)?.Mark) is { } given) return given;
+        if (_options.Decimal is { } given) return given;
         if (cells.AmbiguousNumber is not { } number) return DecimalMark.Point;
         // Another column never chooses the mark, but it can make the default doubtful.
         if (!prefersPoint || (_hasDecimalCommas && !cells.HasStrings))
@@ -199,8 +200,7 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
 
     private DateOrder ChooseOrder(string name, DateProfile dates)
     {
-        var usual = Order ?? context.Known.TypeOf(name)?.Order;
-        var order = dates.Order ?? usual ?? DateOrder.Dmy;
+        var order = dates.Order ?? Order ?? DateOrder.Dmy;
         var first = order == DateOrder.Dmy ? "day" : "month";
         if (_options.DateOrder is { } given)
         {
@@ -208,7 +208,7 @@ internal sealed class TypeChooser(ReadContext context, IReadOnlyList<TextColumn>
         }
         else if (dates is { Fits: true, Order: null, Ambiguous: { } date })
         {
-            if (usual is null)
+            if (Order is null)
             {
                 throw new FormatException($"'{date}' could be day first or month first. "
                     + "Choose one with --date-order dmy or --date-order mdy (over HTTP: dateOrder=dmy or mdy).");

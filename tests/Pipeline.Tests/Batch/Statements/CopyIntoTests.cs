@@ -57,20 +57,6 @@ public sealed class CopyIntoTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task ParquetFile_WithFewerColumnsThanAnother_IsRejected_AndAloneGetsTheDefault()
-    {
-        using var lake = new Lake();
-        await lake.Bed.SqlAsync("create table t (id int, n int default 7)");
-        lake.Write("a.parquet", path => lake.Bed.Duck.Write("SELECT 1 AS id, 1 AS n", path));
-        lake.Write("b.parquet", path => lake.Bed.Duck.Write("SELECT 2 AS id", path));
-        Assert.Contains("'lake:in/b.parquet' lacks columns", await lake.Bed.RejectionAsync(Copy), StringComparison.Ordinal);
-
-        await lake.Bed.SqlAsync("copy into t from 'lake:in/b.parquet'");
-        await lake.Bed.SqlAsync(Copy);
-        Assert.Equal("1,1 2,7", await lake.Bed.SqlAsync("from t"));
-    }
-
-    [Fact]
     [Trait("Tier", "Long")]
     public async Task LoadedFiles_FollowARestoreAReplacementAndARename()
     {

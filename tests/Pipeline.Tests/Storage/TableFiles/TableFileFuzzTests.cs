@@ -50,6 +50,12 @@ public sealed class TableFileFuzzTests
     }
 
     [Fact]
+    public Task Convert_MutatedAvro_IsReadOrRejected() => FuzzAsync("a.avro", 1_000,
+    [
+        AvroFiles.Write(AvroFiles.Capture, AvroFiles.Event(1, "a", "{}")), .. AvroTests.Compressed.Values.Select(Convert.FromBase64String),
+    ]);
+
+    [Fact]
     public Task Convert_MutatedArrow_IsReadOrRejected() => FuzzAsync("a.arrow", 100, Arrow(), Nested.Arrow(3, isFile: false));
 
     [Fact]

@@ -57,6 +57,44 @@ public sealed class WorkbookTests : IDisposable
         Assert.Contains("It is not an Excel workbook", e.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("h:mm", false, "TIME 18:00:00,00:00:00,08:00:00", 0.75, 0.0, 1.0 / 3)]
+    [InlineData("[$-409]h:mm AM/PM;@", true, "TIME 18:00:00", 0.75)]
+    [InlineData("[h]:mm", false, "INTERVAL 37:30:00,-06:00:00", 1.5625, -0.25)]
+    [InlineData("[h]:mm", false, "INTERVAL 06:00:00", 0.25)]
+    [InlineData("h:mm", false, "INTERVAL 06:00:00,37:30:00,2400:00:00,-30:00:00", 0.25, 1.5625, 100.0, -1.25)]
+    [InlineData("mm:ss.0", false, "TIME 00:01:26.4", 0.001)]
+    [InlineData("h:mm", false, "TIMESTAMP 2026-12-01 18:00:00", 46357.75)]
+    [InlineData("00000", false, "VARCHAR 01067,80331", 1067.0, 80331.0)]
+    [InlineData("0.00", false, "BIGINT 5", 5.0)]
+    public async Task Convert_FormattedNumbers_MeanWhatExcelShows(string format, bool is1904, string expected, params double[] values)
+    {
+        var file = await ConvertAsync(book =>
+        {
+            var sheet = book.SetUse1904DateSystem(is1904).AddWorksheet();
+            sheet.Cell(1, 1).SetValue("v");
+            foreach (var (row, value) in values.Index()) sheet.Cell(row + 2, 1).SetValue(value).Style.NumberFormat.Format = format;
+        });
+
+        var footer = await FooterReader.ReadAsync(file, file, default);
+        Assert.Equal(expected, $"{footer.OriginalType(footer.Columns[0])} {_duck.Value($"SELECT string_agg(v::VARCHAR) FROM '{file}'")}");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Convert_AFormula_IsReportedUnlessItsResultIsSaved(bool isSaved)
+    {
+        using var book = new XLWorkbook();
+        Fill(book);
+        book.Worksheet(1).Cell("F6").FormulaA1 = "F5*2";
+        book.SaveAs(_folder.File("a.xlsx"), validate: false, evaluateFormulae: isSaved);
+
+        var (_, facts) = await TableFile.ConvertAsync(_folder.File("a.xlsx"), "a.xlsx", TextOptions.None, _folder, default);
+
+        Assert.Equal(!isSaved, facts.Hint!.Contains("1 formula without a saved result", StringComparison.Ordinal));
+    }
+
     private static void Fill(XLWorkbook book)
     {
         var sheet = book.AddWorksheet("Stock");

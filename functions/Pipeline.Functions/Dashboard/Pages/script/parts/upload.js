@@ -9,7 +9,7 @@ import { sha256 } from "./sha256.js";
 
 // A larger file goes in parts.
 const PART = 32 << 20;
-const tables = /\.(parquet|csv|tsv|tab|psv|json|jsonl|ndjson|xlsx|xls|xlsb|arrow|feather|ipc)(\.(gz|zst|zip))?$|\.zip$/i;
+const tables = /\.(parquet|csv|tsv|tab|psv|json|jsonl|ndjson|avro|xlsx|xls|xlsb|arrow|feather|ipc)(\.(gz|zst|zip))?$|\.zip$/i;
 
 // A folder that is dropped is read to its leaves; its own name is the dataset's, so it is left out of the paths.
 const leaves = async (entry, folder = "") => {
@@ -42,7 +42,7 @@ export const dropPlace = ({ dataset, names = () => [], draw, done, signal }) => 
 
   const take = (files, name) => {
     const wanted = files.filter(one => tables.test(one.path)).sort((a, b) => a.path < b.path ? -1 : 1);
-    state.fault = wanted.length === 0 ? "No Parquet, CSV, JSON, Excel or Arrow files found." : null;
+    state.fault = wanted.length === 0 ? "No Parquet, CSV, JSON, Avro, Excel or Arrow files found." : null;
     if (!state.fault) Object.assign(state, { files: wanted, name: dataset ?? nameFor(name), preview: filePreview(wanted[0].path, wanted[0].file, draw, signal) });
     draw();
   };

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Avro;
 
-namespace Pipeline.Streams.Kafka;
+namespace Pipeline.Storage;
 
 /// <summary>What an Avro value stands for.</summary>
 internal enum AvroMeaning
@@ -44,6 +44,9 @@ internal sealed class AvroType
     /// <summary>What values stand for.</summary>
     public AvroMeaning Meaning { get; private set; }
 
+    /// <summary>The name of its logical type, which may be unknown or invalid; null for none.</summary>
+    public string? LogicalName { get; private set; }
+
     /// <summary>The digits of a decimal.</summary>
     public (int Precision, int Scale) Digits { get; private set; }
 
@@ -63,25 +66,12 @@ internal sealed class AvroType
     public AvroType NonNull =>
         Tag == Schema.Type.Union && Array.FindAll(Parts, part => part.Tag != Schema.Type.Null) is [var only] ? only : this;
 
-    /// <summary>The type of a column with its values.</summary>
-    public string ColumnType => (Meaning, Tag) switch
-    {
-        (AvroMeaning.Decimal, _) => JsonValues.DecimalType(Digits.Precision, Digits.Scale),
-        (AvroMeaning.VariableScaleDecimal, _) => JsonValues.VariableDecimalType,
-        (AvroMeaning.Date, _) => "DATE",
-        (not AvroMeaning.Plain, _) => "TIMESTAMP",
-        (_, Schema.Type.Boolean) => "BOOLEAN",
-        (_, Schema.Type.Int or Schema.Type.Long) => "BIGINT",
-        (_, Schema.Type.Float or Schema.Type.Double) => "DOUBLE",
-        _ => "VARCHAR",
-    };
-
     /// <summary>Parses a schema.</summary>
     /// <param name="text">The schema.</param>
     /// <param name="references">The schemas that it refers to, each after its own references.</param>
     public static AvroType Parse(string text, IEnumerable<string> references)
     {
-        var names = new SchemaNames();
+        var names = new Avro.SchemaNames();
         foreach (var reference in references)
             Schema.Parse(HideLogicalTypes(reference), names);
         return Of(Schema.Parse(HideLogicalTypes(text), names), new Dictionary<string, AvroType>(StringComparer.Ordinal));
@@ -113,7 +103,8 @@ internal sealed class AvroType
         if (schema is NamedSchema)
             named[schema.Fullname] = type;
         type.Digits = (Number(schema, "precision"), Number(schema, "scale"));
-        type.Meaning = MeaningOf(Property(schema, LogicalType) ?? Property(schema, "connect.name"), schema.Tag);
+        type.LogicalName = Property(schema, LogicalType);
+        type.Meaning = MeaningOf(type.LogicalName ?? Property(schema, "connect.name"), schema.Tag);
         if (type is { Meaning: AvroMeaning.Decimal, Digits: var (precision, scale) } && (scale < 0 || precision < Math.Max(scale, 1)))
             type.Meaning = AvroMeaning.Plain;
         type.Size = (schema as FixedSchema)?.Size ?? 0;

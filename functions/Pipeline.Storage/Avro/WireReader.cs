@@ -1,4 +1,4 @@
-namespace Pipeline.Streams.Kafka;
+namespace Pipeline.Storage;
 
 /// <summary>Reads what Avro and Protobuf are made of. A length is checked against the bytes that are there before it is used.</summary>
 internal ref struct WireReader(ReadOnlySpan<byte> bytes)

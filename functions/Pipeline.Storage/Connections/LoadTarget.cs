@@ -1,0 +1,24 @@
+namespace Pipeline.Storage;
+
+/// <summary>The table that COPY INTO loads files into.</summary>
+/// <param name="Columns">Its columns.</param>
+/// <param name="Known">The types with which they are read.</param>
+/// <param name="AddsColumns">Whether it gains the columns that only files have. All rows of all files are read to find them.</param>
+internal sealed record LoadTarget(IReadOnlyList<DatasetColumn> Columns, KnownColumns Known, bool AddsColumns)
+{
+    /// <summary>The error for columns that the table lacks.</summary>
+    public static StorageException UnknownColumns(string source, IReadOnlyList<string> unknown, IEnumerable<string> known) => new(
+        $"The target table has no column {FileNames.Some(unknown)}, which '{source}' has.{NearestName.Hint(unknown[0], known)} "
+        + "To add columns, use ALTER TABLE, or COPY_OPTIONS ('mergeSchema' = 'true').")
+    {
+        Code = ErrorCodes.UnknownColumn,
+    };
+
+    /// <summary>The error for a file that is rather no part of the table.</summary>
+    public static StorageException NoCommonColumn(string path) =>
+        new($"'{ConnectedStore.FileOf(path)}' has none of the table's columns. Correct it, or leave it out with a glob.");
+
+    /// <summary>The warning for columns without a default that a file lacks.</summary>
+    public static string MissingColumns(IReadOnlyList<string> missing) =>
+        $"Some files lack columns of the table, which are null in their rows: {FileNames.Some(missing)}.";
+}
