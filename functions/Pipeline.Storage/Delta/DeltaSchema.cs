@@ -56,7 +56,7 @@ internal static class DeltaSchema
     private static readonly System.Text.Json.JsonSerializerOptions s_deep = new() { MaxDepth = Nesting.MaxDocumentDepth };
 
     /// <summary>Reads a schema.</summary>
-    /// <exception cref="DeltaException">It is damaged, or has a type that cannot be read.</exception>
+    /// <exception cref="DeltaException">It is corrupt.</exception>
     public static IReadOnlyList<DeltaColumn> Parse(string dataset, string schema)
     {
         try
@@ -88,26 +88,42 @@ internal static class DeltaSchema
     public static string Write(IEnumerable<DeltaColumn> columns) =>
         new JsonObject { ["type"] = "struct", ["fields"] = new JsonArray([.. columns.Select(c => c.ToJson())]) }.ToJsonString(s_deep);
 
-    /// <summary>SQL that gives a column's value from a data file, where its name there, or that of a field in it, is another; otherwise null.</summary>
-    public static string? Source(DeltaColumn column) =>
-        column.StoredName == column.Name && !HasOtherNames(column.Type) ? null : Read(SqlText.Name(column.StoredName), column.Type);
+    /// <summary>SQL that gives a column's value from a data file that has other names or types for it; otherwise null.</summary>
+    public static string? Source(DeltaColumn column) => column.StoredName == column.Name && !IsConverted(column.Type) ? null
+        : Read(column.Name, SqlText.Name(column.StoredName), column.Type);
+
+    /// <summary>Whether a type is or contains a <see cref="ReadOnlyType"/>.</summary>
+    public static bool IsReadOnly(JsonNode type)
+    {
+        Nesting.EnsureStack();
+        return NameOf(type) switch
+        {
+            "struct" => Fields(type).Any(field => IsReadOnly(field.Type)),
+            "array" => IsReadOnly(type["elementType"]!),
+            "map" => IsReadOnly(type["keyType"]!) || IsReadOnly(type["valueType"]!),
+            var name => ScalarType(name) is null,
+        };
+    }
 
     /// <summary>The DuckDB type of a type of the log.</summary>
     internal static string SqlType(JsonNode type)
     {
         Nesting.EnsureStack();
-        if (type is JsonObject nested)
+        return NameOf(type) switch
         {
-            return (string?)nested["type"] switch
-            {
-                "struct" => $"STRUCT({string.Join(", ", Fields(nested).Select(f => $"{SqlText.Name(f.Name)} {SqlType(f.Type)}"))})",
-                "array" => SqlType(nested["elementType"]!) + "[]",
-                "map" => $"MAP({SqlType(nested["keyType"]!)}, {SqlType(nested["valueType"]!)})",
-                var other => throw new NotSupportedException($"it has a column of unsupported type '{other}'"),
-            };
-        }
+            "struct" => $"STRUCT({string.Join(", ", Fields(type).Select(f => $"{SqlText.Name(f.Name)} {SqlType(f.Type)}"))})",
+            "array" => SqlType(type["elementType"]!) + "[]",
+            "map" => $"MAP({SqlType(type["keyType"]!)}, {SqlType(type["valueType"]!)})",
+            var name => ScalarType(name) ?? ReadOnlyType.Of(name).SqlType,
+        };
+    }
 
-        var name = (string)type!;
+    private static string NameOf(JsonNode type) => (string)(type is JsonObject nested ? nested["type"] : type)!;
+
+    private static bool IsConverted(JsonNode type) => HasOtherNames(type) || IsReadOnly(type);
+
+    private static string? ScalarType(string name)
+    {
         return name switch
         {
             "string" => "VARCHAR",
@@ -125,7 +141,7 @@ internal static class DeltaSchema
             "void" => "INTEGER",
             _ when name.StartsWith("decimal(", StringComparison.Ordinal) => name.ToUpperInvariant(),
             _ when name.StartsWith("char(", StringComparison.Ordinal) || name.StartsWith("varchar(", StringComparison.Ordinal) => "VARCHAR",
-            _ => throw new NotSupportedException($"it has a column of unsupported type '{name}'"),
+            _ => null,
         };
     }
 
@@ -144,18 +160,23 @@ internal static class DeltaSchema
         };
     }
 
-    private static string Read(string value, JsonNode type, int depth = 0)
+    private static string Read(string column, string value, JsonNode type, int depth = 0)
     {
         Nesting.EnsureStack();
-        if (!HasOtherNames(type)) return value;
-        var (nested, item) = ((JsonObject)type, $"x{depth}");
-        return (string?)nested["type"] switch
+        if (!IsConverted(type)) return value;
+        var item = $"x{depth}";
+        return NameOf(type) switch
         {
-            "struct" => $"CASE WHEN {value} IS NULL THEN NULL ELSE struct_pack({string.Join(", ", Fields(nested)
-                .Select(f => $"{SqlText.Name(f.Name)} := {Read($"struct_extract({value}, {SqlText.Literal(f.StoredName)})", f.Type, depth)}"))}) END",
-            "array" => $"list_transform({value}, lambda {item}: {Read(item, nested["elementType"]!, depth + 1)})",
-            _ => $"map_from_entries(list_transform(map_entries({value}), lambda {item}: struct_pack(k := {Read($"{item}.key", nested["keyType"]!, depth + 1)}, "
-                + $"v := {Read($"{item}.value", nested["valueType"]!, depth + 1)})))",
+            "struct" => $"CASE WHEN {value} IS NULL THEN NULL ELSE struct_pack({string.Join(", ", Fields(type).Select(Field))}) END",
+            "array" => $"list_transform({value}, lambda {item}: {Item(item, "elementType")})",
+            "map" => $"map_from_entries(list_transform(map_entries({value}), lambda {item}: "
+                + $"struct_pack(k := {Item($"{item}.key", "keyType")}, v := {Item($"{item}.value", "valueType")})))",
+            var name => ReadOnlyType.Of(name, column).Read(value),
         };
+
+        string Field(DeltaColumn own) =>
+            $"{SqlText.Name(own.Name)} := {Read(column, $"struct_extract({value}, {SqlText.Literal(own.StoredName)})", own.Type, depth)}";
+
+        string Item(string own, string member) => Read(column, own, type[member]!, depth + 1);
     }
 }

@@ -4,7 +4,10 @@ namespace Pipeline.Storage;
 internal sealed class DeltaSnapshot
 {
     private static readonly string[] s_readable =
-        ["columnMapping", "deletionVectors", "timestampNtz", "typeWidening", "typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck"];
+    [
+        "columnMapping", "deletionVectors", "timestampNtz", "typeWidening", "typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck",
+        "variantType", "variantType-preview", "variantShredding", "variantShredding-preview",
+    ];
 
     private readonly Lazy<IReadOnlyList<DeltaColumn>> _columns;
 

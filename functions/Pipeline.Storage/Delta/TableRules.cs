@@ -79,6 +79,9 @@ internal static class TableRules
     {
         if (change.Removed.Count > 0 && change.DataChange && IsEnabled(table, "delta.appendOnly"))
             return "it is append-only (delta.appendOnly)";
+        var isWrite = change is not { Columns: null, Definition: null, Added.Count: 0 };
+        if (isWrite && table.Columns.FirstOrDefault(column => DeltaSchema.IsReadOnly(column.Type)) is { } readOnly)
+            return $"its column '{readOnly.Name}' has a type that Pipeline does not write";
         if (change.Columns is null && !change.AddsRows) return null;
         if (ForeignConstraints(table).FirstOrDefault().Key is { } constraint) return $"it has a constraint ({constraint})";
         if (table.Columns.FirstOrDefault(column => column.Metadata.Any(entry => IsExpression(entry.Key))) is { } computed)

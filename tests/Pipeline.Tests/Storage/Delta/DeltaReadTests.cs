@@ -82,7 +82,7 @@ public sealed class DeltaReadTests : IDisposable
     }
 
     [Theory]
-    [InlineData("""{"protocol":{"minReaderVersion":3,"minWriterVersion":7,"readerFeatures":["deletionVectors","variantType"],"writerFeatures":[]}}""", "the table feature 'variantType', which is not supported")]
+    [InlineData("""{"protocol":{"minReaderVersion":3,"minWriterVersion":7,"readerFeatures":["deletionVectors","catalogManaged"],"writerFeatures":[]}}""", "the table feature 'catalogManaged', which is not supported")]
     [InlineData("""{"protocol":{"minReaderVersion":4,"minWriterVersion":7}}""", "requires reader protocol version 4")]
     public async Task Open_WhatIsNotSupported_IsRefusedByName(string protocol, string reason)
     {
