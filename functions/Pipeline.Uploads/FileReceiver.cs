@@ -7,7 +7,7 @@ namespace Pipeline.Uploads;
 internal sealed class FileReceiver(
     DatasetWriter writer, FileParts parts, ImportReceipts receipts, string dataset, string name, IQueryCollection query)
 {
-    private readonly string _path = Responses.Number(query, "append", 0, 1) == 1 ? AppendedPath(name, query) : name;
+    private readonly string _path = PathOf(name, query);
 
     private readonly UploadOptions _options = new(TakesTableAttribute.Read(query), Responses.Number(query, "wait", 0, 1) == 1, null)
     {
@@ -25,7 +25,7 @@ internal sealed class FileReceiver(
 
     /// <summary>Stores a file that is the body of a request.</summary>
     public Task<UploadedFile> WriteAsync(Stream body, CancellationToken cancellationToken) =>
-        DescribeAsync(options => writer.WriteAsync(dataset, _path, body, options, cancellationToken));
+        DescribeAsync(options => writer.WriteAsync(dataset, _path, body, options, cancellationToken), cancellationToken);
 
     /// <summary>Stores a file from its parts, which the caller then removes.</summary>
     /// <param name="canImport">Whether a job can convert a text file when the upload is completed.</param>
@@ -37,9 +37,13 @@ internal sealed class FileReceiver(
         try
         {
             if (!canImport || !TableFile.Is(_path))
-                return await DescribeAsync(options => writer.WriteLargeAsync(dataset, _path, whole, options, cancellationToken));
+            {
+                return await DescribeAsync(
+                    options => writer.WriteLargeAsync(dataset, _path, whole, options, cancellationToken), cancellationToken);
+            }
+
             await receipts.ExpectAsync(DatasetWriter.TargetOf(dataset, _path), _options.Text, _options.IsHeld, cancellationToken);
-            return await DescribeAsync(_ => writer.KeepAsync(dataset, _path, whole, cancellationToken));
+            return await DescribeAsync(_ => writer.KeepAsync(dataset, _path, whole, cancellationToken), cancellationToken);
         }
         catch (InvalidDataException e)
         {
@@ -47,6 +51,13 @@ internal sealed class FileReceiver(
             throw new SpecException("",
                 $"The parts of '{name}' could not be assembled: {e.Message} Upload them again.", ProblemTypes.InvalidRequest);
         }
+    }
+
+    // An option for tables says that a .txt file is one.
+    private static string PathOf(string name, IQueryCollection query)
+    {
+        var path = TakesTableAttribute.Read(query).ToQuery().Any() ? TxtFiles.AsTable(name) : name;
+        return Responses.Number(query, "append", 0, 1) == 1 ? AppendedPath(path, query) : path;
     }
 
     // The upload's id makes the name unique, and the same in each attempt.
@@ -60,7 +71,7 @@ internal sealed class FileReceiver(
         return path.Insert(extension < 0 ? path.Length : extension, $"-{id}");
     }
 
-    private async Task<UploadedFile> DescribeAsync(Func<UploadOptions, Task<ObjectInfo>> write)
+    private async Task<UploadedFile> DescribeAsync(Func<UploadOptions, Task<ObjectInfo>> write, CancellationToken cancellationToken)
     {
         string? hint = null;
         IReadOnlyList<string>? columns = null;
@@ -73,6 +84,7 @@ internal sealed class FileReceiver(
                 OnColumns = names => columns = names,
                 OnAdded = added => summary = added,
             });
+            await receipts.NoteRawAsync(file, cancellationToken);
             return new UploadedFile(file.Container, file.Path, file.Length, file.ETag, file.LastModified, hint)
             {
                 Columns = columns,

@@ -33,7 +33,7 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
     public async Task NoticeAsync(Stream content, string path, DurableTaskClient client, CancellationToken cancellationToken)
     {
         var slash = path.IndexOf('/', StringComparison.Ordinal);
-        var isTable = slash > 0 && TableFile.Is(path) && !DatasetFolders.IsHiddenFile(path);
+        var isTable = slash > 0 && TableFile.MayBe(path) && !DatasetFolders.IsHiddenFile(path);
         if (slash <= 0 || !(isTable || DatasetFolders.IsUploaded(path)))
             return; // A blob beside the datasets' folders belongs to none.
         if (await manifests.WasAnnouncedAsync(path[..slash], path, cancellationToken))

@@ -75,7 +75,7 @@ public sealed class ImportActivities(
         var whole = new ImportFile(file.Path, file.ETag, file.Length, options, null, 0, 1);
         if (file.Length > PartBytes && LineTable.IsSplittable(file.Path, options))
             return whole with { Parts = (int)((file.Length + PartBytes - 1) / PartBytes) };
-        if (file.Length <= PartBytes || !TableFile.IsPlainText(file.Path)) return whole;
+        if (file.Length <= PartBytes || !TableFile.IsPlainText(TxtFiles.AsTable(file.Path))) return whole;
         if (await TryWithAsync(known, options, ct) is not { } columns) return whole;
         var context = new ReadContext(options, columns);
         var layout = await PlainText.GuessAsync(

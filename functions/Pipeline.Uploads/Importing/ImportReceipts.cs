@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Pipeline.Storage;
 
 namespace Pipeline.Uploads;
@@ -13,7 +14,12 @@ public sealed record WaitingFile(TextOptions Options, bool IsHeld = false, strin
 /// <summary>What became of a file.</summary>
 /// <param name="ETag">Its version.</param>
 /// <param name="Error">Why it has not become rows; null where it has.</param>
-public sealed record ImportedFile(string ETag, string? Error = null);
+public sealed record ImportedFile(string ETag, string? Error = null)
+{
+    /// <summary>Whether it was uploaded as a raw file, which never becomes rows.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsRaw { get; init; }
+}
 
 /// <summary>
 /// Remembers which files of a dataset's folder are to become rows, and which have: a note for each, in the dataset's folder <c>_imports</c>. The files themselves stay
@@ -40,6 +46,7 @@ public sealed class ImportReceipts(IObjectStore store)
     public async Task<bool> NoteAsync(string file, CancellationToken cancellationToken)
     {
         if (await FindNoteAsync<ImportedFile>(Done, file, cancellationToken) is { } done && (await store.FindAsync(DatasetFolders.Container, file, cancellationToken))?.ETag == done.ETag) return false;
+        if (TxtFiles.Is(file) && !await TxtFiles.IsDelimitedAsync(store, file, cancellationToken)) return false;
         try
         {
             await WriteAsync(Waiting, file, new WaitingFile(TextOptions.None), WriteCondition.IfAbsent, cancellationToken);
@@ -51,12 +58,19 @@ public sealed class ImportReceipts(IObjectStore store)
         }
     }
 
+    /// <summary>Notes that the API has stored a file, if it would otherwise be taken for a copied table.</summary>
+    internal async Task NoteRawAsync(ObjectInfo file, CancellationToken cancellationToken)
+    {
+        if (TxtFiles.Is(file.Path) && await TxtFiles.IsDelimitedAsync(store, file.Path, cancellationToken))
+            await CloseAsync(file.Path, new ImportedFile(file.ETag) { IsRaw = true }, cancellationToken);
+    }
+
     /// <summary>Notes the files that have just come to a dataset: the marker of an upload's end may be noticed before them.</summary>
     public async Task NoteNewAsync(string dataset, CancellationToken cancellationToken)
     {
         var all = await store.ListAsync(DatasetFolders.Container, $"{dataset}/", cancellationToken).ToDictionaryAsync(f => f.Path, f => f.LastModified, cancellationToken: cancellationToken);
         var newest = all.Values.DefaultIfEmpty().Max();
-        foreach (var (file, at) in all.Where(f => TableFile.Is(f.Key) && !DatasetFolders.IsHiddenFile(f.Key)))
+        foreach (var (file, at) in all.Where(f => TableFile.MayBe(f.Key) && !DatasetFolders.IsHiddenFile(f.Key)))
         {
             // What has been there for long was never meant to become rows.
             if (at > newest - s_new && !all.ContainsKey(PathOf(Waiting, file)) && !(all.TryGetValue(PathOf(Done, file), out var done) && done >= at)) await NoteAsync(file, cancellationToken);
@@ -124,7 +138,8 @@ public sealed class ImportReceipts(IObjectStore store)
         foreach (var note in await store.ListAsync(DatasetFolders.Container, prefix, cancellationToken).Select(f => f.Path).ToListAsync(cancellationToken))
         {
             var file = $"{dataset}/{note[prefix.Length..^".json".Length]}";
-            if (await FindNoteAsync<ImportedFile>(Done, file, cancellationToken) is { } done && (await store.FindAsync(DatasetFolders.Container, file, cancellationToken))?.ETag == done.ETag)
+            if (await FindNoteAsync<ImportedFile>(Done, file, cancellationToken) is { IsRaw: false } done
+                && (await store.FindAsync(DatasetFolders.Container, file, cancellationToken))?.ETag == done.ETag)
                 await store.DeleteAsync(DatasetFolders.Container, file, cancellationToken);
         }
     }

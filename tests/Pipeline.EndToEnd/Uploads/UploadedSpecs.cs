@@ -97,6 +97,20 @@ public abstract class UploadedSpecs(SalesApp sales) : IAsyncLifetime
         Assert.Contains("'01/02/2026' could be day first or month first", job.Error!.Message, StringComparison.Ordinal);
     }
 
+    [SkippableFact]
+    public async Task Txt_BecomesRows_IfCopiedAndDelimitedOrUploadedWithAnOption()
+    {
+        await App.UploadAsync("factory", "raw.txt", "id,name\n1,raw\n"u8.ToArray());
+        await App.UploadAsync("factory", "table.txt?separator=,", "id,name\n2,uploaded\n"u8.ToArray());
+        await CopyAsync("factory/README.txt", "Orders, by day.\n");
+        await CopyAsync("factory/dbo.Orders.txt", "id,name\r\n3,\"copied\"\r\n");
+        await CopyAsync("factory/_SUCCESS", "");
+
+        var rows = await Poll.UntilAsync(() => RowsAsync("factory"), list => list.Count > 1);
+
+        Assert.Equal(["""[2,"uploaded"]""", """[3,"copied"]"""], rows.Order());
+    }
+
     [SkippableTheory]
     [InlineData("sales#eu")]
     [InlineData("Umsätze")]
