@@ -18,7 +18,14 @@ internal static class SqlText
     public static string Literals(IEnumerable<string> values) => $"[{string.Join(", ", values.Select(Literal))}]";
 
     /// <summary>The path of one file, where DuckDB takes patterns: its characters stand for themselves.</summary>
-    public static string File(string path) => Literal(path.Replace("[", "[[]", StringComparison.Ordinal).Replace("*", "[*]", StringComparison.Ordinal).Replace("?", "[?]", StringComparison.Ordinal));
+    public static string File(string path) => Literal(Pattern(path));
+
+    /// <summary>A list of such paths.</summary>
+    public static string Files(IEnumerable<string> paths) => Literals(paths.Select(Pattern));
+
+    /// <summary>The pattern that matches only one path.</summary>
+    public static string Pattern(string path) => path.Replace("[", "[[]", StringComparison.Ordinal)
+        .Replace("*", "[*]", StringComparison.Ordinal).Replace("?", "[?]", StringComparison.Ordinal);
 
     /// <summary>A struct of texts, such as names of columns with their types.</summary>
     public static string Struct(IEnumerable<(string Name, string Value)> fields) => $"{{{string.Join(", ", fields.Select(f => $"{Literal(f.Name)}: {Literal(f.Value)}"))}}}";

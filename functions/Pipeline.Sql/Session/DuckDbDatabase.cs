@@ -67,8 +67,8 @@ internal sealed class DuckDbDatabase : IDisposable
 
     /// <summary>The statements that confine a database for good.</summary>
     public static string Confinement(IEnumerable<string> paths, IEnumerable<string> folders) => $"""
-        SET allowed_paths = {SqlText.Literals(paths)};
-        SET allowed_directories = {SqlText.Literals(folders)};
+        SET allowed_paths = {SqlText.Literals(WithPatterns(paths))};
+        SET allowed_directories = {SqlText.Literals(WithPatterns(folders))};
         SET enable_external_access = false;
         SET lock_configuration = true
         """;
@@ -86,4 +86,8 @@ internal sealed class DuckDbDatabase : IDisposable
             s_closing.ExitReadLock();
         }
     });
+
+    // DuckDB checks a pattern before it matches it, and then the file.
+    private static IEnumerable<string> WithPatterns(IEnumerable<string> paths) =>
+        paths.SelectMany(path => new[] { path, SqlText.Pattern(path) }).Distinct();
 }

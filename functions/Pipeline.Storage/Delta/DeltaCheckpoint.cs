@@ -48,7 +48,8 @@ internal static class DeltaCheckpoint
         };
         using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
         session.Execute($"""
-            COPY (SELECT * FROM read_json({SqlText.Literal(lines)}, format = 'newline_delimited', maximum_object_size = {SqlText.Number(LongestLine(json) + 1024)},
+            COPY (SELECT * FROM read_json({SqlText.File(lines)}, format = 'newline_delimited',
+                maximum_object_size = {SqlText.Number(LongestLine(json) + 1024)},
                 columns = {SqlText.Struct(columns)})) TO {SqlText.Literal(local)} (FORMAT parquet, COMPRESSION snappy)
             """);
     }

@@ -59,7 +59,7 @@ internal sealed class ResultTable
     {
         var values = _columns.Select((column, i) => $"CAST({FileName(i)} AS {column.Type}) AS {column.Name}");
         var empty = SqlText.EmptySelect(FileColumns.Select(column => column with { Type = ParquetCarrier.Exact(column.Type)! }));
-        var stored = $"FROM read_parquet({SqlText.Literals(files)}, hive_partitioning = false, union_by_name = true)";
+        var stored = $"FROM read_parquet({SqlText.Files(files)}, hive_partitioning = false, union_by_name = true)";
         return Positive($"SELECT {string.Join(", ", values)}, {FileWeight} AS {Weight} FROM ({stored} UNION ALL BY NAME {empty}) "
             + $"WHERE {FileWeight} IS NOT NULL");
     }

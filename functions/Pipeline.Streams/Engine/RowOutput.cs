@@ -92,5 +92,5 @@ internal sealed class RowOutput : IRowTarget, IDisposable
         _rows += rows;
     }
 
-    private string Read() => $"read_parquet({SqlText.Literals(_files)}, hive_partitioning = false)";
+    private string Read() => $"read_parquet({SqlText.Files(_files)}, hive_partitioning = false)";
 }

@@ -71,7 +71,7 @@ internal sealed partial class StateFiles(
         if (deduplicator is not null && files.Count > 0)
         {
             var keys = $"SELECT {EventDeduplicator.Key}, {EventDeduplicator.Time} FROM "
-                + $"(FROM read_parquet({SqlText.Literals(files)}, hive_partitioning = false, union_by_name = true) "
+                + $"(FROM read_parquet({SqlText.Files(files)}, hive_partitioning = false, union_by_name = true) "
                 + $"UNION ALL BY NAME {SqlText.EmptySelect(EventDeduplicator.Columns)}) WHERE {EventDeduplicator.Time} IS NOT NULL";
             context.Session.Read(keys, reader =>
             {
@@ -81,7 +81,8 @@ internal sealed partial class StateFiles(
         }
 
         if (files.Count > 0) result?.Restore(files);
-        history?.Restore(files.Count == 0 ? null : $"SELECT * FROM read_parquet({SqlText.Literals(files)}, hive_partitioning = false, union_by_name = true)", position);
+        history?.Restore(files.Count == 0 ? null
+            : $"SELECT * FROM read_parquet({SqlText.Files(files)}, hive_partitioning = false, union_by_name = true)", position);
         if (state is not null)
         {
             state.Restore(files.Count == 0 ? SqlText.EmptySelect(state.Columns)
@@ -92,7 +93,7 @@ internal sealed partial class StateFiles(
     // Columns are read by name, so the states of another plan would be taken for this one's, or be skipped.
     private void CheckLayout(string file)
     {
-        var stored = context.Session.Read($"FROM read_parquet({SqlText.Literal(file)}, hive_partitioning = false) LIMIT 0",
+        var stored = context.Session.Read($"FROM read_parquet({SqlText.File(file)}, hive_partitioning = false) LIMIT 0",
             reader => Enumerable.Range(0, reader.FieldCount).Select(reader.GetName).Where(name => StateColumn().IsMatch(name)).ToHashSet());
         if (!stored.SetEquals((state?.Columns ?? []).Select(column => column.Name).Where(name => StateColumn().IsMatch(name))))
             throw new InvalidDataException("The checkpoint was written for another plan of the query. Rewind the stream to 'earliest'.");

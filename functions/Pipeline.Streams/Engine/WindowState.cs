@@ -163,7 +163,8 @@ internal sealed class WindowState : IDisposable
     /// <summary>A query that reads columns of a state from files. Files of earlier versions have no <see cref="WindowSql.Horizon"/>.</summary>
     public static string Read(IReadOnlyList<string> files, IEnumerable<ColumnSchema> columns) =>
         $"SELECT {string.Join(", ", columns.Select(c => $"CAST({(c.Name == WindowSql.Horizon ? $"coalesce({c.Name}, {WindowSql.NoHorizon})" : c.Name)} AS {c.Type}) AS {c.Name}"))} "
-        + $"FROM (SELECT * FROM read_parquet({SqlText.Literals(files)}, hive_partitioning = false, union_by_name = true) UNION ALL BY NAME {SqlText.EmptySelect([new(WindowSql.Horizon, "BIGINT")])})";
+        + $"FROM (SELECT * FROM read_parquet({SqlText.Files(files)}, hive_partitioning = false, union_by_name = true) "
+        + $"UNION ALL BY NAME {SqlText.EmptySelect([new(WindowSql.Horizon, "BIGINT")])})";
 
     /// <summary>The rows that were appended since the last delta: a query for a file.</summary>
     public string DeltaSql => $"SELECT {_columns} FROM {WindowSql.State} WHERE {WindowSql.Batch} > {SqlText.Number(_delivered)}";

@@ -40,7 +40,7 @@ internal sealed class StateCompactor(StateStore states) : IDisposable
         {
             session.Confine(Path.TrimEndingDirectorySeparator(folder.Path) + Path.DirectorySeparatorChar);
             using var copy = session.Prepare(
-                $"COPY (FROM read_parquet({SqlText.Literals(files)}, hive_partitioning = false, union_by_name = true)) "
+                $"COPY (FROM read_parquet({SqlText.Files(files)}, hive_partitioning = false, union_by_name = true)) "
                 + $"TO {SqlText.Literal(target)} (FORMAT parquet, PARQUET_VERSION v2, WRITE_BLOOM_FILTER false, COMPRESSION snappy)");
             copy.Run(cancellationToken);
         }

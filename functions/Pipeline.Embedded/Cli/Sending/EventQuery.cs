@@ -20,7 +20,7 @@ internal static class EventQuery
         foreach (var file in files) await CheckNestingAsync(file, name, cancellationToken);
         using var connection = new DuckDBConnection("DataSource=:memory:");
         connection.Open();
-        var list = $"[{string.Join(", ", files.Select(f => $"'{f.Replace("'", "''", StringComparison.Ordinal)}'"))}]";
+        var list = Sql.SqlText.Files(files);
         var reader = Path.GetExtension(files[0]).ToUpperInvariant() switch
         {
             ".CSV" => $"read_csv({list})",
