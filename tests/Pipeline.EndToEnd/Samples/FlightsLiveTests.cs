@@ -32,7 +32,7 @@ public sealed class FlightsLiveTests : IDisposable
             var hours = await _sample.RunAsync("run", SampleFolder.Sample("flights-live", "next-hour.json"), "--top", "100000", "-o", "csv", "-q");
             Assert.Equal(
                 _sample.Duck.Rows($"""
-                    with hours as (from '{_sample.Dataset("arrivals")}' where window_end <= {Until(0, Learnt)} and flights >= 3)
+                    with hours as (from '{_sample.Streamed("arrivals")}' where window_end <= {Until(0, Learnt)} and flights >= 3)
                     select count(*) from hours h semi join hours n on n.destination = h.destination and n.window_end = h.window_end + interval '1 hour'
                     """)[0][0],
                 _sample.Duck.Value($"select count(*) from '{_sample.Dataset("next-hour")}' where window_end + interval '1 hour' <= {Until(0, Learnt)}"));
@@ -85,5 +85,6 @@ public sealed class FlightsLiveTests : IDisposable
         $"e <= {until}");
 
     private List<object?[]> Forecast(string until) => _sample.Duck.Rows(
-        $"select destination, window_end, flights, mean_delay, worst_delay, next_delay from '{_sample.Dataset("forecast")}' where window_end <= {until} order by all");
+        $"select destination, window_end, flights, mean_delay, worst_delay, next_delay "
+        + $"from '{_sample.Streamed("forecast")}' where window_end <= {until} order by all");
 }

@@ -18,17 +18,20 @@ internal sealed class SampleFolder : IDisposable
     /// <summary>The files of a dataset, for DuckDB.</summary>
     public string Dataset(string name) => $"{Folder[".pipeline", "store", "datasets", name]}/**/*.parquet";
 
+    /// <summary>Those that a stream has written. Every five minutes, a compaction may put copies of their rows beside them.</summary>
+    public string Streamed(string name) => $"{Folder[".pipeline", "store", "datasets", name]}/**/*.stream~*.parquet";
+
     /// <summary>Runs a command that must succeed.</summary>
     public async Task<PipelineCommand.Outcome> RunAsync(params string[] args) => (await PipelineCommand.RunAsync(Folder.Path, args)).Expect(0);
 
-    /// <summary>Waits until a dataset holds the rows, and tells how they differ if it never does.</summary>
+    /// <summary>Waits until a stream's dataset holds the rows, and tells how they differ if it never does.</summary>
     /// <param name="dataset">The dataset.</param>
     /// <param name="oracle">The rows, as DuckDB finds them.</param>
     /// <param name="actual">Reads the dataset's, whose files are <c>{0}</c>.</param>
     /// <param name="filter">Which rows of the oracle count; null for all.</param>
     public async Task ExpectAsync(string dataset, string oracle, string actual, string? filter = null)
     {
-        var files = Dataset(dataset);
+        var files = Streamed(dataset);
         var wanted = Sorted(filter is null ? oracle : $"select * from ({oracle}) where {filter}");
         List<string> rows = [];
         try
