@@ -12,7 +12,7 @@ const parts = {
       /Arrival|CopyInto|IdleCost|Avro|Connect(ed|ion)\w*$/, /\.(Uploads|TableFiles|RoundTrips)\./,
       /\.(Upload(?!View)|DailyUpload|Import|Inbox|S3|Blob\w*Trigger|WorkerBlob)\w*$/,
     ],
-    needs: 'python clients postgres',
+    needs: 'python clients postgres spark',
   },
   packages: { classes: [/\.(Install|Worker|Infra)\./], needs: 'release' },
   manual: { classes: [/\.(Documentation|Samples)\./], needs: 'shells python programs clients postgres science' },

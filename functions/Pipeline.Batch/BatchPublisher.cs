@@ -94,7 +94,7 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
 
         CommitTracker.MarkCommitted();
         await target.AfterCommitAsync(this, cancellationToken);
-        await store.WriteAsync(DatasetFolders.Container, $"{output.Dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, cancellationToken);
+        await SuccessMarkers.WriteAsync(store, output.Dataset, cancellationToken);
 
         async Task<TableChange?> ChangeAsync(OutputWrite write, DeltaSnapshot? table)
         {

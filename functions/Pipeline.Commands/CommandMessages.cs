@@ -23,6 +23,10 @@ public sealed record CommandInput(string Id, string Name, DateTimeOffset? Submit
     /// <inheritdoc cref="JobInput.Restarts"/>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal JobRestarts? Restarts { get; init; }
+
+    /// <inheritdoc cref="JobInput.Warnings"/>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<string>? Warnings { get; init; }
 }
 
 /// <summary>What the orchestrator must know of a plan.</summary>

@@ -35,6 +35,10 @@ public sealed record JobInput(string Id, string Name, DateTimeOffset? SubmittedA
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int FirstWindow { get; init; }
 
+    /// <summary>What was known of its inputs when it was accepted. The job shows these before its own warnings.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<string>? Warnings { get; init; }
+
     /// <summary>For <see cref="RejectedJobOrchestrator"/>: why the job could not start.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal JobError? Rejection { get; init; }

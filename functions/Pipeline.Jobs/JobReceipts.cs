@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
@@ -6,21 +7,38 @@ namespace Pipeline.Jobs;
 /// <summary>Answers to those who send specs by uploading them: one small document a spec, in <c>jobs/receipts/</c>.</summary>
 public sealed class JobReceipts(IObjectStore store, TimeProvider time)
 {
+    /// <summary>Their folder in the container of jobs.</summary>
+    internal const string Folder = "receipts/";
+
     /// <summary>Writes that a spec was accepted, or every reason why it was not.</summary>
     /// <param name="source">The path of the spec in the container of jobs, for instance <c>inbox/report.json</c>.</param>
     /// <param name="jobId">The job that it has become; null if it was refused.</param>
     /// <param name="faults">Why it was refused; empty if it was not.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="schedule">The schedule that it has become instead of a job.</param>
-    public Task WriteAsync(string source, string? jobId, IReadOnlyList<SpecFault> faults, CancellationToken cancellationToken, string? schedule = null)
+    public Task WriteAsync(
+        string source, string? jobId, IReadOnlyList<SpecFault> faults, CancellationToken cancellationToken, string? schedule = null) =>
+        WriteAsync(new JobReceipt(source, (jobId ?? schedule) is not null, jobId, faults, time.GetUtcNow(), schedule), cancellationToken);
+
+    internal DateTimeOffset Now => time.GetUtcNow();
+
+    internal async Task WriteAsync(JobReceipt receipt, CancellationToken ct)
     {
-        var receipt = new JobReceipt(source, (jobId ?? schedule) is not null, jobId, faults, time.GetUtcNow(), schedule);
-        return store.WriteAsync(JobFiles.Container, $"receipts/{source}", new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(receipt, StoredJson.Options)), WriteCondition.None, cancellationToken);
+        using var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(receipt, StoredJson.Options));
+        await store.WriteAsync(JobFiles.Container, Folder + receipt.Source, json, WriteCondition.None, ct);
+    }
+
+    /// <summary>Whether this version of a spec has its receipt. Those of earlier versions of the app tell that by their time.</summary>
+    internal async Task<bool> HasAsync(ObjectInfo spec, CancellationToken ct)
+    {
+        if (await WrittenAtAsync(spec.Path, ct) is not { } written) return false;
+        var receipt = await store.ReadJsonAsync<JobReceipt>(JobFiles.Container, Folder + spec.Path, StoredJson.Options, ct);
+        return receipt.SourceVersion is { } version ? version == spec.ETag : written >= spec.LastModified;
     }
 
     /// <summary>When a spec was answered; null if it was not.</summary>
     internal async Task<DateTimeOffset?> WrittenAtAsync(string source, CancellationToken cancellationToken) =>
-        (await store.FindAsync(JobFiles.Container, $"receipts/{source}", cancellationToken))?.LastModified;
+        (await store.FindAsync(JobFiles.Container, Folder + source, cancellationToken))?.LastModified;
 }
 
 /// <summary>The answer to a spec that was uploaded.</summary>
@@ -30,4 +48,10 @@ public sealed class JobReceipts(IObjectStore store, TimeProvider time)
 /// <param name="Errors">Why it was refused; empty if it was not.</param>
 /// <param name="At">When.</param>
 /// <param name="Schedule">Which schedule; null if it has none.</param>
-public sealed record JobReceipt(string Source, bool Accepted, string? JobId, IReadOnlyList<SpecFault> Errors, DateTimeOffset At, string? Schedule = null);
+public sealed record JobReceipt(
+    string Source, bool Accepted, string? JobId, IReadOnlyList<SpecFault> Errors, DateTimeOffset At, string? Schedule = null)
+{
+    /// <summary>For the inbox, the ETag of the spec; null before version 1.4.</summary>
+    [JsonInclude]
+    internal string? SourceVersion { get; init; }
+}

@@ -68,7 +68,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         (var spec, json) = await ExpandAsync(Read(json, at), cancellationToken);
         id ??= spec.Id ?? JobId.New(time.GetUtcNow());
         await RefuseExistingAsync(client, id, cancellationToken);
-        await AdmitAsync(id, spec, json, resumed, cancellationToken);
+        var use = await AdmitAsync(id, spec, json, resumed, cancellationToken);
+        var warnings = await UnloadedList.WarningsAsync(store, use, cancellationToken);
         await RefuseExistingAsync(client, id, cancellationToken);
         var input = new JobInput(id, spec.Name, time.GetUtcNow(), spec.Kind)
         {
@@ -76,6 +77,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             Restarts = Topology.IsSingleProcess ? null : new JobRestarts(0, IsStep: false),
             Owner = Owner.OfCaller(),
             Priority = spec.Priority,
+            Warnings = warnings,
             FirstWindow = (Queue as SlotLedger)?.FirstWindow ?? 0,
         };
         await client.ScheduleNewOrchestrationInstanceAsync(
@@ -84,7 +86,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     }
 
     /// <summary>Checks a spec against the policies and the data, and stores it under its job's id.</summary>
-    internal async Task AdmitAsync(
+    internal async Task<DataUse> AdmitAsync(
         string id, JobSpec spec, ReadOnlyMemory<byte> json, Resumption? resumed, CancellationToken cancellationToken)
     {
         if (resumed is not null)
@@ -96,6 +98,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
             await WorkflowFiles.WriteAsync(store, WorkflowFiles.Resumed(id), resumed, cancellationToken);
         if (Observer is not null)
             await Observer.AcceptedAsync(id, spec.Kind, cancellationToken);
+        return use;
     }
 
     /// <summary>Stores a job's spec and its owner.</summary>
@@ -403,6 +406,8 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         var output = status == JobStatus.Completed ? metadata.ReadOutputAs<JobOutput>() : null;
         var error = status == JobStatus.Failed ? state?.Error ?? new JobError(metadata.FailureDetails?.ErrorMessage ?? metadata.SerializedOutput ?? "The job failed without a message.") : null;
         var input = metadata.ReadInputAs<JobInput>();
+        if (output is not null && input?.Warnings is { } warnings)
+            output = output with { Warnings = [.. warnings.Union(output.Warnings ?? [])] };
         var job = new JobView(
             metadata.InstanceId, kind.Kind, input?.Name ?? "", status, SubmittedAt(metadata),
             metadata.LastUpdatedAt, state?.Progress, output, error, state?.Tasks)

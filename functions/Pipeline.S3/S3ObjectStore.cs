@@ -20,7 +20,7 @@ internal sealed class S3ObjectStore(IAmazonS3 client, string shown) : IObjectSto
 
     public async Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct)
     {
-        ObjectName.CheckPath(path, allowsColons: true);
+        ForeignName.CheckBlob(path);
         try
         {
             var request = new GetObjectMetadataRequest { BucketName = container, Key = path, RequestPayer = Payer };
@@ -35,7 +35,7 @@ internal sealed class S3ObjectStore(IAmazonS3 client, string shown) : IObjectSto
 
     public async IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, [EnumeratorCancellation] CancellationToken ct)
     {
-        ObjectName.CheckPrefix(prefix, allowsColons: true);
+        ForeignName.CheckBlobPrefix(prefix);
         var request = new ListObjectsV2Request { BucketName = container, Prefix = prefix, RequestPayer = Payer };
         do
         {
@@ -51,7 +51,7 @@ internal sealed class S3ObjectStore(IAmazonS3 client, string shown) : IObjectSto
     // Only logs and policies are read whole. In memory, a connection that breaks is an error of this call.
     public Task<Stream> OpenReadAsync(string container, string path, CancellationToken ct)
     {
-        ObjectName.CheckPath(path, allowsColons: true);
+        ForeignName.CheckBlob(path);
         var request = new GetObjectRequest { BucketName = container, Key = path, RequestPayer = Payer };
         return CallAsync<Stream>(container, path, "read", async token =>
         {
@@ -65,7 +65,7 @@ internal sealed class S3ObjectStore(IAmazonS3 client, string shown) : IObjectSto
 
     public Task<int> ReadRangeAsync(string container, string path, long offset, Memory<byte> buffer, string? ifMatch, CancellationToken ct)
     {
-        ObjectName.CheckPath(path, allowsColons: true);
+        ForeignName.CheckBlob(path);
         var request = new GetObjectRequest
         {
             BucketName = container,
@@ -96,7 +96,7 @@ internal sealed class S3ObjectStore(IAmazonS3 client, string shown) : IObjectSto
 
     public async Task<ObjectInfo> WriteAsync(string container, string path, Stream content, WriteCondition condition, CancellationToken ct)
     {
-        ObjectName.CheckPath(path, allowsColons: true);
+        ForeignName.CheckBlob(path);
         if (condition != WriteCondition.None) throw new NotSupportedException("Exports are written without a condition.");
         try
         {

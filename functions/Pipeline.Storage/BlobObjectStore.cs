@@ -43,8 +43,8 @@ public sealed class BlobObjectStore : IObjectStore
         Retry = { MaxRetries = 5, MaxDelay = TimeSpan.FromSeconds(5) },
     };
 
-    /// <summary>Whether paths may have colons.</summary>
-    internal bool AllowsColons { get; init; }
+    /// <summary>Whether any path may be a <see cref="ForeignName"/>, as behind a connection.</summary>
+    internal bool HasForeignNames { get; init; }
 
     /// <inheritdoc/>
     public async Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct)
@@ -69,7 +69,7 @@ public sealed class BlobObjectStore : IObjectStore
     public IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, CancellationToken ct)
     {
         var client = Container(container);
-        ObjectName.CheckPrefix(prefix, AllowsColons);
+        if (!IsForeign(container, prefix)) ObjectName.CheckPrefix(prefix);
         return ListAsync(client, prefix, ct);
     }
 
@@ -211,7 +211,7 @@ public sealed class BlobObjectStore : IObjectStore
     public string? LocalPath(string container, string path)
     {
         CheckContainer(container);
-        ObjectName.CheckPath(path, AllowsColons);
+        if (!IsForeign(container, path)) ObjectName.CheckPath(path);
         return null;
     }
 
@@ -253,6 +253,9 @@ public sealed class BlobObjectStore : IObjectStore
         else ObjectName.CheckContainer(container);
     }
 
+    private bool IsForeign(string container, string path) =>
+        (HasForeignNames || ForeignName.IsAllowedAt(container, path)) && ForeignName.IsBlob(path);
+
     private BlobContainerClient Container(string container)
     {
         CheckContainer(container);
@@ -262,7 +265,7 @@ public sealed class BlobObjectStore : IObjectStore
     private BlobClient Blob(string container, string path)
     {
         var client = Container(container);
-        ObjectName.CheckPath(path, AllowsColons);
+        if (!IsForeign(container, path)) ObjectName.CheckPath(path);
         return client.GetBlobClient(path);
     }
 

@@ -45,8 +45,8 @@ public sealed class DirectoryObjectStore : IObjectStore
     /// <summary>Whether the directory itself is the container, whatever that is called.</summary>
     internal bool IsOneContainer { get; init; }
 
-    /// <summary>Whether paths may have colons. On Windows, one would name a drive or a file's stream.</summary>
-    internal bool AllowsColons { get; init => field = value && !OperatingSystem.IsWindows(); }
+    /// <summary>Whether any path may be a <see cref="ForeignName"/>, as behind a connection.</summary>
+    internal bool HasForeignNames { get; init; }
 
     /// <summary>Makes a temporary file's stream; tests put a full disk here.</summary>
     internal Func<string, Stream> CreateFile { get; init; } =
@@ -65,7 +65,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     public IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, CancellationToken ct)
     {
         ObjectName.CheckContainer(container);
-        ObjectName.CheckPrefix(prefix, AllowsColons);
+        if (!IsForeign(container, prefix is [.. var folder, '/'] ? folder : prefix)) ObjectName.CheckPrefix(prefix);
         return List(container, prefix, ct).ToAsyncEnumerable();
     }
 
@@ -235,9 +235,12 @@ public sealed class DirectoryObjectStore : IObjectStore
     private string FileOf(string container, string path)
     {
         ObjectName.CheckContainer(container);
-        ObjectName.CheckPath(path, AllowsColons);
+        if (!IsForeign(container, path)) ObjectName.CheckPath(path);
         return Path.Combine(FolderOf(container), path.Replace('/', Path.DirectorySeparatorChar));
     }
+
+    private bool IsForeign(string container, string path) =>
+        (HasForeignNames || ForeignName.IsAllowedAt(container, path)) && ForeignName.IsFile(path);
 
     private string FolderOf(string container) => IsOneContainer ? Root : Path.Combine(Root, container);
 

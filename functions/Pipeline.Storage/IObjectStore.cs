@@ -5,8 +5,8 @@ namespace Pipeline.Storage;
 /// holds them to it.
 /// </summary>
 /// <remarks>
-/// Names follow <see cref="ObjectName"/>; every method throws <see cref="InvalidObjectNameException"/> for others. A reader
-/// sees one whole version of an object, never a part of a write.
+/// Names follow <see cref="ObjectName"/>; every method throws <see cref="InvalidObjectNameException"/> for others, except
+/// for blobs that users have copied into a dataset or the inbox. A reader sees one whole version of an object, never a part of a write.
 /// </remarks>
 public interface IObjectStore
 {

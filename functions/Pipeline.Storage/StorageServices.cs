@@ -34,6 +34,8 @@ public static class StorageServices
                 provider.GetRequiredService<FooterReader>())
         {
             Databases = provider.GetService<IDatabases>(),
+            Notifier = provider.GetService<IUnloadedFileNotifier>(),
+            Time = provider.GetRequiredService<TimeProvider>(),
             Connections = provider.GetRequiredService<StorageConnections>(),
         });
         services.TryAddSingleton<TableCommitter>();

@@ -7,9 +7,9 @@ internal static class DatasetDetails
 {
     private const int ParallelReads = 16;
 
-    public static async Task<IReadOnlyList<DatasetView>> ListAsync(DatasetCatalog datasets, CancellationToken ct)
+    public static async Task<IReadOnlyList<DatasetView>> AddAsync(
+        DatasetCatalog datasets, IReadOnlyList<DatasetView> listed, CancellationToken ct)
     {
-        var listed = await datasets.ListAsync(ct);
         var copies = await datasets.Access.CopiesAsync(ct);
         var all = listed.Select(one => one with { IsCopy = copies.Contains(DataUse.Dataset(one.Name)) }).ToArray();
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };

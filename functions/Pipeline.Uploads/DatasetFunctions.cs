@@ -24,8 +24,8 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         CancellationToken cancellationToken)
     {
         var hasDetails = Responses.Number(request.Query, "details", 0, 1) == 1;
-        var listing = hasDetails ? DatasetDetails.ListAsync(datasets, cancellationToken) : datasets.ListAsync(cancellationToken);
-        return Responses.Ok(await listing);
+        var listed = await UnloadedViews.ListAsync(datasets, cancellationToken);
+        return Responses.Ok(hasDetails ? await DatasetDetails.AddAsync(datasets, listed, cancellationToken) : listed);
     }
 
     /// <summary>Shows one dataset with its columns.</summary>
@@ -36,7 +36,7 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
     public async Task<IActionResult> GetAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "api/datasets/{name}")] HttpRequest request,
         string name,
-        CancellationToken cancellationToken) => Responses.Ok(await datasets.DescribeAsync(name, cancellationToken));
+        CancellationToken cancellationToken) => Responses.Ok(await UnloadedViews.DescribeAsync(datasets, name, cancellationToken));
 
     /// <summary>Lists the files of a dataset.</summary>
     [Function("ListDatasetFiles")]
@@ -244,10 +244,18 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         var commit = await writer.CompleteAsync(name, upload, replace, cancellationToken);
         return await CommitResponse.CreateAsync(commit?.Table, DescribeAsync, commit?.Summary);
 
-        async Task<DatasetView> DescribeAsync() => await datasets.DescribeAsync(name, cancellationToken) with
+        async Task<DatasetView> DescribeAsync()
         {
-            LeftOut = upload is null ? await writer.Completer.DescribeLeftOutAsync(name, cancellationToken) : null,
-        };
+            var leftOut = upload is null ? await writer.Completer.DescribeLeftOutAsync(name, cancellationToken) : null;
+            if (leftOut is not null)
+            {
+                // Their writer may have committed them with a marker.
+                await new ArrivalLoader(datasets, writer.Tables, receipts).CommitAsync(name, cancellationToken);
+                leftOut = await writer.Completer.DescribeLeftOutAsync(name, cancellationToken);
+            }
+
+            return await datasets.DescribeAsync(name, cancellationToken) with { LeftOut = leftOut };
+        }
     }
 
     /// <summary>Aborts an upload: deletes its files, unless it has been completed.</summary>

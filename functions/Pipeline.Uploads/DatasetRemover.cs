@@ -46,7 +46,8 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
     {
         ObjectName.CheckSegment(dataset);
         var target = $"{dataset}/{path}";
-        ObjectName.CheckPath(target);
+        ForeignName.CheckBlob(target);
+        if (await RemoveUnloadedAsync(dataset, target, cancellationToken)) return;
         var isKnown = false;
         if (!DeltaPath.IsOfLog(target) && await listing.Log.FindAsync(dataset, cancellationToken) is not null)
         {
@@ -63,5 +64,22 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
 
         if (!isKnown && (DeltaPath.IsOfLog(target) || !await store.DeleteAsync(DatasetFolders.Container, target, cancellationToken)))
             throw new NotFoundException($"Dataset '{dataset}' has no file '{path}'. GET /api/datasets/{dataset}/files lists its files.");
+    }
+
+    // Rows that an earlier version of the file has added stay.
+    private async Task<bool> RemoveUnloadedAsync(string dataset, string target, CancellationToken ct)
+    {
+        if (!(await UnloadedList.ReadAsync(store, dataset, ct)).Entries.TryGetValue(target, out var entry)) return false;
+        if (await store.FindAsync(DatasetFolders.Container, target, ct) is { } file)
+        {
+            // Its writer may have replaced or committed it since it was listed.
+            var table = await listing.Log.FindAsync(dataset, ct);
+            if (file.ETag != entry.ETag || table?.Files.Keys.Any(key => DeltaPath.ToObject(dataset, key.Path) == target) == true)
+                return false;
+            await store.DeleteAsync(DatasetFolders.Container, target, ct);
+        }
+
+        await UnloadedList.UpdateAsync(store, dataset, entries => entries.Where(other => other.Path != target), ct);
+        return true;
     }
 }

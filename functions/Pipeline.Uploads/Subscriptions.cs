@@ -29,6 +29,17 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
         }
     }
 
+    /// <summary>Starts the subscriptions that existed when a manifest was written, and have no receipt for it.</summary>
+    internal async Task StartMissedAsync(
+        DurableTaskClient client, List<Subscription> all, string dataset, ObjectInfo manifest, CancellationToken ct)
+    {
+        var upload = await store.ReadJsonAsync<UploadManifest>(manifest.Container, manifest.Path, StoredJson.Options, ct);
+        foreach (var subscription in all.Where(subscription => subscription.Triggers.Contains(dataset)))
+        {
+            if (await IsDueAsync(subscription, upload, manifest, ct)) await StartAsync(client, subscription, all, upload, ct);
+        }
+    }
+
     // A subscription that is edited is another job for the same data.
     private static (string Id, string Receipt) JobOf(Subscription subscription, UploadManifest upload)
     {
@@ -59,7 +70,9 @@ public sealed class Subscriptions(JobService jobs, JobReceipts receipts, IObject
         }
         catch (ConflictException)
         {
-            // Started already, for the same data.
+            // Started already, for the same data. Whoever did that may have died before the receipt.
+            if (await receipts.WrittenAtAsync(receipt, cancellationToken) is null)
+                await receipts.WriteAsync(receipt, id, [], cancellationToken);
         }
         catch (DataPolicyException e)
         {

@@ -8,25 +8,20 @@ namespace Pipeline.Uploads;
 /// <summary>Tells of uploads that are whole, which starts the jobs that subscribe to their datasets.</summary>
 public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
 {
+    /// <summary>Their folder in the container of jobs.</summary>
+    internal const string Folder = "uploads/";
+
     private readonly ConcurrentDictionary<string, DateTimeOffset?> _lastRestored = new(StringComparer.Ordinal);
 
     /// <summary>Writes the manifest, under a name derived from the data: telling the same twice changes nothing.</summary>
     public async Task WriteAsync(string dataset, CancellationToken cancellationToken)
     {
-        var versions = new List<string>();
-        long bytes = 0;
-        foreach (var blob in await datasets.ReadAsync(dataset, null, cancellationToken))
-        {
-            versions.Add($"{blob.Path} {blob.ETag}");
-            bytes += blob.Length;
-        }
-        if (versions.Count == 0)
+        if (await DescribeAsync(dataset, cancellationToken) is not { } manifest)
             return;
-        var manifest = new UploadManifest(dataset, Fingerprint.Of([dataset, .. versions]), versions.Count, bytes);
         try
         {
             var json = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(manifest, StoredJson.Options));
-            await store.WriteAsync(JobFiles.Container, $"uploads/{dataset}/{manifest.Fingerprint}.json", json, WriteCondition.IfAbsent, cancellationToken);
+            await store.WriteAsync(JobFiles.Container, PathOf(manifest), json, WriteCondition.IfAbsent, cancellationToken);
         }
         catch (ConditionFailedException)
         {
@@ -41,10 +36,45 @@ public sealed class UploadManifests(IObjectStore store, DatasetListing datasets)
             return false;
         if (!_lastRestored.TryGetValue(dataset, out var last))
         {
-            _lastRestored[dataset] = last = await store.ListAsync(JobFiles.Container, $"uploads/{dataset}/", cancellationToken)
+            _lastRestored[dataset] = last = await store.ListAsync(JobFiles.Container, $"{Folder}{dataset}/", cancellationToken)
                 .Where(manifest => manifest.IsRestored).Select(manifest => (DateTimeOffset?)manifest.LastModified)
                 .MaxAsync(cancellationToken: cancellationToken);
         }
         return file.LastModified <= last;
+    }
+
+    /// <summary>Whether no manifest has followed a delivery, and none describes the dataset as it is.</summary>
+    internal async Task<bool> IsMissingAsync(string dataset, DateTimeOffset delivered, CancellationToken ct) =>
+        await DescribeAsync(dataset, ct) is { } current && await store.FindAsync(JobFiles.Container, PathOf(current), ct) is null
+        && (await FindLatestAsync(dataset, ct)).Latest.TrueForAll(manifest => manifest.LastModified <= delivered);
+
+    /// <summary>The number of a dataset's manifests, and the newest. Times of blobs are whole seconds, so there may be several.</summary>
+    internal async Task<(long Count, List<ObjectInfo> Latest)> FindLatestAsync(string dataset, CancellationToken ct)
+    {
+        var count = 0L;
+        var latest = new List<ObjectInfo>();
+        await foreach (var manifest in store.ListAsync(JobFiles.Container, $"{Folder}{dataset}/", ct))
+        {
+            count++;
+            latest.RemoveAll(other => other.LastModified < manifest.LastModified);
+            if (latest.Count == 0 || latest[0].LastModified == manifest.LastModified) latest.Add(manifest);
+        }
+
+        return (count, latest);
+    }
+
+    private static string PathOf(UploadManifest manifest) => $"{Folder}{manifest.Dataset}/{manifest.Fingerprint}.json";
+
+    // A log tells versions apart by their lengths, but a copied blob may be overwritten with as many bytes.
+    private static string VersionOf(ObjectInfo file) => DatasetFolders.IsDataFile(file.Path) && !DatasetUploads.IsRenamed(file.Path)
+        ? FormattableString.Invariant($"{file.Path} {file.Length} {file.LastModified.ToUnixTimeMilliseconds()}")
+        : $"{file.Path} {file.ETag}";
+
+    private async Task<UploadManifest?> DescribeAsync(string dataset, CancellationToken ct)
+    {
+        var files = await datasets.ReadAsync(dataset, null, ct);
+        return files.Count == 0 ? null
+            : new UploadManifest(
+                dataset, Fingerprint.Of([dataset, .. files.Select(VersionOf)]), files.Count, files.Sum(file => file.Length));
     }
 }

@@ -19,6 +19,8 @@ internal static class UploadServices
         .AddSingleton<IJobKind, ImportJobKind>()
         .AddSingleton<IJobRemains, ImportRemains>()
         .AddTransient<Imports>()
+        .AddTransient<DatasetSweep>()
+        .AddTransient<JobSweep>()
         .AddTransient<UploadWatch>()
         .AddTransient<Subscriptions>();
 }

@@ -56,7 +56,22 @@ internal sealed class UploadSubjects(
             }
         }
 
+        await EraseErrorsAsync(name, subject, cancellationToken);
         return [.. rest.Distinct()];
+    }
+
+    // The error of a rejected file may quote its values.
+    private async Task EraseErrorsAsync(string dataset, DataSubject subject, CancellationToken ct)
+    {
+        foreach (var entry in (await UnloadedList.ReadAsync(store, dataset, ct)).Entries.Values.Where(Quotes))
+        {
+            if (receipts.CanNote(entry.Path) && await receipts.FindOutcomeAsync(entry.Path, ct) is { Error: not null } outcome)
+                await receipts.CloseAsync(entry.Path, outcome with { Error = entry.Explain().Reason }, ct);
+        }
+
+        await UnloadedList.UpdateAsync(store, dataset, all => all.Select(entry => Quotes(entry) ? entry with { Error = null } : entry), ct);
+
+        bool Quotes(UnloadedEntry entry) => entry.Error is { } error && SubjectText.Names(error, subject);
     }
 
     private async Task<SubjectRest?> EraseAsync(string dataset, ObjectInfo file, Kind kind, DataSubject subject, CancellationToken cancellationToken)

@@ -131,8 +131,11 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         {
             if (IsDescribe(request)) return new RowsAnswer(new JobResult(await queries.DescribeAsync(spec, cancellationToken), [], 0, []));
             var usesCache = Responses.Number(request.Query, "cache", 0, 1) != 0;
-            return await responder.TryAnswerAsync(form, usesCache, cancellationToken) is { } rows
-                ? rows with { Warnings = ReadWarnings.Join(null, [.. notices, .. rows.Warnings ?? []]) } : null;
+            // Unloaded files make no new version, so their warnings are not cached. They are looked up beside the query.
+            var unloaded = UnloadedList.WarningsAsync(datasets.Store, use, cancellationToken);
+            if (await responder.TryAnswerAsync(form, usesCache, cancellationToken) is not { } rows) return null;
+            var ofRows = rows.Warnings?.Where(warning => !warning.StartsWith(UnloadedList.WarningStart, StringComparison.Ordinal)) ?? [];
+            return rows with { Warnings = ReadWarnings.Join(await unloaded, [.. notices, .. ofRows]) };
         }
 
         async Task<IActionResult> SubmitAsync()

@@ -37,12 +37,7 @@ internal sealed class ChangePublisher(
         var table = await tables.CommitAsync(
             plan.Output!.Dataset, async latest => await checks.GuardAsync(plan, await ChangeAsync(plan, run, changes, latest, ct), ct), ct);
         CommitTracker.MarkCommitted();
-        if (changes.Added.Count + changes.Removed.Count > 0)
-        {
-            await store.WriteAsync(
-                DatasetFolders.Container, $"{table!.Dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, ct);
-        }
-
+        if (changes.Added.Count + changes.Removed.Count > 0) await SuccessMarkers.WriteAsync(store, table!.Dataset, ct);
         return new StatementResult(changes.Inserted, changes.Updated, changes.Deleted, table?.Version);
 
         Task ForEachAsync(int parallel, Func<int, CancellationToken, ValueTask> work) =>

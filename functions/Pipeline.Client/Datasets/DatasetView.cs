@@ -45,6 +45,12 @@ public sealed record DatasetView(
 
     /// <summary>After an upload without an id, which files in the folder did not join the table, and why; null if there are none.</summary>
     public string? LeftOut { get; init; }
+
+    /// <summary>How many files that were copied into its folder have not become rows; null if there are none.</summary>
+    public int? UnloadedCount { get; init; }
+
+    /// <summary>The first of those files: 3 in a list, and otherwise 1,000. Null if there are none.</summary>
+    public IReadOnlyList<UnloadedFile>? Unloaded { get; init; }
 }
 
 /// <summary>A version of a dataset (<c>GET /api/datasets/{name}/history</c>).</summary>

@@ -70,8 +70,7 @@ internal sealed class DatasetOutput(IObjectStore store, DatasetCatalog catalog, 
     }
 
     /// <summary>Marks a dataset as complete, which starts the jobs that subscribe to it.</summary>
-    public Task WriteSuccessMarkerAsync(string dataset, CancellationToken ct) =>
-        store.WriteAsync(DatasetFolders.Container, $"{dataset}/{DatasetFolders.SuccessMarker}", Stream.Null, WriteCondition.None, ct);
+    public Task WriteSuccessMarkerAsync(string dataset, CancellationToken ct) => SuccessMarkers.WriteAsync(store, dataset, ct);
 
     private static SpecException Occupied(OutputSpec output) => new("/output/dataset",
         $"The dataset '{output.Dataset}' already has data. Choose another name, or set output.mode to 'append' or 'replace'.");

@@ -26,6 +26,7 @@ internal sealed partial class MinuteTasks(
         var all = Task.WhenAll(
             Start<ScheduleFunctions>("StartScheduledJobs", schedules => schedules.StartAsync(timer, client, ct), ct),
             Start<ViewSubscriptions>("RefreshSubscribedViews", views => views.RunAsync(timer, client, ct), ct),
+            Start<ArrivalSweep>(ArrivalSweep.Name, sweep => sweep.RunAsync(client, ct), ct),
             Start<MetricsFunctions>("SampleMetrics", metrics => metrics.SampleAsync(timer, client, ct), ct));
         await all.WaitAsync(s_maxWait, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -3,7 +3,7 @@ using Microsoft.DurableTask;
 
 namespace Pipeline.Jobs;
 
-/// <summary>Stands for a scheduled job of any kind that could not start, so that it is listed and can be restarted.</summary>
+/// <summary>Stands for a job of a schedule or the inbox that could not start, so that it is listed and can be restarted.</summary>
 public static class RejectedJobOrchestrator
 {
     internal const string Name = "RejectedJob";

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
-using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.Logging;
 using Pipeline.Storage;
@@ -307,25 +306,15 @@ public sealed partial class ScheduleService(JobService jobs, JobSpecs specs, Sch
         DurableTaskClient client, StoredSchedule schedule, string id, DateTimeOffset at, Exception reason, CancellationToken ct)
     {
         schedule.Owner?.ToCaller().Enter();
+        var rejected = new RejectedJobs(jobs, client, time.GetUtcNow()) { Owner = schedule.Owner };
+        var advice = "Fix the cause and restart this job, or submit a corrected schedule.";
         try
         {
-            var (spec, json) = await jobs.ExpandAsync(jobs.Read(await specs.FindAsync(id, ct) ?? Json(schedule), at), ct);
-            var now = time.GetUtcNow();
-            await jobs.StoreAsync(id, spec, json, jobs.KindOf(spec).Use(spec, DataFlow.OfJob(id)), now, ct);
-            var advice = "Fix the cause and restart this job, or submit a corrected schedule.";
-            var error = new JobError(reason.Message, RejectedJobOrchestrator.TaskName, Advice: advice) { Code = ErrorCodes.Of(reason) };
-            var input = new JobInput(id, spec.Name, now, spec.Kind)
-            {
-                Owner = schedule.Owner,
-                Rejection = JobOrchestration.Truncate(error),
-            };
-            await client.ScheduleNewOrchestrationInstanceAsync(RejectedJobOrchestrator.Name, input, new StartOrchestrationOptions(id), ct);
-            return true;
+            return await rejected.TryAddAsync(id, await specs.FindAsync(id, ct) ?? Json(schedule), at, reason, advice, ct);
         }
-        catch (Exception e) when (e is SpecException or DataPolicyException or ConflictException or StorageException { MayHeal: false })
+        catch (StorageException e) when (!e.MayHeal)
         {
-            // Grants cannot protect a spec whose inputs are unknown, and a policy may forbid storing it. The schedule shows the error.
-            return false;
+            return false; // The schedule shows the error.
         }
     }
 

@@ -1,4 +1,5 @@
 using Pipeline.Jobs;
+using Pipeline.Storage;
 using Pipeline.Streams;
 
 namespace Pipeline.Monitoring;
@@ -15,6 +16,8 @@ namespace Pipeline.Monitoring;
 internal sealed record Notification(
     string Id, string Type, DateTimeOffset Time, string Text, string Subject, string Kind, string? Message, string? Name = null)
 {
+    private const int MaxFiles = 10;
+
     /// <summary>When the alarm ended, if it did before it was sent.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
@@ -32,7 +35,8 @@ internal sealed record Notification(
 
     public static Notification OfFailure(JobView job)
     {
-        if (job is not { Progress.Stage: RejectedJobOrchestrator.TaskName, Error.Task: RejectedJobOrchestrator.TaskName, Tasks: null })
+        if (job is not { Progress.Stage: RejectedJobOrchestrator.TaskName, Error.Task: RejectedJobOrchestrator.TaskName, Tasks: null }
+            || InboxFunctions.IsJobId(job.Id))
             return Of(job);
         // The id of a scheduled job is its schedule's name and a time.
         var schedule = job.Id[..job.Id.LastIndexOf('-')];
@@ -56,13 +60,25 @@ internal sealed record Notification(
     public static Notification OfStale(string table, FreshnessView freshness, DateTimeOffset now)
     {
         var since = freshness.Since ?? now;
-        var shown = string.Concat(table.Select(c => char.IsLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
         return new Notification(
             Fingerprint.Of($"table/{table}/{freshness.Target}/{since.UtcTicks}"), "table.stale", since,
-            $"Pipeline table {shown} misses its freshness target.", table, "freshness", freshness.Alarm);
+            $"Pipeline table {WithoutMarkup(table)} misses its freshness target.", table, "freshness", freshness.Alarm);
     }
 
     public static Notification Of(string stream, StreamAlarm alarm) => new(
         Fingerprint.Of($"stream/{stream}/{alarm.Kind}/{alarm.Since.UtcTicks}"), "stream.alarm", alarm.Since,
         $"Pipeline stream {stream} raised the alarm {alarm.Kind}.", stream, alarm.Kind, alarm.Message);
+
+    public static Notification OfUnloaded(string table, IReadOnlyList<UnloadedEntry> files, bool isConfidential)
+    {
+        var details = files.Take(MaxFiles).Select(file => isConfidential ? $"{file.Explain().Reason} {file.Explain().Remedy}"
+            : $"{file.ToView().Path}: {file.ToView().Reason} {file.Explain().Remedy}");
+        return new Notification(
+            Fingerprint.Of(files.Select(file => $"file/{file.Path}/{file.ETag}/{file.Cause}")), "file.unloaded", files[0].Since,
+            $"Pipeline: {UnloadedList.Describe(WithoutMarkup(table), files.Count)}.", table, "arrival",
+            string.Join('\n', details.Distinct()));
+    }
+
+    private static string WithoutMarkup(string table) =>
+        string.Concat(table.Select(c => char.IsLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
 }

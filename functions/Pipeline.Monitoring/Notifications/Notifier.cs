@@ -15,7 +15,7 @@ namespace Pipeline.Monitoring;
 /// <remarks>It polls, so a failure is reported even if the instance that saw it has died. A stored cursor says what was sent.</remarks>
 internal sealed partial class Notifier(
     ScheduleService schedules, JobService jobService, WebhookClient webhooks, IObjectStore store, TimeProvider time,
-    DriftOutbox drift, ILogger<Notifier> logger)
+    NotificationOutbox outbox, ILogger<Notifier> logger)
 {
     /// <summary>The cursor, which every call writes.</summary>
     public const string CursorPath = "notifications.json";
@@ -58,7 +58,7 @@ internal sealed partial class Notifier(
 
             if (sample is { Jobs: { } jobs, Streams: not null } && jobs.At - s_overlap > cursor.After)
                 cursor = cursor with { After = jobs.At - s_overlap };
-            await drift.DrainAsync(SendAsync, cancellationToken);
+            await outbox.DrainAsync(SendAsync, cancellationToken);
         }
         catch (WebhookException e)
         {

@@ -19,12 +19,12 @@ internal sealed class CompactionNames(DeltaSnapshot table, string id)
 
     public string Run(DeltaAdd beside) => Next(beside, "sorting");
 
-    private string Next(DeltaAdd beside, string kind)
-    {
-        var folder = string.Concat(
-            table.Metadata.PartitionColumns.Select(p => DeltaPath.Folder(p, beside.PartitionValues.GetValueOrDefault(p))));
-        return $"{table.Dataset}/{folder}{kind}~{id}-{SqlText.Number(_next++)}{DatasetFolders.Extension}";
-    }
+    /// <summary>The folder of a file's partition, with its slash.</summary>
+    public static string FolderOf(DeltaSnapshot table, DeltaAdd file) => string.Concat(table.Metadata.PartitionColumns
+        .Select(column => DeltaPath.Folder(column, file.PartitionValues.GetValueOrDefault(column))).Prepend($"{table.Dataset}/"));
+
+    private string Next(DeltaAdd beside, string kind) =>
+        $"{FolderOf(table, beside)}{kind}~{id}-{SqlText.Number(_next++)}{DatasetFolders.Extension}";
 }
 
 /// <summary>Chooses the files of a compaction: the small ones, or those of a clustered table that are not sorted yet.</summary>
@@ -37,6 +37,7 @@ internal static class CompactionPlanner
         if (table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) != true) return new CompactionPlan([]);
         var names = new CompactionNames(table, id);
         var groups = table.Files.Values.Where(file => !DatasetFolders.IsOfOldStream(DeltaPath.ToObject(table.Dataset, file.Path)))
+            .Where(file => !MustStayInFolder(table, file))
             .OrderBy(file => file.ModificationTime).ThenBy(file => file.Path, StringComparer.Ordinal)
             .GroupBy(file => (PartitionOf(file), UploadOrigin.StreamOf(file)));
         if (scope == SortScope.None || Clustering.Of(table).Count == 0)
@@ -60,6 +61,14 @@ internal static class CompactionPlanner
 
         string PartitionOf(DeltaAdd file) => string.Join(
             '\0', table.Metadata.PartitionColumns.Select(p => SqlText.LiteralOrNull(file.PartitionValues.GetValueOrDefault(p))));
+    }
+
+    // Spark overwrites a folder by deleting it. Rows that were moved to another one would stay, beside their replacements.
+    private static bool MustStayInFolder(DeltaSnapshot table, DeltaAdd file)
+    {
+        var path = DeltaPath.ToObject(table.Dataset, file.Path);
+        return CommitManifests.IsOfSpark(path) && !DatasetUploads.IsRenamed(path)
+            && CommitManifests.FolderOf(path) != CompactionNames.FolderOf(table, file);
     }
 
     private static IEnumerable<List<DeltaAdd>> Pack(IEnumerable<DeltaAdd> files, CompactionOptions options)

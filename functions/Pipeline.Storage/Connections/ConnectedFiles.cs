@@ -9,7 +9,7 @@ internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, FileForma
 {
     private const int ParallelReads = 16;
 
-    /// <summary>The visible, non-empty files in a folder.</summary>
+    /// <summary>The visible, non-empty files in a folder, without those that their writer's manifests exclude.</summary>
     /// <param name="store">The store in which it is mounted.</param>
     /// <param name="folder">The folder.</param>
     /// <param name="glob">Chooses files by their paths in the folder; null for all.</param>
@@ -19,10 +19,12 @@ internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, FileForma
     {
         var prefix = $"{ConnectedStore.MountOf(folder)}/";
         var files = new List<ObjectInfo>();
+        var manifests = new List<ObjectInfo>();
         var tables = new Dictionary<string, TableMarker>();
         await foreach (var file in store.ListAsync(DatasetFolders.Container, prefix, ct))
         {
             if (TableMarker.Of(file.Path) is var (table, marker) && table != prefix) tables.TryAdd(table, marker);
+            if (CommitManifests.Is(file.Path)) manifests.Add(file);
             if (HasContent(file) && glob?.IsMatch(file.Path[prefix.Length..]) != false) files.Add(file);
         }
 
@@ -34,7 +36,14 @@ internal sealed record ConnectedFiles(IReadOnlyList<ObjectInfo> Files, FileForma
                 : marker.Unsupported($"{inner}");
         }
 
-        return files;
+        var commits = await CommitManifests.ReadAsync(store, manifests, ct);
+        if (files.FindAll(file => commits.StateOf(file) == CommitState.Uncommitted) is { Count: > 0 } uncommitted)
+        {
+            var names = FileNames.Some(uncommitted.ConvertAll(file => Path.GetFileName(file.Path)));
+            ReadWarnings.Add([$"'{folder}' has files that their writer has not committed. They are not read: {names}."]);
+        }
+
+        return files.FindAll(commits.IsVisible);
     }
 
     /// <summary>Finds the format of files: by their extensions, or else by their first bytes, as Athena and Hive write none.</summary>

@@ -44,7 +44,7 @@ internal sealed record StorageConnection(IObjectStore Store, string Container, s
             ObjectName.CheckPrefix(prefix, allowsColons: true);
             if (Part("directory") is { Length: > 0 } directory)
             {
-                var folder = new DirectoryObjectStore(directory) { IsOneContainer = true, AllowsColons = true };
+                var folder = new DirectoryObjectStore(directory) { IsOneContainer = true, HasForeignNames = true };
                 return Directory.Exists(directory) ? new StorageConnection(folder, DatasetFolders.Container, prefix)
                     : throw new StorageException($"The folder in {shown}__directory does not exist.");
             }
@@ -73,7 +73,7 @@ internal sealed record StorageConnection(IObjectStore Store, string Container, s
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static BlobObjectStore CreateBlobStore(StorageAccountSettings account, string container)
     {
-        var store = new BlobObjectStore(account.CreateClient()) { AllowsColons = true };
+        var store = new BlobObjectStore(account.CreateClient()) { HasForeignNames = true };
         store.CheckContainer(container);
         return store;
     }

@@ -13,7 +13,10 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     private static readonly ConditionalWeakTable<DeltaSnapshot, DatasetSnapshot> s_snapshots = [];
 
     /// <summary>Lists the datasets that have Parquet files, by name, without temporary tables. Reads no footers.</summary>
-    public async Task<IReadOnlyList<DatasetView>> ListAsync(CancellationToken ct)
+    public Task<IReadOnlyList<DatasetView>> ListAsync(CancellationToken ct) => ListAsync([], ct);
+
+    /// <summary>The same, and collects the names of the folders that have an <see cref="UnloadedList"/>.</summary>
+    internal async Task<IReadOnlyList<DatasetView>> ListAsync(HashSet<string> withUnloadedFiles, CancellationToken ct)
     {
         var views = new List<DatasetView>();
         var (closed, logged) = (new HashSet<string>(StringComparer.Ordinal), new HashSet<string>(StringComparer.Ordinal));
@@ -24,6 +27,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             var name = file.Path[..slash];
             var isLog = DeltaPath.Parse(file.Path) is not null;
             if (isLog || file.Path == CompactionFiles.Marker(name) || DatasetPseudonyms.IsSetting(file.Path)) logged.Add(name);
+            if (file.Path == UnloadedList.PathOf(name)) withUnloadedFiles.Add(name);
             if (!isLog && !DatasetFolders.IsDataFile(file.Path)) continue;
             if (views.Count > 0 && views[^1].Name == name)
                 views[^1] = views[^1] with { Files = views[^1].Files + 1, Bytes = views[^1].Bytes + file.Length };
@@ -32,6 +36,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         }
 
         views = await Access.FilterAsync(views, view => DataUse.Dataset(view.Name), ct);
+        logged.UnionWith(withUnloadedFiles);
         // What a log says counts, and not what lies in the folder.
         await Parallel.ForAsync(0, views.Count, new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct }, async (i, token) =>
         {
@@ -169,6 +174,12 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     /// <summary>The storage connections; null for none.</summary>
     internal StorageConnections? Connections { get; init; }
 
+    /// <summary>Reports copied files that are not loaded; null for nobody.</summary>
+    internal IUnloadedFileNotifier? Notifier { get; init; }
+
+    /// <summary>The clock.</summary>
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Datasets that the current flow expects to be missing. Their errors suggest no other name, which takes a listing.</summary>
     internal static AsyncLocal<IReadOnlyCollection<string>?> ExpectedMissing { get; } = new();
 
@@ -286,6 +297,12 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             {
                 View = view,
             };
+        }
+
+        if (ObjectName.IsSegment(name) && await store.FindAsync(DatasetFolders.Container, UnloadedList.PathOf(name), ct) is not null)
+        {
+            return new DatasetNotFoundException(
+                $"There is no dataset '{name}' yet: none of the files in its folder is loaded. 'pipeline datasets {name}' says why.");
         }
 
         if (others.Count > 0)

@@ -80,5 +80,5 @@ public static partial class DatasetFolders
     [GeneratedRegex(@"\.(?:input|shuffle)-[0-9]{1,5}\.[0-9]{8}T[0-9]{6,12}Z-[0-9]{8}T[0-9]{6,12}Z(?:\.[0-9]{1,9}-[0-9]{12,18})?\.parquet$")]
     private static partial Regex Streamed();
 
-    internal static bool IsHidden(string name) => name[0] is '_' or '.';
+    internal static bool IsHidden(string name) => name is ['_' or '.', ..];
 }

@@ -36,8 +36,10 @@ public sealed class DatasetListing(IObjectStore store, TimeProvider? time = null
             var marker = await CompactionFiles.ReadAsync<CompactionMarker>(store, CompactionFiles.Marker(dataset), ct);
             var files = new List<ObjectInfo>();
             var strangers = new List<string>();
+            var manifests = new List<ObjectInfo>();
             await foreach (var file in store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct))
             {
+                if (CommitManifests.Is(file.Path)) manifests.Add(file);
                 if (!DatasetFolders.IsDataFile(file.Path)) strangers.Add(file.Path);
                 else if (marker is not { Value: var now } || now.Counts(file.Path)) files.Add(file);
             }
@@ -48,7 +50,10 @@ public sealed class DatasetListing(IObjectStore store, TimeProvider? time = null
             // What lies there may have real values until it has joined the dataset.
             if (strangers.Exists(DatasetPseudonyms.IsSetting)) files.Clear();
             foreach (var path in strangers.Where(path => !DatasetFolders.IsTableFile(path) && !path.Split('/')[1..].Any(DatasetFolders.IsHidden))) others?.Invoke(path);
-            return files;
+            if (manifests.Count > 0) files = files.FindAll((await CommitManifests.ReadAsync(store, manifests, ct)).IsVisible);
+            if (!strangers.Contains(UnloadedList.PathOf(dataset))) return files;
+            var unloaded = await UnloadedList.ReadAsync(store, dataset, ct);
+            return files.FindAll(file => unloaded.Find(file) is null);
         }
 
         throw new StorageException(

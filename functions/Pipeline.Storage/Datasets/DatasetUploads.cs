@@ -38,14 +38,14 @@ internal static partial class DatasetUploads
 
     /// <summary>
     /// Whether a file in a table's folder is named as Delta writers such as Spark and delta-rs name theirs. They write files first and
-    /// commit them later or never, so only their own commit may add such a file.
+    /// commit them later or never, so only their own commit, or a marker of Spark's, may add such a file.
     /// </summary>
     public static bool IsOfOtherWriter(string path) => !IsRenamed(path) && OtherWriter().IsMatch(path);
 
     /// <summary>Whether the log has this version of a file, as a part of the table or as a tombstone.</summary>
     public static bool IsKnown(DeltaSnapshot? table, DeltaAdd file) => table?.Files.GetValueOrDefault(file.Key) is { } live
         ? IsVersion(live, file.Size, file.ModificationTime)
-        : table?.Removed.GetValueOrDefault(file.Key) is { } removed && IsVersion(removed, file.Path, file.ModificationTime);
+        : table?.Removed.GetValueOrDefault(file.Key) is { } removed && IsVersion(removed, file.Size, file.ModificationTime);
 
     /// <summary>The name of a file whose columns were pseudonymised: the same for the same file, and one that nobody else gives.</summary>
     public static string PseudonymisedName(string path, string version) =>
@@ -68,6 +68,12 @@ internal static partial class DatasetUploads
         // What other programs leave in the folders of their tables is nobody's upload.
         var files = await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).ToListAsync(ct);
         var isOurs = table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) ?? files.Exists(f => DatasetPseudonyms.IsSetting(f.Path));
+        return NotInLog(dataset, table, files, isOurs);
+    }
+
+    /// <summary>The same in a listing: the files that the API has stored and, if wanted, those that were copied.</summary>
+    public static List<ObjectInfo> NotInLog(string dataset, DeltaSnapshot? table, List<ObjectInfo> files, bool includesCopies)
+    {
         var live = table?.Files.Values.DistinctBy(f => f.Path).ToDictionary(f => DeltaPath.ToObject(dataset, f.Path), StringComparer.Ordinal) ?? [];
         var gone = table?.Removed.Values.DistinctBy(f => f.Path)
             .ToDictionary(f => DeltaPath.ToObject(dataset, f.Path), StringComparer.Ordinal) ?? [];
@@ -76,12 +82,12 @@ internal static partial class DatasetUploads
         foreach (var file in files)
         {
             var isRenamed = Renamed().IsMatch(file.Path);
-            if (!isRenamed && !(isOurs && DatasetFolders.IsDataFile(file.Path))) continue;
+            if (!isRenamed && !(includesCopies && DatasetFolders.IsDataFile(file.Path))) continue;
             // A blob can also be overwritten in place, or copied again after it has left the table.
             var modified = file.LastModified.ToUnixTimeMilliseconds();
             var isKnown = live.TryGetValue(file.Path, out var known) ? IsVersion(known, file.Length, modified)
                 : gone.TryGetValue(file.Path, out var removed)
-                    && (IsVersion(removed, file.Path, modified) || WasRestored(removed, modified));
+                    && (IsVersion(removed, file.Length, modified) || WasRestored(removed, modified));
             if (!isKnown) waiting.Add(file);
         }
 
@@ -97,8 +103,8 @@ internal static partial class DatasetUploads
     private static bool IsVersion(DeltaAdd live, long size, long modified) =>
         live.Size == size && (modified <= live.ModificationTime || Suffix().IsMatch(live.Path));
 
-    private static bool IsVersion(DeltaRemove removed, string path, long modified) =>
-        modified <= (removed.DeletionTimestamp ?? long.MaxValue) || Suffix().IsMatch(path);
+    private static bool IsVersion(DeltaRemove removed, long size, long modified) =>
+        (modified <= (removed.DeletionTimestamp ?? long.MaxValue) && (removed.Size ?? size) == size) || Suffix().IsMatch(removed.Path);
 
     private static string NewId() => Guid.NewGuid().ToString("n")[..12];
 

@@ -28,7 +28,11 @@ public sealed class DatasetWriter(
     }
 
     /// <summary>Commits uploaded files.</summary>
-    internal UploadCompleter Completer => field ??= new(store, listing, catalog, tables, _pseudonyms);
+    internal UploadCompleter Completer => field ??= new(store, catalog, tables, _pseudonyms);
+
+    internal DatasetCatalog Catalog => catalog;
+
+    internal TableCommitter Tables => tables;
 
     /// <summary>Writes a file of a dataset, whole or not at all.</summary>
     /// <param name="dataset">The dataset, which need not exist yet.</param>
@@ -274,8 +278,7 @@ public sealed class DatasetWriter(
         try
         {
             if (commit is null) await catalog.FindAsync(dataset, ct);
-            var marker = $"{dataset}/{DatasetFolders.SuccessMarker}";
-            await store.WriteAsync(DatasetFolders.Container, marker, Stream.Null, WriteCondition.None, ct);
+            await SuccessMarkers.WriteAsync(store, dataset, ct);
             return commit;
         }
         catch (Exception e) when (commit is not null && AfterCommit.IsOutage(e))

@@ -17,6 +17,9 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
     /// <summary>What a job has computed the files from; null for an upload.</summary>
     public IReadOnlyList<DataSource>? Sources { get; init; }
 
+    /// <summary>What their writer has overwritten with the files.</summary>
+    public Overwrite Overwrite { get; init; } = Overwrite.None;
+
     /// <summary>Commits the files. Calling it again with the same files changes nothing.</summary>
     /// <param name="dataset">The dataset.</param>
     /// <param name="uploaded">The Parquet files, already in the dataset's folder.</param>
@@ -72,10 +75,10 @@ internal sealed class UploadCommitter(IObjectStore store, DatasetCatalog catalog
                 return change;
 
             var committed = isCommitted[true].Select(UploadOrigin.NameOf).OfType<string>().ToHashSet();
-            var names = added.Select(UploadOrigin.NameOf).OfType<string>().Concat(emptyFiles ?? []).ToHashSet();
+            var names = added.Select(UploadOrigin.NameOf).OfType<string>().Concat(emptyFiles ?? []).Concat(Overwrite.Names).ToHashSet();
             var (removed, rest) = replace
                 ? ([.. table.Files.Values.Where(file => !committed.Contains(UploadOrigin.NameOf(file) ?? ""))], [])
-                : await UploadOrigin.RemoveAsync(store, tables.Rewriter, table, names, ct);
+                : await UploadOrigin.RemoveAsync(store, tables.Rewriter, table, names, ct, Overwrite.Files);
             // A file that was overwritten in place has the same path in the log.
             var paths = added.Select(file => file.Path).ToHashSet();
             change = change with { Added = [.. added, .. rest], Removed = [.. removed.Where(file => !paths.Contains(file.Path))] };

@@ -3,8 +3,7 @@ namespace Pipeline.Storage;
 /// <summary>
 /// Commits the files that wait in a dataset's folder, and disposes of those that are rejected, so that they block no later upload.
 /// </summary>
-internal sealed class UploadCompleter(
-    IObjectStore store, DatasetListing listing, DatasetCatalog catalog, TableCommitter tables, DatasetPseudonyms pseudonyms)
+internal sealed class UploadCompleter(IObjectStore store, DatasetCatalog catalog, TableCommitter tables, DatasetPseudonyms pseudonyms)
 {
     private const int Attempts = 3;
 
@@ -33,31 +32,14 @@ internal sealed class UploadCompleter(
         }
     }
 
-    /// <summary>
-    /// Commits the files that no client will complete. Nobody is there to retry, so a bad file does not hold back the others.
-    /// </summary>
-    /// <returns>Why files were rejected or left out.</returns>
-    public async Task<IReadOnlyList<string>> CommitUnattendedAsync(string dataset, CancellationToken ct)
+    /// <summary>Commits files, or throws and leaves them where they are. Of several uploads of one name, the last counts.</summary>
+    public Task<UploadCommit> CommitLatestAsync(
+        string dataset, IReadOnlyList<ObjectInfo> files, bool replace, Overwrite overwrite, CancellationToken ct)
     {
-        var waiting = await WaitingAsync(dataset, path => !DatasetUploads.IsHeld(path), ct);
-        if (waiting.Count == 0 && !await MayAwaitLogAsync(dataset, ct))
-            await tables.FindAsync(dataset, ct);
-        var rejections = waiting.Count == 0 ? [] : await CommitGoodAsync([.. waiting.OrderBy(file => file.LastModified)]);
-        return await DescribeLeftOutAsync(dataset, ct) is { } leftOut ? [.. rejections, leftOut] : rejections;
-
-        async Task<IReadOnlyList<string>> CommitGoodAsync(ObjectInfo[] files)
-        {
-            try
-            {
-                await CommitAsync(dataset, files, replace: false, ct, rejects: files.Length == 1, isAttended: false);
-                return [];
-            }
-            catch (StorageException e) when (IsRejection(e))
-            {
-                return files.Length == 1 ? [e.Message]
-                    : [.. await CommitGoodAsync(files[..(files.Length / 2)]), .. await CommitGoodAsync(files[(files.Length / 2)..])];
-            }
-        }
+        var latest = files.GroupBy(file => DatasetUploads.ShownName(file.Path)).Select(same => same.MaxBy(file => file.LastModified)!)
+            .ToList();
+        var committer = new UploadCommitter(store, catalog, tables) { Overwrite = overwrite };
+        return committer.CommitAsync(dataset, latest, replace, ct, [.. files.Except(latest)]);
     }
 
     /// <summary>Commits one file at once.</summary>
@@ -87,31 +69,29 @@ internal sealed class UploadCompleter(
     /// <summary>Names the files that other writers have put into a table's folder and not committed; null if there are none.</summary>
     public async Task<string?> DescribeLeftOutAsync(string dataset, CancellationToken ct)
     {
-        if (await listing.Log.FindAsync(dataset, ct) is not { } table) return null;
+        if (await catalog.Log.FindAsync(dataset, ct) is not { } table) return null;
         var files = (await DatasetUploads.FindAsync(store, dataset, table, ct)).Where(file => DatasetUploads.IsOfOtherWriter(file.Path));
         return files.Select(file => file.Path[(dataset.Length + 1)..]).ToList() is not { Count: > 0 } paths ? null
             : $"The table's log does not have {FileNames.Some(paths)}. Files that are named as Spark and delta-rs name theirs join a "
-                + "table only by their writer's commit. If you copied them here, upload them instead, or rename them.";
+                + "table only by their writer's commit or _SUCCESS marker. If you copied them here, upload them instead, or rename them.";
     }
 
-    private static bool IsRejection(StorageException e) =>
+    /// <summary>Whether an error is caused by what the files contain.</summary>
+    public static bool IsRejection(Exception e) =>
         e is IncompatibleColumnsException or SchemaMismatchException or CorruptParquetException or DamagedFileException;
 
     private async Task<List<ObjectInfo>> WaitingAsync(string dataset, Func<string, bool> isWanted, CancellationToken ct)
     {
         ObjectName.CheckSegment(dataset);
-        var table = await listing.Log.FindAsync(dataset, ct);
+        var table = await catalog.Log.FindAsync(dataset, ct);
         var files = await DatasetUploads.FindAsync(store, dataset, table, ct);
-        return [.. files.Where(file => isWanted(file.Path) && (table is null || !DatasetUploads.IsOfOtherWriter(file.Path)))];
+        var waiting = files.Where(file => isWanted(file.Path) && (table is null || !DatasetUploads.IsOfOtherWriter(file.Path))).ToList();
+        if (waiting.TrueForAll(file => DatasetUploads.IsHeld(file.Path))) return waiting;
+        var unloaded = await UnloadedList.ReadAsync(store, dataset, ct);
+        return waiting.FindAll(file => unloaded.Find(file) is null);
     }
 
-    // A pause in the upload of a Delta table must not create a second log.
-    private async Task<bool> MayAwaitLogAsync(string dataset, CancellationToken ct) =>
-        await store.FindAsync(DatasetFolders.Container, $"{dataset}/{DatasetFolders.SuccessMarker}", ct) is null
-        && await store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).AnyAsync(file => DeltaPath.HasUuid(file.Path), ct);
-
-    private async Task<UploadCommit> CommitAsync(
-        string dataset, IReadOnlyList<ObjectInfo> waiting, bool replace, CancellationToken ct, bool rejects = true, bool isAttended = true)
+    private async Task<UploadCommit> CommitAsync(string dataset, IReadOnlyList<ObjectInfo> waiting, bool replace, CancellationToken ct)
     {
         // Errors of the dataset's own files are no reason to reject new ones.
         if (!replace)
@@ -123,16 +103,12 @@ internal sealed class UploadCompleter(
         {
             for (var i = 0; i < files.Count && hidden.Count > 0; i++)
                 files[i] = await PseudonymiseAsync(files[i], hidden, ct);
-            // Of several uploads of one name, the last counts.
             files = [.. files.DistinctBy(file => file.Path)];
-            var latest = files.GroupBy(file => DatasetUploads.ShownName(file.Path)).Select(same => same.MaxBy(file => file.LastModified)!)
-                .ToList();
-            var committer = new UploadCommitter(store, catalog, tables);
-            commit = await committer.CommitAsync(dataset, latest, replace, ct, [.. files.Except(latest)]);
+            commit = await CommitLatestAsync(dataset, files, replace, Overwrite.None, ct);
         }
-        catch (StorageException e) when (rejects && IsRejection(e))
+        catch (StorageException e) when (IsRejection(e))
         {
-            await RejectAsync(dataset, files, file => hidden.Count > 0 || (isAttended && DatasetUploads.IsRenamed(file.Path)), ct);
+            await RejectAsync(dataset, files, hidden.Count > 0, e, ct);
             throw;
         }
 
@@ -152,21 +128,21 @@ internal sealed class UploadCompleter(
         return commit;
     }
 
-    // A client has the original of what it sent, and real values must not stay. Any other file may be the only copy: its tombstone keeps it
-    // out of the table, and it is vacuumed after the retention period.
-    private async Task RejectAsync(string dataset, List<ObjectInfo> files, Func<ObjectInfo, bool> isDeleted, CancellationToken ct)
+    // A client has the original of what it sent, and real values must not stay. Any other file may be the only copy, so it is listed.
+    private async Task RejectAsync(string dataset, List<ObjectInfo> files, bool isPseudonymised, Exception error, CancellationToken ct)
     {
-        var table = await listing.Log.FindAsync(dataset, ct);
-        var rejected = files.Where(file => !DatasetUploads.IsKnown(table, TableCommitter.Describe(dataset, file))).ToLookup(isDeleted);
+        var table = await catalog.Log.FindAsync(dataset, ct);
+        var rejected = files.Where(file => !DatasetUploads.IsKnown(table, TableCommitter.Describe(dataset, file)))
+            .ToLookup(file => isPseudonymised || DatasetUploads.IsRenamed(file.Path));
         foreach (var file in rejected[true])
             await store.DeleteAsync(file.Container, file.Path, ct);
-        var discarded = rejected[false].Select(file => TableCommitter.Describe(dataset, file)).ToList();
-        if (discarded.Count > 0 && table is not null)
-            await tables.CommitAsync(dataset, now => now is null ? null : new TableChange("REJECT") { Discarded = discarded }, ct);
+        var now = catalog.Time.GetUtcNow();
+        var copies = rejected[false].Select(file => new UnloadedEntry(file.Path, file.ETag, UnloadedCause.Rejected, now));
+        await UnloadedList.AddAsync(store, dataset, [.. copies.Select(entry => entry with { Error = error.Message })], ct);
     }
 
-    // Real values that were copied into the folder are replaced before the file is committed.
-    private async Task<ObjectInfo> PseudonymiseAsync(ObjectInfo file, IReadOnlyList<string> columns, CancellationToken ct)
+    /// <summary>Replaces the real values of a file that was copied into the folder, before it is committed.</summary>
+    public async Task<ObjectInfo> PseudonymiseAsync(ObjectInfo file, IReadOnlyList<string> columns, CancellationToken ct)
     {
         if (DatasetUploads.IsRenamed(file.Path) && await pseudonyms.IsDoneAsync(await catalog.Footers.ReadAsync(file, ct), columns, ct))
             return file;

@@ -83,16 +83,24 @@ internal static class UploadOrigin
     /// <param name="table">The table.</param>
     /// <param name="names">The uploads' paths in the dataset.</param>
     /// <param name="ct">Cancels the work.</param>
+    /// <param name="wholeFiles">The paths in the log of further files to remove, which are not read.</param>
     /// <returns>What a commit must remove and add to delete those rows.</returns>
     /// <exception cref="IncompatibleColumnsException">Version 1.0 compacted one of them, so its rows cannot be told from
     /// others.</exception>
     public static async Task<(List<DeltaAdd> Removed, List<DeltaAdd> Added)> RemoveAsync(
-        IObjectStore store, FileRewriter rewriter, DeltaSnapshot table, IReadOnlySet<string> names, CancellationToken ct)
+        IObjectStore store, FileRewriter rewriter, DeltaSnapshot table, IReadOnlySet<string> names, CancellationToken ct,
+        IReadOnlySet<string>? wholeFiles = null)
     {
         var (removed, added, found) = (new List<DeltaAdd>(), new List<DeltaAdd>(), new HashSet<string>());
         var (min, max) = (names.Min(StringComparer.Ordinal), names.Max(StringComparer.Ordinal));
         foreach (var file in table.Files.Values)
         {
+            if (wholeFiles?.Contains(file.Path) == true)
+            {
+                removed.Add(file);
+                continue;
+            }
+
             if (FileOrigin.WriterOf(file) != Writer)
             {
                 if (DatasetUploads.ShownName(Uri.UnescapeDataString(file.Path)) is var name && names.Contains(name))

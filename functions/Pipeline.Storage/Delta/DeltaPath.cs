@@ -47,15 +47,15 @@ internal static partial class DeltaPath
     {
         if (path.Contains("://", StringComparison.Ordinal) || path.StartsWith('/') || path.StartsWith("file:", StringComparison.OrdinalIgnoreCase))
             throw new DeltaException(dataset, $"it refers to '{path}', a file outside its folder, as a shallow clone does", "Copy the table with a deep clone, and upload that.");
-        var target = $"{dataset}/{Uri.UnescapeDataString(path)}";
-        var isConnected = ConnectedName.Is(dataset);
-        ObjectName.CheckPath(isConnected ? target[(dataset.Length + 1)..] : target, allowsColons: isConnected);
-        return target;
+        var inside = Uri.UnescapeDataString(path);
+        ForeignName.CheckBlob(inside);
+        return $"{dataset}/{inside}";
     }
 
     /// <summary>The folder of a partition's files, with its slash. People and some programs look at it; the value itself is in the log.</summary>
     public static string Folder(string column, string? value)
     {
+        if (!ObjectName.IsSegment($"{column}=")) column = HivePartition.Format("", column)[1..];
         var name = HivePartition.Format(column, value);
         return (name.Length <= ObjectName.MaxSegmentBytes ? name : $"{column}={Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value!)))[..32]}") + '/';
     }

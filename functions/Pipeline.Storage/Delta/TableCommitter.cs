@@ -193,10 +193,28 @@ public sealed class TableCommitter(
         throw new StorageException($"Cannot delete dataset '{dataset}': all {Attempts} attempts had write conflicts.") { MayHeal = true };
     }
 
-    // Makes a table of a plain folder, with the files that it has, or of one whose log says nothing of columns.
-    private async Task AdoptAsync(string dataset, DeltaSnapshot? before, CancellationToken ct)
+    /// <summary>The latest version. A plain folder becomes a table of only some of its files, and of what streams have written.</summary>
+    /// <returns>Null if it stays a folder, as none of the files count there.</returns>
+    internal async Task<DeltaSnapshot?> AdoptOnlyAsync(string dataset, IReadOnlyList<ObjectInfo> files, CancellationToken ct)
     {
-        var folder = await catalog.FindAsync(dataset, ct);
+        if (await listing.Log.FindAsync(dataset, ct) is { } table) return table;
+        await ViewFiles.EnsureIsNoViewAsync(store, dataset, ct);
+        var wanted = files.Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
+        var chosen = (await listing.ReadFolderAsync(dataset, null, ct))
+            .Where(file => wanted.Contains(file.Path) || DatasetFolders.IsOfOldStream(file.Path)).ToList();
+        if (chosen.Count == 0) return null;
+        var folder = await catalog.DescribeFolderAsync(dataset, chosen, ct);
+        foreach (var file in await catalog.LoadAsync(folder.Files, ct)) await VariantGuard.CheckAsync(store, file, ct);
+        await AdoptAsync(dataset, null, folder, ct);
+        return await listing.Log.FindAsync(dataset, ct);
+    }
+
+    // Makes a table of a plain folder, with the files that it has, or of one whose log says nothing of columns.
+    private async Task AdoptAsync(string dataset, DeltaSnapshot? before, CancellationToken ct) =>
+        await AdoptAsync(dataset, before, await catalog.FindAsync(dataset, ct), ct);
+
+    private async Task AdoptAsync(string dataset, DeltaSnapshot? before, DatasetSnapshot folder, CancellationToken ct)
+    {
         if (folder.Version is not null) return; // Somebody was quicker.
         var files = await catalog.LoadAsync(folder.Files, ct);
         foreach (var file in before is null ? files : []) EncodingGuard.Check(file);

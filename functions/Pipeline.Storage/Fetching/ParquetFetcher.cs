@@ -42,8 +42,8 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         var deleted = slice.Deletes is { } deletes ? await deletes.ReadAsync(store, slice.Path[..slice.Path.IndexOf('/', StringComparison.Ordinal)], ct) : null;
         // A column of that name would hide the numbers by which DuckDB picks the rows of a file in place.
         var canPickRows = !footer.Columns.Any(c => c.Name.Equals("file_row_number", StringComparison.OrdinalIgnoreCase));
-        // DuckDB takes a path with a bracket for a glob.
-        if (!slice.Path.Contains('[', StringComparison.Ordinal) && store.LocalPath(slice.Container, slice.Path) is { } inPlace
+        // In a pattern, DuckDB takes a backslash for a slash.
+        if (!slice.Path.Contains('\\', StringComparison.Ordinal) && store.LocalPath(slice.Container, slice.Path) is { } inPlace
             && (canPickRows || rowGroups.Count == footer.RowGroups.Count))
         {
             return new LocalSlice(inPlace, Rows(footer, rowGroups), IsInPlace: true, BytesFetched: 0)
@@ -55,8 +55,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         }
 
         // DuckDB reads the files of many partitions at once where it finds their values in folders.
-        var partitions = slice.Path.Split('/')[1..^1].Where(HivePartition.IsPartition)
-            .Select(name => name.Replace(":", "%3A", StringComparison.Ordinal).Replace("[", "%5B", StringComparison.Ordinal));
+        var partitions = slice.Path.Split('/')[1..^1].Where(name => HivePartition.IsPartition(name) && ObjectName.IsSegment(name));
         var partition = Directory.CreateDirectory(Path.Combine([folder.Path, .. partitions]));
         var local = Path.Combine(partition.FullName, $"{Guid.NewGuid():N}{DatasetFolders.Extension}");
         try

@@ -64,6 +64,7 @@ internal static class FooterParser
         return new ParquetFooter([.. columns.Select(c => c.Column)], firstRow, groups, footer.Length)
         {
             Bytes = footer,
+            CreatedBy = metadata.CreatedBy,
             Metadata = [.. ours.Select(entry => (entry.Key, entry.Value))],
         };
     }

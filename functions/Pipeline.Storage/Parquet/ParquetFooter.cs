@@ -13,6 +13,9 @@ public sealed record ParquetFooter(
     /// <summary>The footer as it is in the file, to make others of.</summary>
     internal ReadOnlyMemory<byte> Bytes { get; init; }
 
+    /// <summary>The program that wrote the file; null if it does not say.</summary>
+    internal string? CreatedBy { get; init; }
+
     /// <summary>The keys and values that Pipeline has added.</summary>
     internal IReadOnlyList<(string Key, string? Value)> Metadata { get; init; } = [];
 

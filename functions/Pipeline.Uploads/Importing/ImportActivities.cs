@@ -29,14 +29,15 @@ public sealed class ImportActivities(
     {
         var plan = await plans.ReadAsync<ImportPlan>(new JobRun(part.JobId, part.Run), cancellationToken);
         var file = plan.Files[part.File];
+        var batch = plan.IsOfCopies ? new CopiedBatch(plan, catalog, tables, receipts) : null;
         var report = await JobTask.GuardAsync(store, time, part.JobId, file.Path,
-            token => ImportAttempts.Shared.RunAsync(store, part, file.Path, () => ReadAsync(plan, file, part, token), token),
+            token => batch?.ReadAsync(file, () => AttemptAsync(token), token) ?? AttemptAsync(token),
             JobFaults.Describe, error => new ImportReport(Error: error), cancellationToken);
-        // It no longer waits, so that it does not stop the next upload.
-        if (report.Error is not { IsCancellation: false } refused) return report;
-        await RemoveOriginalAsync(plan.Dataset, file, cancellationToken);
-        await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, refused.Message), cancellationToken);
+        if (report.Error is { IsCancellation: false } error && batch is null) await RejectAsync(plan, file, error, cancellationToken);
         return report;
+
+        Task<ImportReport> AttemptAsync(CancellationToken ct) =>
+            ImportAttempts.Shared.RunAsync(store, part, file.Path, () => ReadAsync(plan, file, part, ct), ct);
     }
 
     /// <summary>Lets all that was read join the dataset at once.</summary>
@@ -44,30 +45,37 @@ public sealed class ImportActivities(
     public async Task<ImportOutcome> CommitImport([ActivityTrigger] ImportCommit commit, CancellationToken cancellationToken)
     {
         var plan = await plans.ReadAsync<ImportPlan>(new JobRun(commit.JobId, commit.Run), cancellationToken);
-        var outcome = await JobTask.GuardAsync(store, time, commit.JobId, "commit", token => JoinAsync(plan, commit, token), JobFaults.Describe, error => new ImportOutcome([], [], Error: error), cancellationToken);
-        if (outcome.Error is not { IsCancellation: false } refused) return outcome;
-        // Rejected files must not block the next upload, and their real values must not stay.
+        var outcome = await JobTask.GuardAsync(
+            store, time, commit.JobId, "commit", new ImportCommitter(plan, commit, catalog, tables, receipts, manifests).RunAsync,
+            JobFaults.Describe, error => new ImportOutcome([], [], Error: error), cancellationToken);
+        if (outcome.Error is not { IsCancellation: false } refused || plan.IsOfCopies) return outcome;
         await ImportRemains.RemovePartsAsync(
             store, await tables.FindLogAsync(plan.Dataset, cancellationToken), plan.Dataset, [commit.Run], cancellationToken);
-        foreach (var file in plan.Files)
-        {
-            await RemoveOriginalAsync(plan.Dataset, file, cancellationToken);
-            await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, refused.Message), cancellationToken);
-        }
-
+        foreach (var file in plan.Files) await RejectAsync(plan, file, refused, cancellationToken);
         return outcome;
+    }
+
+    // A rejected file must not block the next upload, and its real values must not stay.
+    private async Task RejectAsync(ImportPlan plan, ImportFile file, JobError error, CancellationToken ct)
+    {
+        await ImportCommitter.RemoveOriginalAsync(store, pseudonyms, plan.Dataset, file, ct);
+        await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, error.Message), ct);
     }
 
     private async Task<ImportShape> PlanAsync(JobRun run, CancellationToken cancellationToken)
     {
-        var (dataset, replace) = ImportJobKind.Read(await specs.ReadAsync(run.JobId, cancellationToken));
+        var (dataset, replace, batch) = ImportJobKind.Read(await specs.ReadAsync(run.JobId, cancellationToken));
         var known = await DatasetTypes.ColumnsOfAsync(catalog, tables, dataset, replace, cancellationToken);
         var files = new List<ImportFile>();
-        foreach (var (file, note) in await receipts.FindAsync(dataset, cancellationToken))
+        var waiting = await receipts.FindAsync(dataset, cancellationToken);
+        foreach (var (file, note) in waiting.Where(one => batch is null || (one.Note.Job == batch && one.Note.Started == one.File.ETag)))
             files.Add(await DivideAsync(file, note.Options, known, cancellationToken));
 
-        var plan = await plans.WriteAsync(run, new ImportPlan(dataset, replace, files), cancellationToken);
-        return plan.Files.Count == 0 ? new ImportShape([], new JobError($"Dataset '{dataset}' has no files to import.", "plan")) : new ImportShape([.. plan.Files.Select(f => f.Parts)]);
+        var plan = await plans.WriteAsync(
+            run, new ImportPlan(dataset, replace, files) { IsOfCopies = batch is not null }, cancellationToken);
+        return plan is { Files.Count: 0, IsOfCopies: false }
+            ? new ImportShape([], new JobError($"Dataset '{dataset}' has no files to import.", "plan"))
+            : new ImportShape([.. plan.Files.Select(f => f.Parts)]);
     }
 
     private async Task<ImportFile> DivideAsync(ObjectInfo file, TextOptions options, KnownColumns known, CancellationToken ct)
@@ -156,13 +164,6 @@ public sealed class ImportActivities(
         async Task<string> HideAsync(string parquet) => hidden.Count == 0 ? parquet : await pseudonyms.ReplaceAsync(parquet, file.Path, hidden, folder, ct);
     }
 
-    // A file with real values does not stay beside the table.
-    private async Task RemoveOriginalAsync(string dataset, ImportFile file, CancellationToken ct)
-    {
-        if ((await pseudonyms.FindAsync(dataset, ct)).Columns.Count > 0 && (await store.FindAsync(DatasetFolders.Container, file.Path, ct))?.ETag == file.ETag)
-            await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
-    }
-
     private async Task CopyAsync(ImportFile file, long from, long to, string target, CancellationToken ct)
     {
         await using var output = File.Create(target);
@@ -180,45 +181,5 @@ public sealed class ImportActivities(
     {
         await using var content = File.OpenRead(parquet);
         return (await footers.ReadAsync(await store.WriteAsync(DatasetFolders.Container, target, content, WriteCondition.None, ct), ct)).Rows;
-    }
-
-    private async Task<ImportOutcome> JoinAsync(ImportPlan plan, ImportCommit commit, CancellationToken ct)
-    {
-        var made = new List<ObjectInfo>();
-        foreach (var (number, source) in plan.Files.Index())
-        {
-            var parts = commit.Whole.Contains(number) ? [-1] : Enumerable.Range(0, source.Parts);
-            foreach (var part in parts)
-            {
-                // A part without rows leaves no file.
-                if (await store.FindAsync(DatasetFolders.Container, new ImportPart(commit.JobId, commit.Run, number, part).Target(source.Path), ct) is { } file) made.Add(file);
-            }
-        }
-
-        var empty = plan.Files.Select(file => DatasetFolders.DataName(file.Path))
-            .Except(made.Select(file => DatasetUploads.ShownName(file.Path)));
-        var (columns, summary, _) = await new UploadCommitter(store, catalog, tables).CommitAsync(
-            plan.Dataset, made, plan.Replaces, ct, emptyFiles: [.. empty.Select(path => path[(plan.Dataset.Length + 1)..])]);
-        var outcome = new ImportOutcome([], [.. made.Take(100).Select(m => m.Path)], summary.RowsAdded, made.Sum(m => m.Length))
-        {
-            FileCount = made.Count,
-            Summary = summary with { Warnings = ReadWarnings.Join(null, summary.Warnings) ?? [] },
-        };
-        try
-        {
-            foreach (var source in plan.Files)
-            {
-                await RemoveOriginalAsync(plan.Dataset, source, ct);
-                await receipts.CloseAsync(source.Path, new ImportedFile(source.ETag), ct);
-            }
-
-            await manifests.WriteAsync(plan.Dataset, ct);
-            List<ResultColumn> schema = [.. columns.Select(column => new ResultColumn(column.Name, column.Type))];
-            return outcome with { Columns = await ResultSchemas.OffloadAsync(store, commit.JobId, schema, ct) };
-        }
-        catch (Exception e) when (AfterCommit.IsOutage(e))
-        {
-            return outcome with { Outage = AfterCommit.Warning("import", e) };
-        }
     }
 }

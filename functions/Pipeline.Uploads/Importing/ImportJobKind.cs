@@ -8,9 +8,13 @@ internal sealed class ImportJobKind(ImportReceipts receipts) : IJobKind
 {
     private static class Fields
     {
-        public static readonly SpecTable Table = JobSpec.Fields(Name, "An import job: loads the text, JSON, Excel or Arrow files uploaded to a dataset's folder. Uploads start it automatically.");
+        public static readonly SpecTable Table = JobSpec.Fields(Name,
+            "An import job: loads the text, JSON, Avro, Excel or Arrow files uploaded to a dataset's folder. "
+            + "Uploads start it automatically.");
         public static readonly SpecField<string?> Dataset = Table.Text("dataset", "The dataset.", required: true, maxLength: 200);
         public static readonly SpecField<bool> Replace = Table.Flag("replace", false, "Whether the files replace all existing data in the dataset.");
+        public static readonly SpecField<string?> Batch = Table.Text(
+            "batch", "Set by the app: imports only the copied blobs of this batch, and lists those that are invalid.", maxLength: 100);
     }
 
     /// <summary>What specs call it.</summary>
@@ -28,13 +32,19 @@ internal sealed class ImportJobKind(ImportReceipts receipts) : IJobKind
     public static byte[] Spec(string id, string dataset, bool replace) =>
         System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(new { kind = Name, name = dataset, id, dataset, replace }, StoredJson.Options);
 
+    /// <summary>The spec of an import of copied blobs.</summary>
+    public static byte[] SpecOfBatch(string dataset, string batch) =>
+        System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(new { kind = Name, name = dataset, dataset, batch }, StoredJson.Options);
+
     /// <summary>Reads a spec.</summary>
     /// <exception cref="SpecException">It is not valid.</exception>
-    public static (string Dataset, bool Replace) Read(JobSpec spec)
+    public static (string Dataset, bool Replace, string? Batch) Read(JobSpec spec)
     {
         var faults = new List<SpecFault>();
         var reader = spec.Read(faults);
         var (dataset, replace) = (reader.Read(Fields.Dataset), reader.Read(Fields.Replace));
+        var batch = reader.Read(Fields.Batch);
+        if (replace && batch is not null) faults.Add(new SpecFault("/replace", "A batch of copied blobs cannot replace a dataset."));
         reader.End();
         if (faults.Count > 0) throw new SpecException(faults);
         try
@@ -46,13 +56,14 @@ internal sealed class ImportJobKind(ImportReceipts receipts) : IJobKind
             throw new SpecException("/dataset", e.Message);
         }
 
-        return (dataset!, replace);
+        return (dataset!, replace, batch);
     }
 
     /// <inheritdoc/>
     public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken)
     {
-        if ((await receipts.FindAsync(Read(spec).Dataset, cancellationToken)).Count == 0)
+        // The files of a batch may have been replaced or deleted since, which is no failure.
+        if (Read(spec).Batch is null && (await receipts.FindAsync(Read(spec).Dataset, cancellationToken)).Count == 0)
             throw new SpecException("/dataset", $"Dataset '{Read(spec).Dataset}' has no files to import. Upload one first.");
     }
 

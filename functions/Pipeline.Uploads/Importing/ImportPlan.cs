@@ -8,7 +8,11 @@ namespace Pipeline.Uploads;
 /// <param name="Dataset">The dataset that they join.</param>
 /// <param name="Replaces">Whether they take the place of all that it has.</param>
 /// <param name="Files">The files.</param>
-internal sealed record ImportPlan(string Dataset, bool Replaces, IReadOnlyList<ImportFile> Files);
+internal sealed record ImportPlan(string Dataset, bool Replaces, IReadOnlyList<ImportFile> Files)
+{
+    /// <summary>Whether they are a <see cref="CopiedBatch"/>, and not an upload, which is added whole or not at all.</summary>
+    public bool IsOfCopies { get; init; }
+}
 
 /// <summary>A file of an import.</summary>
 /// <param name="Path">Its path in the container.</param>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Pipeline.Storage;
@@ -9,7 +10,16 @@ namespace Pipeline.Uploads;
 /// <param name="Options">What the file does not say.</param>
 /// <param name="IsHeld">Whether it waits until somebody closes its upload, however long nothing comes.</param>
 /// <param name="Started">The version of the file that a job was started for; null while there is none.</param>
-public sealed record WaitingFile(TextOptions Options, bool IsHeld = false, string? Started = null);
+public sealed record WaitingFile(TextOptions Options, bool IsHeld = false, string? Started = null)
+{
+    /// <summary>The id in the spec of that job; null before version 1.4.</summary>
+    [JsonInclude]
+    internal string? Job { get; init; }
+
+    /// <summary>How that job has ended without an outcome for the file; null if it has not.</summary>
+    [JsonInclude]
+    internal string? Failure { get; init; }
+}
 
 /// <summary>What became of a file.</summary>
 /// <param name="ETag">Its version.</param>
@@ -29,6 +39,10 @@ public sealed class ImportReceipts(IObjectStore store)
 {
     private const string Waiting = "_imports/waiting/";
     private const string Done = "_imports/done/";
+
+    // What the names of a file's receipts and of its Parquet files add to its own.
+    private const int SuffixLength = 40;
+
     private static readonly TimeSpan s_new = TimeSpan.FromMinutes(10);
 
     /// <summary>Notes a file that is about to come with an upload of which somebody tells the end.</summary>
@@ -61,16 +75,19 @@ public sealed class ImportReceipts(IObjectStore store)
     /// <summary>Notes that the API has stored a file, if it would otherwise be taken for a copied table.</summary>
     internal async Task NoteRawAsync(ObjectInfo file, CancellationToken cancellationToken)
     {
-        if (TxtFiles.Is(file.Path) && await TxtFiles.IsDelimitedAsync(store, file.Path, cancellationToken))
+        if (TxtFiles.Is(file.Path) && CanNote(file.Path))
             await CloseAsync(file.Path, new ImportedFile(file.ETag) { IsRaw = true }, cancellationToken);
     }
 
     /// <summary>Notes the files that have just come to a dataset: the marker of an upload's end may be noticed before them.</summary>
     public async Task NoteNewAsync(string dataset, CancellationToken cancellationToken)
     {
-        var all = await store.ListAsync(DatasetFolders.Container, $"{dataset}/", cancellationToken).ToDictionaryAsync(f => f.Path, f => f.LastModified, cancellationToken: cancellationToken);
+        var listing = await store.ListAsync(DatasetFolders.Container, $"{dataset}/", cancellationToken).ToListAsync(cancellationToken);
+        var manifests = await CommitManifests.ReadAsync(store, listing, cancellationToken);
+        var unloaded = await UnloadedList.ReadAsync(store, dataset, cancellationToken);
+        var all = listing.Where(f => manifests.IsVisible(f) && unloaded.Find(f) is null).ToDictionary(f => f.Path, f => f.LastModified);
         var newest = all.Values.DefaultIfEmpty().Max();
-        foreach (var (file, at) in all.Where(f => TableFile.MayBe(f.Key) && !DatasetFolders.IsHiddenFile(f.Key)))
+        foreach (var (file, at) in all.Where(f => TableFile.Is(f.Key) && !DatasetFolders.IsHiddenFile(f.Key) && CanNote(f.Key)))
         {
             // What has been there for long was never meant to become rows.
             if (at > newest - s_new && !all.ContainsKey(PathOf(Waiting, file)) && !(all.TryGetValue(PathOf(Done, file), out var done) && done >= at)) await NoteAsync(file, cancellationToken);
@@ -104,18 +121,41 @@ public sealed class ImportReceipts(IObjectStore store)
     }
 
     /// <summary>Notes that a job was started for a file, unless the job has ended by now.</summary>
-    public async Task NoteStartAsync(ObjectInfo file, CancellationToken cancellationToken)
+    public Task NoteStartAsync(ObjectInfo file, CancellationToken cancellationToken) => NoteStartAsync(file, null, cancellationToken);
+
+    /// <summary>The same with the job's id. Returns false if the file has a job already.</summary>
+    internal Task<bool> NoteStartAsync(ObjectInfo file, string? job, CancellationToken ct) => TryChangeAsync(
+        file.Path, note => note.Started == file.ETag ? null : note with { Started = file.ETag, Job = job, Failure = null }, ct);
+
+    /// <summary>Changes the note of a waiting file, unless the change is null or somebody else is quicker.</summary>
+    internal async Task<bool> TryChangeAsync(string file, Func<WaitingFile, WaitingFile?> change, CancellationToken ct)
     {
-        if (await store.FindJsonAsync<WaitingFile>(DatasetFolders.Container, PathOf(Waiting, file.Path), StoredJson.Options, cancellationToken) is not var (note, etag) || note.Started == file.ETag) return;
+        var stored = await store.FindJsonAsync<WaitingFile>(DatasetFolders.Container, WaitingPathOf(file), StoredJson.Options, ct);
+        if (stored is not var (note, etag) || change(note) is not { } changed) return false;
         try
         {
-            await WriteAsync(Waiting, file.Path, note with { Started = file.ETag }, WriteCondition.IfMatch(etag), cancellationToken);
+            await WriteAsync(Waiting, file, changed, WriteCondition.IfMatch(etag), ct);
+            return true;
         }
         catch (ConditionFailedException)
         {
-            // The job was quicker.
+            return false;
         }
     }
+
+    /// <summary>Whether a file's name leaves room for those that are derived from it.</summary>
+    internal bool CanNote(string file) =>
+        file.Length + SuffixLength <= ObjectName.MaxPathLength
+        && (store.Innermost() is not DirectoryObjectStore
+            || Encoding.UTF8.GetByteCount(Path.GetFileName(file)) + SuffixLength <= ObjectName.MaxSegmentBytes);
+
+    internal static string WaitingPathOf(string file) => PathOf(Waiting, file);
+
+    internal static string DonePathOf(string file) => PathOf(Done, file);
+
+    internal Task<WaitingFile?> FindWaitingAsync(string file, CancellationToken ct) => FindNoteAsync<WaitingFile>(Waiting, file, ct);
+
+    internal Task<ImportedFile?> FindOutcomeAsync(string file, CancellationToken ct) => FindNoteAsync<ImportedFile>(Done, file, ct);
 
     /// <summary>Whether a file has become rows, or was refused, as it is.</summary>
     public async Task<bool> IsDoneAsync(ObjectInfo file, CancellationToken cancellationToken)

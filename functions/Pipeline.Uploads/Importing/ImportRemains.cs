@@ -10,7 +10,7 @@ internal sealed class ImportRemains(IObjectStore store, JobSpecs specs, DatasetL
     public async Task RemoveAsync(string jobId, CancellationToken cancellationToken)
     {
         if (await specs.FindAsync(jobId, cancellationToken) is not { } json || JobSpec.Parse(json, null) is not { Kind: ImportJobKind.Name } spec) return;
-        var (dataset, _) = ImportJobKind.Read(spec);
+        var dataset = ImportJobKind.Read(spec).Dataset;
         // Its runs are known by the folders of their plans.
         var runs = await store.ListAsync(JobFiles.Container, $"{jobId}/", cancellationToken).Select(f => f.Path.Split('/')).Where(p => p.Length == 3).Select(p => p[1]).Distinct().ToListAsync(cancellationToken);
         await RemovePartsAsync(store, await listing.Log.FindAsync(dataset, cancellationToken), dataset, runs, cancellationToken);

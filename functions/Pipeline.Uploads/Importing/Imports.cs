@@ -7,6 +7,11 @@ namespace Pipeline.Uploads;
 /// <summary>Starts the jobs that import the files of a dataset that wait. The same files have one job, however often they are asked for.</summary>
 public sealed class Imports(ImportReceipts receipts, JobService jobs, IObjectStore store)
 {
+    private const string BatchPrefix = "import-copied-";
+
+    // How long a note may precede its job.
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(10);
+
     /// <summary>Starts a job.</summary>
     /// <param name="client">The task hub.</param>
     /// <param name="dataset">The dataset.</param>
@@ -27,28 +32,69 @@ public sealed class Imports(ImportReceipts receipts, JobService jobs, IObjectSto
             // The same files have a job already.
         }
 
-        await NoteStartAsync(files, cancellationToken);
+        // Once the job is sure to start: whoever fails before asks for the same job again.
+        foreach (var (file, _) in files) await receipts.NoteStartAsync(file, id, cancellationToken);
         return id;
     }
 
-    /// <summary>Has a job started by the inbox: activities know no task hub.</summary>
-    /// <returns>Whether any file waits.</returns>
-    internal async Task<bool> RequestAsync(string dataset, CancellationToken cancellationToken)
+    /// <summary>
+    /// Assigns the copied files that are ready to a new batch, whose job the inbox starts: activities have no task hub. A file's note
+    /// names its batch, so that only one job reads it.
+    /// </summary>
+    /// <returns>Whether any batch is on its way.</returns>
+    internal async Task<bool> RequestAsync(ArrivalFolder folder, CancellationToken ct)
     {
-        var files = await receipts.FindAsync(dataset, cancellationToken, alsoStarted: false);
-        if (files.Count == 0) return false;
-        var id = IdOf(dataset, files);
-        await store.WriteAsync(JobFiles.Container, $"inbox/{id}.json", new MemoryStream(ImportJobKind.Spec(id, dataset, replace: false)), WriteCondition.None, cancellationToken);
-        await NoteStartAsync(files, cancellationToken);
-        return true;
+        var batch = $"{BatchPrefix}{Guid.NewGuid():n}";
+        var ready = folder.Ready.Where(file => !DatasetFolders.IsDataFile(file.Path)).ToList();
+        var assigned = await Concurrent.SelectAsync(
+            ready, async file => await receipts.NoteAsync(file.Path, ct) && await receipts.NoteStartAsync(file, batch, ct), ct);
+        var batches = folder.Importing.Select(one => one.Note.Job).Where(IsBatch).ToHashSet();
+        if (assigned.Contains(true)) batches.Add(batch);
+        foreach (var id in batches) await EnsureSpecAsync(folder.Dataset, id!, ct);
+        return batches.Count > 0;
     }
+
+    /// <summary>Finds the files whose job has ended without them. After a failure they are listed, and otherwise wait again.</summary>
+    internal async Task RecoverAsync(DurableTaskClient client, ArrivalFolder folder, CancellationToken ct)
+    {
+        foreach (var files in folder.Importing.GroupBy(one => one.Note.Job, one => one.File))
+        {
+            var id = IsBatch(files.Key) ? InboxFunctions.JobIdOf(await EnsureSpecAsync(folder.Dataset, files.Key!, ct)) : files.Key;
+            var job = id is null ? null : await jobs.FindAsync(client, id, ct);
+            var noted = files.Max(file => folder.Objects[ImportReceipts.WaitingPathOf(file.Path)].LastModified);
+            if (job is { Status: JobStatus.Failed or JobStatus.Canceled })
+            {
+                var failure = $"Its import job {job.Id} {(job.Error is { } error ? $"failed: {error.Message}" : "was cancelled.")}";
+                await ChangeAsync(files, note => note with { Failure = failure });
+            }
+            else if (job is null ? folder.Now - noted > s_startTimeout : job.Status == JobStatus.Completed)
+            {
+                await ChangeAsync(files, note => new WaitingFile(note.Options));
+            }
+        }
+
+        Task ChangeAsync(IGrouping<string?, ObjectInfo> files, Func<WaitingFile, WaitingFile> change) => Concurrent.ForEachAsync(
+            files, file => receipts.TryChangeAsync(file.Path, note => note.Job == files.Key ? change(note) : null, ct), ct);
+    }
+
+    private static bool IsBatch(string? job) => job?.StartsWith(BatchPrefix, StringComparison.Ordinal) == true;
 
     private static string IdOf(string dataset, IReadOnlyList<(ObjectInfo File, WaitingFile Note)> files) =>
         $"import-{Fingerprint.Of([dataset, .. files.Select(f => $"{f.File.Path} {f.File.ETag}")])}";
 
-    // Once the job is sure to start: whoever fails before asks for the same job again.
-    private async Task NoteStartAsync(IReadOnlyList<(ObjectInfo File, WaitingFile Note)> files, CancellationToken cancellationToken)
+    // Each version of a spec in the inbox is a job, so it is written once.
+    private async Task<ObjectInfo> EnsureSpecAsync(string dataset, string batch, CancellationToken ct)
     {
-        foreach (var (file, _) in files) await receipts.NoteStartAsync(file, cancellationToken);
+        var path = $"{InboxFunctions.Folder}{batch}.json";
+        if (await store.FindAsync(JobFiles.Container, path, ct) is { } stored) return stored;
+        try
+        {
+            using var spec = new MemoryStream(ImportJobKind.SpecOfBatch(dataset, batch));
+            return await store.WriteAsync(JobFiles.Container, path, spec, WriteCondition.IfAbsent, ct);
+        }
+        catch (ConditionFailedException)
+        {
+            return await EnsureSpecAsync(dataset, batch, ct);
+        }
     }
 }

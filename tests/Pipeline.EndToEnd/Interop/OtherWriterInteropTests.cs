@@ -31,6 +31,8 @@ public sealed class OtherWriterInteropTests : IDisposable
 
         await engines.RunAsync("delta-rs conflict", table, "");
         await engines.RunAsync("delta-rs append", table, _folder["more.parquet"]);
+        // Not even Spark's marker commits the file of the failed write.
+        await File.WriteAllTextAsync(Path.Combine(table, "_SUCCESS"), "");
         var (completed, _) = await client.CompleteUploadAsync("t");
 
         Assert.Equal(5, completed!.Rows);

@@ -1,12 +1,10 @@
 using System.Text;
 using System.Text.Json;
-using Azure.Storage.Blobs;
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moq;
 using Pipeline.Jobs;
 using Pipeline.Storage;
-using Pipeline.Tests.Architecture;
 using Pipeline.Tests.Infra;
 using Pipeline.Tests.Storage;
 using Pipeline.Uploads;
@@ -128,25 +126,6 @@ public sealed class BlobUploadsTests : IDisposable
         var error = await Assert.ThrowsAsync<AggregateException>(() => RunAsync(Created("jobs", "uploads/empty.json")));
 
         Assert.Contains("jobs/uploads/empty.json is empty", Assert.Single(error.InnerExceptions).Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void DocumentedEvent_OfTheLocalGuide_HasWhatEventGridSendsAndTheBlobWebhookReads()
-    {
-        var body = Repository.Read("samples/local/inbox-event.json");
-
-        Assert.Equal([("jobs", "inbox/a.json")], _uploads.Read(body));
-        using var document = JsonDocument.Parse(body);
-        var one = Assert.Single(document.RootElement.EnumerateArray());
-        Assert.Equal(
-            ["data", "dataVersion", "eventTime", "eventType", "id", "metadataVersion", "subject", "topic"],
-            one.EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
-        Assert.True(one.GetProperty("eventTime").TryGetDateTimeOffset(out _));
-        // The webhook answers 500 where it cannot make a reference to a blob of these two.
-        var data = one.GetProperty("data");
-        Assert.Equal("BlockBlob", data.GetProperty("blobType").GetString());
-        var blob = new BlobUriBuilder(new Uri(data.GetProperty("url").GetString()!));
-        Assert.Equal(("jobs", "inbox/a.json"), (blob.BlobContainerName, blob.BlobName));
     }
 
     private Task RunAsync(params string[] events) => _uploads.RunAsync([.. events.Select(e => $"[{e}]")], _client.Object, CancellationToken.None);

@@ -66,6 +66,13 @@ internal sealed class AccountSnapshot(AppAccounts accounts, string root, TimePro
         var paths = blobs.Select(blob => $"{blob.Container}/{blob.Path}").ToHashSet(StringComparer.Ordinal);
         foreach (var path in paths)
         {
+            if (!ForeignName.IsUnixFile(path[(path.IndexOf('/') + 1)..]))
+            {
+                throw new CliException(CliFault.Conflict(
+                    $"The blob '{Rendering.Shown.Text(path)}' could not be restored, as no file can have its name.",
+                    "Remove it with 'datasets delete NAME --file PATH' or a storage tool, and copy it under another name."));
+            }
+
             for (var end = path.LastIndexOf('/'); end > 0; end = path.LastIndexOf('/', end - 1))
             {
                 if (paths.Contains(path[..end]))

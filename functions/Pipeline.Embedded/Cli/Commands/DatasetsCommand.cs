@@ -29,7 +29,7 @@ internal sealed class DatasetsCommand : Verb
     {
         await using var app = await context.ConnectAsync();
         if (parsed.GetValue(_dataset) is { } name && (name != "list" || await ExistsAsync(name)))
-            DatasetText.AnswerColumns(context, await app.Client.GetDatasetAsync(name, context.Interrupted));
+            AnswerOne(context, await app.Client.GetDatasetAsync(name, context.Interrupted));
         else if (_all.HidesCopies(context, parsed))
             AnswerWithoutCopies(context, await app.Client.ListDatasetDetailsAsync(context.Interrupted));
         else
@@ -37,6 +37,12 @@ internal sealed class DatasetsCommand : Verb
 
         async Task<bool> ExistsAsync(string dataset) =>
             (await app.Client.ListDatasetsAsync(context.Interrupted)).Any(one => one.Name == dataset);
+    }
+
+    private static void AnswerOne(CliContext context, DatasetView dataset)
+    {
+        DatasetText.AnswerColumns(context, dataset);
+        DatasetText.NoteUnloaded(context, dataset);
     }
 
     private static void AnswerWithoutCopies(CliContext context, DatasetView[] datasets)

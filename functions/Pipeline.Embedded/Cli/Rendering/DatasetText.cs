@@ -34,6 +34,16 @@ internal static class DatasetText
         context.AnswerList(
             datasets, CliJson.Readable.DatasetViewArray, WriteCsv, Table(datasets), none: "There are no datasets yet; 'upload PATH DATASET' creates one.");
         foreach (var fault in datasets.Select(d => d.Fault).OfType<string>()) context.Note(Shown.Text(fault));
+        foreach (var dataset in datasets) NoteUnloaded(context, dataset);
+    }
+
+    /// <summary>Lists the files that were copied into a dataset's folder and have not become rows.</summary>
+    public static void NoteUnloaded(CliContext context, DatasetView dataset)
+    {
+        if (dataset is not { UnloadedCount: { } count, Unloaded: { } files }) return;
+        JobText.Warn(context, [$"{UnloadedList.Describe(dataset.Name, count)}."]);
+        foreach (var file in files) context.Note(Shown.Text($"  {file.Path}: {file.Reason} {file.Remedy}"));
+        if (count > files.Count) context.Note($"  And {Shown.Number(count - files.Count)} more.");
     }
 
     /// <summary>Writes the columns of a dataset as the answer.</summary>
@@ -66,6 +76,7 @@ internal static class DatasetText
             [.. datasets.OrderBy(dataset => dataset.Schema, StringComparer.Ordinal)],
             (new("schema"), d => hasSchemas ? d.Schema ?? SchemaNames.Public : null), (new("dataset"), d => d.Name),
             (new("files", true), d => Shown.Number(d.Files)), (new("size", true), d => ByteSize.Format(d.Bytes)),
+            (new("not loaded", true), d => d.UnloadedCount is { } count ? Shown.Count(count, "file") : null),
             (new("partitioned by"), d => string.Join(", ", d.PartitionColumns)), (new("comment"), d => d.Comment));
     }
 

@@ -130,7 +130,7 @@ public sealed class DailyUploadTests : IDisposable
         await Assert.ThrowsAsync<SchemaMismatchException>(() => _t.PutAsync("bad.parquet", "select 3 as id, DATE '2026-12-01' as v"));
         Assert.Equal("1.10 A7", await _t.ReadAsync("v"));
 
-        await _t.Writer.Completer.CommitUnattendedAsync("t", default);
+        await _t.LoadCopiesAsync();
         await _t.PutAsync("a.csv", "id,v\n1,B9\n");
 
         Assert.Equal(("1.10 B9", 1), (await _t.ReadAsync("v"), (await _t.TableAsync()).Version));
@@ -156,7 +156,7 @@ public sealed class DailyUploadTests : IDisposable
         var values = $"['1', '2', '3', '{Nested.Text("[", "1", "]", 65)}']";
         _t.Bed.Add("t/deep.parquet", $"select 2::BIGINT as id, unnest({values})::JSON::VARIANT as v");
 
-        var error = Assert.Single(await _t.Writer.Completer.CommitUnattendedAsync("t", default));
+        var error = Assert.Single(await _t.LoadCopiesAsync()).Reason;
 
         Assert.Contains(Nested.Error, error, StringComparison.Ordinal);
         Assert.Equal("1", await _t.ReadAsync("id"));
@@ -183,15 +183,15 @@ public sealed class DailyUploadTests : IDisposable
         _t.Bed.Add("t/bad.parquet", "select DATE '2026-12-01' as id");
         await _t.Writer.WriteAsync("t", "held.csv", new MemoryStream("id\n9\n"u8.ToArray()), default, waits: true);
 
-        Assert.Contains(
-            "'bad.parquet'", Assert.Single(await _t.Writer.Completer.CommitUnattendedAsync("t", default)), StringComparison.Ordinal);
-        Assert.Empty(await _t.Writer.Completer.CommitUnattendedAsync("t", default));
+        var bad = Assert.Single(await _t.LoadCopiesAsync());
+        Assert.Contains("'bad.parquet'", bad.Reason, StringComparison.Ordinal);
+        Assert.Equal([bad], await _t.LoadCopiesAsync());
         Assert.Equal("1 2", await _t.ReadAsync("id"));
         Assert.True(File.Exists(_t.Bed.Folder["datasets", "t", "bad.parquet"]));
 
         _t.Bed.Add("t/bad.parquet", "select 3::BIGINT as id");
         File.SetLastWriteTimeUtc(_t.Bed.Folder["datasets", "t", "bad.parquet"], DateTime.UtcNow.AddSeconds(1));
-        await _t.Writer.Completer.CommitUnattendedAsync("t", default);
+        await _t.LoadCopiesAsync();
         Assert.Equal("1 2 3", await _t.ReadAsync("id"));
     }
 
@@ -203,7 +203,7 @@ public sealed class DailyUploadTests : IDisposable
         foreach (var file in Directory.GetFiles(_t.Bed.Folder["datasets"], "*", SearchOption.AllDirectories))
             File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(file.EndsWith(".json", StringComparison.Ordinal) ? 1 : 2));
 
-        await _t.Writer.Completer.CommitUnattendedAsync("t", default);
+        await _t.LoadCopiesAsync();
 
         Assert.Equal("2", await _t.ReadAsync("id"));
     }

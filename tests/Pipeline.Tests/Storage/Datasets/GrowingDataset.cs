@@ -58,6 +58,13 @@ internal sealed class GrowingDataset : IDisposable
         "t", path, new MemoryStream(Bytes(path, content)), new UploadOptions(TextOptions.None) { Id = upload, Replaces = replace },
         default);
 
+    /// <summary>Commits the Parquet files that were copied into the folder, and returns the files that stay out.</summary>
+    public async Task<List<UnloadedFile>> LoadCopiesAsync()
+    {
+        var folder = await new ArrivalLoader(Writer.Catalog, Writer.Tables, new ImportReceipts(Store)).CommitAsync("t", default);
+        return [.. folder!.Unloaded.Values.Select(entry => entry.ToView())];
+    }
+
     public Task DeleteFileAsync(string path) =>
         new DatasetRemover(Store, Bed.Get<DatasetListing>(), Bed.Get<TableCommitter>()).RemoveFileAsync("t", path, default);
 

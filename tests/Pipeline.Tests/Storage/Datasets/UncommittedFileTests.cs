@@ -22,11 +22,12 @@ public sealed class UncommittedFileTests : IDisposable
         _t.Bed.Add($"t/{name}", "select 9::BIGINT as id");
         _t.Bed.Add($"t/export-{Uuid}.parquet", "select 2::BIGINT as id");
 
-        var reasons = await _t.Writer.Completer.CommitUnattendedAsync("t", default);
+        await _t.LoadCopiesAsync();
         await _t.Writer.CompleteAsync("t", default);
+        var unloaded = await _t.LoadCopiesAsync();
 
         Assert.Equal("1 2", await _t.ReadAsync("id"));
-        Assert.Contains($"'{name}'", Assert.Single(reasons), StringComparison.Ordinal);
+        Assert.Equal(name, Assert.Single(unloaded).Path);
         Assert.True(File.Exists(_t.Bed.Folder["datasets", "t", name]));
     }
 
@@ -38,7 +39,7 @@ public sealed class UncommittedFileTests : IDisposable
 
         await _t.PutAsync($"part-00001-{Uuid}-c000.parquet", "select 2::BIGINT as id");
 
-        Assert.Empty(await _t.Writer.Completer.CommitUnattendedAsync("t", default));
+        Assert.Empty(await _t.LoadCopiesAsync());
         Assert.Equal("1 2", await _t.ReadAsync("id"));
     }
 
@@ -50,7 +51,7 @@ public sealed class UncommittedFileTests : IDisposable
 
         await Assert.ThrowsAsync<IncompatibleColumnsException>(() => _t.PutAsync("_delta_log/00000000000000000000.json", "{}"));
 
-        await _t.Writer.Completer.CommitUnattendedAsync("t", default);
+        await _t.LoadCopiesAsync();
         Assert.Equal("1", await _t.ReadAsync("id"));
         Assert.Empty(await _t.LeftoversAsync());
     }

@@ -41,7 +41,7 @@ export class TableData {
 
   get isOperator() { return this.me?.role === "operator"; }
 
-  get hasRows() { return Boolean(this.dataset) || this.kind === "view"; }
+  get hasRows() { return Boolean(this.dataset && !this.dataset.fault) || this.kind === "view"; }
 
   get columns() {
     const withDetails = column => ({ ...column, ...this.entry.details.find(one => one.name === column.name) });
@@ -57,7 +57,7 @@ export class TableData {
     ]);
     this.isLoaded = true;
     const schedules = () => Promise.all((this.node?.schedules ?? []).map(name => loadSchedule(name, LAST_RUNS, this.signal)));
-    await Promise.all([this.#load("schedules", schedules), this.exists && this.#loadContent()]);
+    await Promise.all([this.#load("schedules", schedules), this.exists && !this.dataset?.fault && this.#loadContent()]);
   }
 
   loadProfile() { return this.#load("profile", () => loadProfile(this.name, this.columns, this.signal)); }

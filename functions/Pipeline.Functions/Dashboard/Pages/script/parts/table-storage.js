@@ -1,10 +1,11 @@
 // What a table stores: its partitions, files and versions.
 
 import { h } from "../dom.js";
-import { ago, bytes, count, moment } from "../format.js";
+import { ago, bytes, count, moment, plural } from "../format.js";
 import { bar, card, table, tabs } from "./common.js";
 
 export const MAX_FILES = 1000, MAX_VERSIONS = 20;
+const MAX_UNLOADED = 20;
 
 const numberHeads = (...texts) => texts.map(text => ({ text, num: true }));
 const numberCells = (...texts) => texts.map(text => h("td", { class: "num keep" }, text));
@@ -28,6 +29,14 @@ const filesTable = files => table("Files", [{ text: "File" }, ...numberHeads("Ro
 export const filesCard = (files, by, choose) => card(by, tabs("Show by", [["Partitions", "Partitions"], ["Files", "Files"]], by, choose),
   by === "Files" ? filesTable(files) : partitionsTable(files),
   files.length === MAX_FILES && h("p", { class: "body hint" }, `The first ${count(MAX_FILES)} files.`));
+
+/** The files that were copied into a dataset's folder and have not become rows. */
+export const unloadedCard = ({ unloaded, unloadedCount }) => card("Files that are not loaded", plural(unloadedCount, "file"),
+  h("ul", { class: "body plan", "aria-label": "Files that are not loaded" }, unloaded.slice(0, MAX_UNLOADED).map(file =>
+    h("li", { class: "fault warn", key: file.path },
+      h("p", {}, h("strong", { class: "mono" }, file.path), " ", h("span", { title: moment(file.since) }, ago(file.since))),
+      h("p", {}, file.reason), h("p", {}, file.remedy)))),
+  unloadedCount > MAX_UNLOADED && h("p", { class: "body hint" }, `The first ${MAX_UNLOADED}. The command "datasets" lists more.`));
 
 export const historyCard = versions => card("History", versions.length === MAX_VERSIONS && `the last ${MAX_VERSIONS} versions`,
   table("Versions",

@@ -10,7 +10,7 @@ import { scheduleCard } from "../parts/schedules.js";
 import { highlight } from "../parts/sql.js";
 import { columnsCard } from "../parts/table-columns.js";
 import { SAMPLE_ROWS, TableData } from "../parts/table-data.js";
-import { filesCard, historyCard } from "../parts/table-storage.js";
+import { filesCard, historyCard, unloadedCard } from "../parts/table-storage.js";
 import { dropPlace } from "../parts/upload.js";
 
 const link = (text, href) => h("a", { class: "button", key: text, href }, text);
@@ -124,6 +124,7 @@ export default (root, context, { id }) => {
     errors: errors(),
     state: node?.detail && stateNote(node),
     overview: overview(data),
+    unloaded: dataset?.unloaded && unloadedCard(dataset),
     role: data.me && !data.mayQuery && h("p", { class: "hint" }, "Its SQL, owner and profile need the analyst role."),
     definition: data.definition && definitionCard(data),
     checks: checksCard(data),

@@ -13,7 +13,8 @@ const withoutFiles = ["view", "source", "sink"];
 
 const row = one => h("tr", { key: one.name },
   h("td", { class: "name rest" }, h("a", { href: `#/datasets/${path(one.name)}` }, h("b", {}, one.name)), message(one.comment),
-    one.partitionColumns?.length > 0 && message(`partitioned by ${one.partitionColumns.join(", ")}`), message(one.fault)),
+    one.partitionColumns?.length > 0 && message(`partitioned by ${one.partitionColumns.join(", ")}`), message(one.fault),
+    one.unloadedCount && message(`${plural(one.unloadedCount, "copied file")} not loaded`)),
   h("td", { class: "keep" }, one.isCopy ? "copy of a file" : one.kind?.replace("dataset", "table")),
   h("td", {}, one.state && pill(one.state)),
   h("td", { class: "num keep" }, one.rows !== undefined && count(one.rows)),

@@ -1,11 +1,15 @@
+using Microsoft.Extensions.Logging;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.Monitoring;
 
-/// <summary>Holds notifications of drift until they are sent. Their jobs complete, so no poll for failures would find them.</summary>
-internal sealed class DriftOutbox(NotificationSettings settings, IObjectStore store, TimeProvider time) : IDriftNotifier
+/// <summary>Holds notifications until they are sent, if no poll for failures would find them: of drift, and of unloaded files.</summary>
+internal sealed partial class NotificationOutbox(
+    NotificationSettings settings, IObjectStore store, TimeProvider time, ILogger<NotificationOutbox> logger)
+    : IDriftNotifier, IUnloadedFileNotifier
 {
+    // Earlier versions may have left notifications under this name.
     private const string Folder = "drift/";
 
     public bool IsConfigured => settings.Target is not null || settings.Error is not null;
@@ -19,6 +23,13 @@ internal sealed class DriftOutbox(NotificationSettings settings, IObjectStore st
         return store.WriteJsonAsync($"{Folder}{id}.json", notification, ct);
     }
 
+    public Task EnqueueAsync(string dataset, IReadOnlyList<UnloadedEntry> files, bool isConfidential, CancellationToken ct)
+    {
+        LogUnloaded(UnloadedList.Describe(dataset, files.Count), dataset);
+        var notification = Notification.OfUnloaded(dataset, files, isConfidential);
+        return IsConfigured ? store.WriteJsonAsync($"{Folder}{notification.Id}.json", notification, ct) : Task.CompletedTask;
+    }
+
     /// <summary>Sends each notification, and then deletes it.</summary>
     public async Task DrainAsync(Func<Notification, Task> send, CancellationToken ct)
     {
@@ -29,4 +40,7 @@ internal sealed class DriftOutbox(NotificationSettings settings, IObjectStore st
             await store.DeleteAsync(MonitoringServices.Container, file.Path, ct);
         }
     }
+
+    [LoggerMessage(1, LogLevel.Warning, "{Summary}. 'pipeline datasets {Dataset}' has the reasons.")]
+    private partial void LogUnloaded(string summary, string dataset);
 }

@@ -33,19 +33,31 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
     public async Task NoticeAsync(Stream content, string path, DurableTaskClient client, CancellationToken cancellationToken)
     {
         var slash = path.IndexOf('/', StringComparison.Ordinal);
-        var isTable = slash > 0 && TableFile.MayBe(path) && !DatasetFolders.IsHiddenFile(path);
-        if (slash <= 0 || !(isTable || DatasetFolders.IsUploaded(path)))
-            return; // A blob beside the datasets' folders belongs to none.
+        // A blob beside the datasets' folders belongs to none.
+        if (slash <= 0 || !ObjectName.IsSegment(path[..slash]) || !ArrivalFolder.IsDelivery(path))
+            return;
         if (await manifests.WasAnnouncedAsync(path[..slash], path, cancellationToken))
             return;
-        if (isTable && !await receipts.NoteAsync(path, cancellationToken))
-            return;
-        var dataset = path[..slash];
-        var id = await OrchestrationId.FindAsync(client, "upload", dataset, cancellationToken);
-        if (await client.StartOnceAsync(nameof(UploadWatch), id, dataset, cancellationToken))
-            await client.WaitForInstanceStartAsync(id, cancellationToken);
+        // The note shows that the file is new, even if its time is old. Spark's files get theirs once they are committed.
+        var needsNote = ArrivalFolder.IsCandidate(path) && TableFile.Is(path) && !CommitManifests.IsOfSpark(path) && receipts.CanNote(path);
+        if (!needsNote || await receipts.NoteAsync(path, cancellationToken))
+            await SignalAsync(client, path[..slash], EndsUpload(path), cancellationToken);
+    }
+
+    /// <summary>Whether an object says that all files of a delivery are there.</summary>
+    internal static bool EndsUpload(string path) => SuccessMarkers.Is(path) || CommitManifests.IsOfStream(path);
+
+    internal static Task<string> IdOfAsync(DurableTaskClient client, string dataset, CancellationToken ct) =>
+        OrchestrationId.FindAsync(client, "upload", dataset, ct);
+
+    /// <summary>Tells a dataset's watch that something has come, and whether that was the last of its upload.</summary>
+    internal static async Task SignalAsync(DurableTaskClient client, string dataset, bool isLast, CancellationToken ct)
+    {
+        var id = await IdOfAsync(client, dataset, ct);
+        if (await client.StartOnceAsync(nameof(UploadWatch), id, dataset, ct))
+            await client.WaitForInstanceStartAsync(id, ct);
         // Should the watch end between these two lines, this fails, the trigger fires again, and a new watch starts.
-        await client.RaiseEventAsync(id, Uploaded, path.EndsWith($"/{DatasetFolders.SuccessMarker}", StringComparison.Ordinal), cancellationToken);
+        await client.RaiseEventAsync(id, Uploaded, isLast, ct);
     }
 
     /// <summary>Waits for the end of the upload.</summary>
@@ -72,19 +84,17 @@ public sealed class UploadWatch(DatasetWriter writer, ImportReceipts receipts, I
     {
         try
         {
-            foreach (var reason in await writer.Completer.CommitUnattendedAsync(dataset, cancellationToken))
-                logger.LogWarning("Files uploaded to dataset '{Dataset}' could not be added: {Reason}", dataset, reason);
+            if (await new ArrivalLoader(writer.Catalog, writer.Tables, receipts).CommitAsync(dataset, cancellationToken) is not { } folder)
+                return;
+            // The import tells of the upload when it is done.
+            if (!await imports.RequestAsync(folder, cancellationToken))
+                await manifests.WriteAsync(dataset, cancellationToken);
         }
         catch (StorageException e) when (!e.MayHeal && e is not (ObjectNotFoundException or ConditionFailedException))
         {
+            // The dataset itself cannot be read, which its queries and the list of datasets report.
             logger.LogWarning("Files uploaded to dataset '{Dataset}' could not be added: {Reason}", dataset, e.Message);
-            return;
         }
-
-        await receipts.NoteNewAsync(dataset, cancellationToken);
-        // The import tells of the upload when it is done.
-        if (!await imports.RequestAsync(dataset, cancellationToken))
-            await manifests.WriteAsync(dataset, cancellationToken);
     }
 
     private static async Task<bool> NextIsNotLastAsync(TaskOrchestrationContext context)

@@ -1,0 +1,71 @@
+using System.Text.Json;
+
+namespace Pipeline.Storage;
+
+/// <summary>The <c>_SUCCESS</c> markers that other writers have put into a dataset's folders.</summary>
+/// <remarks>
+/// Pipeline writes that marker too, after its own commits. Its marker says nothing of another writer's files, so it has a content, whose
+/// length tells it apart in a listing. The time of a marker that it overwrites is saved.
+/// </remarks>
+internal sealed class SuccessMarkers
+{
+    private static readonly byte[] s_ownContent = "Committed by Pipeline.\n"u8.ToArray();
+
+    private readonly Dictionary<string, DateTimeOffset> _times = new(StringComparer.Ordinal);
+
+    /// <summary>Whether an object is a marker, of any writer.</summary>
+    public static bool Is(string path) => path.EndsWith($"/{DatasetFolders.SuccessMarker}", StringComparison.Ordinal);
+
+    /// <summary>Writes Pipeline's own marker, which starts the dataset's subscribers.</summary>
+    public static async Task WriteAsync(IObjectStore store, string dataset, CancellationToken ct)
+    {
+        var path = $"{dataset}/{DatasetFolders.SuccessMarker}";
+        if (await store.FindAsync(DatasetFolders.Container, path, ct) is { } earlier && !IsOwn(earlier))
+        {
+            using var time = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(earlier.LastModified));
+            await store.WriteAsync(DatasetFolders.Container, SavedPath(dataset), time, WriteCondition.None, ct);
+        }
+
+        using var content = new MemoryStream(s_ownContent, writable: false);
+        await store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, ct);
+    }
+
+    /// <summary>Finds the markers in the listing of a dataset's folder.</summary>
+    public static async Task<SuccessMarkers> ReadAsync(
+        IObjectStore store, string dataset, IReadOnlyDictionary<string, ObjectInfo> listing, CancellationToken ct)
+    {
+        var markers = new SuccessMarkers();
+        foreach (var marker in listing.Values.Where(file => Is(file.Path) && !IsOwn(file)))
+            markers._times[CommitManifests.FolderOf(marker.Path)] = marker.LastModified;
+        if (listing.ContainsKey(SavedPath(dataset)) && !markers._times.ContainsKey($"{dataset}/")
+            && await store.FindJsonAsync<DateTimeOffset>(DatasetFolders.Container, SavedPath(dataset), null, ct) is var (saved, _))
+            markers._times[$"{dataset}/"] = saved;
+        return markers;
+    }
+
+    /// <summary>The newest marker in the folder of a file, or in one above it; null if there is none.</summary>
+    public SuccessMarker? Above(string path)
+    {
+        SuccessMarker? newest = null;
+        for (var slash = path.IndexOf('/'); slash >= 0; slash = path.IndexOf('/', slash + 1))
+        {
+            var folder = path[..(slash + 1)];
+            if (_times.TryGetValue(folder, out var time) && (newest is null || time >= newest.Time)) newest = new(folder, time);
+        }
+
+        return newest;
+    }
+
+    private static bool IsOwn(ObjectInfo marker) => marker.Length == s_ownContent.Length;
+
+    private static string SavedPath(string dataset) => $"{dataset}/_imports/marker.json";
+}
+
+/// <summary>A <c>_SUCCESS</c> marker.</summary>
+/// <param name="Folder">Its folder, with the slash.</param>
+/// <param name="Time">When it was written.</param>
+internal sealed record SuccessMarker(string Folder, DateTimeOffset Time)
+{
+    /// <summary>Whether a path is in its folder, or below it.</summary>
+    public bool Covers(string path) => path.StartsWith(Folder, StringComparison.Ordinal);
+}

@@ -1,0 +1,130 @@
+using Pipeline.Storage;
+
+namespace Pipeline.Uploads;
+
+/// <summary>Compares a dataset's folder with its log and its receipts, and keeps the list of unloaded files up to date.</summary>
+internal sealed class ArrivalInspector(DatasetCatalog catalog, ImportReceipts receipts)
+{
+    // A writer that is still at work is no failure.
+    private static readonly TimeSpan s_commitTimeout = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan s_deletedFileRetention = TimeSpan.FromDays(7);
+
+    private IObjectStore Store => catalog.Store;
+
+    /// <summary>Finds what is to be done. It changes no rows.</summary>
+    /// <returns>Null while the dataset is being deleted.</returns>
+    public async Task<ArrivalFolder?> InspectAsync(string dataset, CancellationToken ct)
+    {
+        ObjectName.CheckSegment(dataset);
+        while (await ReadAsync(dataset, ct) is { } folder)
+        {
+            FindParquet(folder);
+            await new TextArrivals(Store, receipts, folder).InspectAsync(ct);
+            await new WriterCommits(catalog, folder).InspectAsync(ct);
+            if (folder.Table is null) await InspectPlainFolderAsync(folder, ct);
+            KeepDeleted(folder);
+            await NotifyAsync(folder, ct);
+            if (await folder.Stored.TryReplaceAsync(Store, [.. folder.Unloaded.Values], ct)) return folder;
+        }
+
+        return null;
+    }
+
+    private async Task<ArrivalFolder?> ReadAsync(string dataset, CancellationToken ct)
+    {
+        var stored = await UnloadedList.ReadAsync(Store, dataset, ct);
+        var table = await catalog.Log.FindLastAsync(dataset, ct);
+        if (table is { IsDeleted: true }) return null;
+        var objects = Store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct);
+        return new ArrivalFolder
+        {
+            Now = catalog.Time.GetUtcNow(),
+            Stored = stored,
+            Table = table,
+            Objects = await objects.ToDictionaryAsync(file => file.Path, StringComparer.Ordinal, ct),
+            Cutoff = await new ArrivalState(Store).CutoffAsync(catalog.Time, ct),
+        };
+    }
+
+    private static void FindParquet(ArrivalFolder folder)
+    {
+        var isForeign = folder.Table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) == false;
+        var unknown = DatasetUploads.NotInLog(folder.Dataset, folder.Table, [.. folder.Objects.Values], includesCopies: true).ToHashSet();
+        var live = folder.Table?.Files.Keys.Select(key => DeltaPath.ToObject(folder.Dataset, key.Path)).ToHashSet() ?? [];
+        foreach (var file in folder.Objects.Values.Where(file => ArrivalFolder.IsCandidate(file.Path)))
+        {
+            var isNew = unknown.Contains(file);
+            if (!DatasetFolders.IsDataFile(file.Path))
+            {
+                // Hadoop marks folders with empty blobs, and other engines keep files of their own beside their tables.
+                if (!TableFile.MayBe(file.Path) && file.Length > 0 && !isForeign && file.LastModified >= folder.Cutoff)
+                    folder.Exclude(file, UnloadedCause.UnknownFormat);
+            }
+            else if (isForeign && !DatasetUploads.IsRenamed(file.Path))
+            {
+                if (isNew && !DeltaPath.HasUuid(file.Path)) folder.Exclude(file, UnloadedCause.ForeignTable);
+            }
+            else if (folder.Stored.Find(file) is { Cause: UnloadedCause.Rejected, IsDeleted: false } rejected)
+            {
+                // While it stands in the place of one of the table's files, its rejection is not complete.
+                if (!live.Contains(file.Path)) folder.Keep(rejected);
+                else if (isNew) folder.Ready.Add(file);
+            }
+            else if (isNew)
+            {
+                folder.Ready.Add(file);
+            }
+        }
+    }
+
+    // A plain folder stays one if nothing new has come, or if it may be a Delta table whose log is still being copied. Queries read its
+    // files as they are, so there is nothing to load.
+    private async Task InspectPlainFolderAsync(ArrivalFolder folder, CancellationToken ct)
+    {
+        if (folder.Objects.Keys.Any(DatasetPseudonyms.IsSetting)) return;
+        var isMarked = folder.Objects.Keys.Any(path => SuccessMarkers.Is(path) || CommitManifests.Is(path));
+        var mayAwaitLog = !isMarked && folder.Ready.All(file => DatasetFolders.IsDataFile(file.Path) && MayBeOfDeltaTable(file.Path));
+        if (!mayAwaitLog && folder.Delivered.Any(file => file.LastModified >= folder.Cutoff)) return;
+        var files = folder.Ready.Where(file => DatasetFolders.IsDataFile(file.Path)).ToList();
+        folder.Ready.ExceptWith(files);
+        var errors = await Concurrent.SelectAsync(files, FindErrorAsync, ct);
+        foreach (var (file, error) in files.Zip(errors).Where(pair => pair.Second is not null))
+            folder.Exclude(file, UnloadedCause.Rejected, error);
+
+        async Task<string?> FindErrorAsync(ObjectInfo file)
+        {
+            try
+            {
+                if (file.LastModified >= folder.Cutoff) EncodingGuard.Check(await catalog.Footers.ReadAsync(file, ct), file.Path);
+                return null;
+            }
+            catch (CorruptParquetException e)
+            {
+                return e.Message;
+            }
+        }
+    }
+
+    // Data Factory's copies are named data_UUID.parquet.
+    private static bool MayBeOfDeltaTable(string path) =>
+        DeltaPath.HasUuid(path) && !Path.GetFileName(path).StartsWith("data_", StringComparison.Ordinal);
+
+    private static void KeepDeleted(ArrivalFolder folder)
+    {
+        foreach (var entry in folder.Stored.Entries.Values.Where(entry => entry.IsDeleted))
+        {
+            var isReplaced = folder.Objects.TryGetValue(entry.Path, out var file) && file.ETag != entry.ETag;
+            if (!isReplaced && folder.Now - entry.Since < s_deletedFileRetention) folder.Keep(entry);
+        }
+    }
+
+    private async Task NotifyAsync(ArrivalFolder folder, CancellationToken ct)
+    {
+        var due = folder.Unloaded.Values
+            .Where(entry => !entry.IsNotified && (!entry.AwaitsCommit || folder.Now - entry.Since >= s_commitTimeout))
+            .OrderBy(entry => entry.Path, StringComparer.Ordinal).ToList();
+        if (due.Count > 0 && catalog.Notifier is { } notifier)
+            await notifier.EnqueueAsync(folder.Dataset, due, folder.Objects.ContainsKey($"{folder.Dataset}/{DataUse.PolicyFile}"), ct);
+        foreach (var entry in due) folder.Keep(entry with { IsNotified = true });
+    }
+}

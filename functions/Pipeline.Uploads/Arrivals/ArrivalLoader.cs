@@ -1,0 +1,104 @@
+using Pipeline.Storage;
+
+namespace Pipeline.Uploads;
+
+/// <summary>Loads what was copied into a dataset's folder.</summary>
+/// <remarks>
+/// Each run works from the folder's state, and not from events: <see cref="ArrivalInspector"/> finds the new files, this class commits
+/// those that are Parquet, and <see cref="Imports"/> starts a job for the others. A notification (<see cref="UploadWatch"/>) or the
+/// <see cref="ArrivalSweep"/> only decides when. So notifications may be lost, repeated or reordered, and a run may die at any step.
+/// The log and the receipts record what is loaded, and the <see cref="UnloadedList"/> what is not.
+/// </remarks>
+internal sealed class ArrivalLoader(DatasetCatalog catalog, TableCommitter tables, ImportReceipts receipts)
+{
+    private readonly ArrivalInspector _inspector = new(catalog, receipts);
+    private readonly UploadCompleter _completer = new(catalog.Store, catalog, tables, tables.Pseudonyms);
+
+    private IObjectStore Store => catalog.Store;
+
+    /// <summary>Commits the Parquet files that are ready.</summary>
+    /// <returns>The folder afterwards; null while the dataset is being deleted.</returns>
+    public async Task<ArrivalFolder?> CommitAsync(string dataset, CancellationToken ct)
+    {
+        if (await _inspector.InspectAsync(dataset, ct) is not { } folder) return null;
+        var files = folder.Ready.Where(file => DatasetFolders.IsDataFile(file.Path))
+            .OrderBy(file => file.LastModified).ThenBy(file => file.Path, StringComparer.Ordinal).ToArray();
+        if (files.Length == 0 && folder.Overwrite.IsEmpty) return folder;
+
+        var hidden = (await tables.Pseudonyms.FindAsync(dataset, ct)).Columns;
+        if (hidden.Count > 0) files = await PseudonymiseAsync(folder, files, hidden, ct);
+        var rejected = new List<(ObjectInfo File, string Error)>();
+        await Bisection.CommitAsync(files, some => CommitAsync(folder, some, ct), async (file, error) =>
+        {
+            if (hidden.Count > 0) await DeleteRejectedAsync(folder, file, ct);
+            else rejected.Add((file, error.Message));
+        });
+        await RejectAsync(folder, rejected, ct);
+        await RemoveAsync(dataset, folder.Overwrite, ct);
+        return await _inspector.InspectAsync(dataset, ct);
+    }
+
+    private async Task CommitAsync(ArrivalFolder folder, ObjectInfo[] files, CancellationToken ct)
+    {
+        var table = folder.Table ?? await tables.AdoptOnlyAsync(folder.Dataset, files, ct);
+        var unknown = files.Where(file => !DatasetUploads.IsKnown(table, TableCommitter.Describe(folder.Dataset, file))).ToList();
+        if (unknown.Count > 0) await _completer.CommitLatestAsync(folder.Dataset, unknown, replace: false, folder.Overwrite, ct);
+    }
+
+    private async Task<ObjectInfo[]> PseudonymiseAsync(
+        ArrivalFolder folder, ObjectInfo[] files, IReadOnlyList<string> columns, CancellationToken ct)
+    {
+        var replaced = new List<ObjectInfo>();
+        foreach (var file in files)
+        {
+            try
+            {
+                replaced.Add(await _completer.PseudonymiseAsync(file, columns, ct));
+            }
+            catch (Exception e) when (UploadCompleter.IsRejection(e))
+            {
+                await DeleteRejectedAsync(folder, file, ct);
+            }
+        }
+
+        return [.. replaced.DistinctBy(file => file.Path)];
+    }
+
+    // Real values must not stay, in the file or in its error.
+    private async Task DeleteRejectedAsync(ArrivalFolder folder, ObjectInfo file, CancellationToken ct)
+    {
+        if (DatasetUploads.IsKnown(await tables.FindLogAsync(folder.Dataset, ct), TableCommitter.Describe(folder.Dataset, file))) return;
+        var entry = new UnloadedEntry(DatasetUploads.ShownName(file.Path), file.ETag, UnloadedCause.Rejected, folder.Now);
+        await UnloadedList.AddAsync(Store, folder.Dataset, [entry with { IsDeleted = true }], ct);
+        await Store.DeleteAsync(file.Container, file.Path, ct);
+    }
+
+    // A rejected blob may be the only copy, so it stays. If it has overwritten a file of the table, that one's rows are gone.
+    private async Task RejectAsync(ArrivalFolder folder, List<(ObjectInfo File, string Error)> rejected, CancellationToken ct)
+    {
+        var entries = rejected.ConvertAll(
+            one => new UnloadedEntry(one.File.Path, one.File.ETag, UnloadedCause.Rejected, folder.Now) { Error = one.Error });
+        await UnloadedList.AddAsync(Store, folder.Dataset, entries, ct);
+        var files = rejected.ConvertAll(one => TableCommitter.Describe(folder.Dataset, one.File));
+        if (!files.Exists(file => folder.Table?.Files.ContainsKey(file.Key) == true)) return;
+        await tables.CommitAsync(folder.Dataset, table =>
+        {
+            var lost = files.FindAll(file => table?.Files.GetValueOrDefault(file.Key)?.ModificationTime <= file.ModificationTime
+                && !DatasetUploads.IsKnown(table, file));
+            var tombstones = lost.ConvertAll(file => table!.Files[file.Key] with { Size = file.Size });
+            return lost.Count == 0 ? null : new TableChange("REJECT") { Removed = tombstones };
+        }, ct);
+    }
+
+    // Needed only if no new file was committed with it.
+    private async Task RemoveAsync(string dataset, Overwrite overwrite, CancellationToken ct)
+    {
+        if (overwrite.IsEmpty) return;
+        await tables.CommitAsync(dataset, async table =>
+        {
+            if (table is null) return null;
+            var (removed, rest) = await UploadOrigin.RemoveAsync(Store, tables.Rewriter, table, overwrite.Names, ct, overwrite.Files);
+            return removed.Count == 0 ? null : new TableChange("DELETE") { Removed = removed, Added = rest };
+        }, ct);
+    }
+}

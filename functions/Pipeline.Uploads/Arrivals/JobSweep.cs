@@ -1,0 +1,69 @@
+using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.Logging;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Uploads;
+
+/// <summary>Starts the jobs that no notification has started: specs in the inbox, and subscriptions to a dataset's last upload.</summary>
+internal sealed partial class JobSweep(
+    InboxFunctions inbox, Subscriptions subscriptions, UploadManifests manifests, JobService jobs, IObjectStore store,
+    TimeProvider time, ILogger<JobSweep> logger)
+{
+    /// <returns>The number of listed objects.</returns>
+    public async Task<long> RunAsync(DurableTaskClient client, DateTimeOffset cutoff, CancellationToken ct) =>
+        await SweepInboxAsync(client, cutoff, ct) + await SweepSubscriptionsAsync(client, cutoff, ct);
+
+    private async Task<long> SweepInboxAsync(DurableTaskClient client, DateTimeOffset cutoff, CancellationToken ct)
+    {
+        var specs = await store.ListAsync(JobFiles.Container, InboxFunctions.Folder, ct).ToListAsync(ct);
+        if (specs.Count == 0) return 0;
+        var index = await ReceiptIndex.ReadAsync(new ArrivalState(store), "inbox", ct);
+        foreach (var spec in specs.Where(spec => IsRecent(spec) && !index.Contains(spec)).OrderBy(spec => spec.LastModified))
+        {
+            await TryAsync(spec.Path, async () =>
+            {
+                await inbox.TakeAsync(client, spec, isOutdated: spec.LastModified < cutoff, ct);
+                index.Add(spec);
+            }, ct);
+        }
+
+        await index.SaveAsync(ct);
+        return specs.Count;
+    }
+
+    private async Task<long> SweepSubscriptionsAsync(DurableTaskClient client, DateTimeOffset cutoff, CancellationToken ct)
+    {
+        var all = await new SubscriptionStore(jobs, store).ListAsync(ct);
+        var objects = 0L;
+        foreach (var dataset in all.SelectMany(subscription => subscription.Triggers).Distinct())
+        {
+            await TryAsync(dataset, async () =>
+            {
+                var (count, latest) = await manifests.FindLatestAsync(dataset, ct);
+                objects += count;
+                foreach (var manifest in latest.Where(manifest => IsRecent(manifest) && manifest.LastModified >= cutoff))
+                    await subscriptions.StartMissedAsync(client, all, dataset, manifest, ct);
+            }, ct);
+        }
+
+        return objects;
+    }
+
+    private bool IsRecent(ObjectInfo blob) => time.GetUtcNow() - blob.LastModified < ArrivalState.ReceiptLifetime;
+
+    private async Task TryAsync(string subject, Func<Task> start, CancellationToken ct)
+    {
+        try
+        {
+            await start();
+        }
+        catch (Exception e) when (!ct.IsCancellationRequested)
+        {
+            LogNotStarted(subject, e.Message);
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "Could not start the job of '{Subject}'; the next sweep retries. {Reason}")]
+    private partial void LogNotStarted(string subject, string reason);
+}

@@ -1,0 +1,62 @@
+using Pipeline.Storage;
+
+namespace Pipeline.Uploads;
+
+/// <summary>
+/// The rules of an import of copied blobs. No client waits to retry it, so a bad file is listed and the others are added.
+/// </summary>
+internal sealed class CopiedBatch(ImportPlan plan, DatasetCatalog catalog, TableCommitter tables, ImportReceipts receipts)
+{
+    private IObjectStore Store => catalog.Store;
+
+    /// <summary>Reads a part. If it is invalid, its file is rejected, and the job goes on.</summary>
+    public async Task<ImportReport> ReadAsync(ImportFile file, Func<Task<ImportReport>> read, CancellationToken ct)
+    {
+        try
+        {
+            if (await FindErrorAsync(file, ct) is null) return await read();
+        }
+        catch (Exception e) when (Bisection.IsRejection(e))
+        {
+            await RejectAsync(file, e, ct);
+        }
+
+        return new ImportReport();
+    }
+
+    /// <summary>Commits the files that fit the table, and rejects the others.</summary>
+    /// <returns>The rejected files with their errors, also those of <see cref="ReadAsync"/>.</returns>
+    public async Task<List<(ImportFile File, string Error)>> CommitAsync(Func<ImportFile[], Task> commit, CancellationToken ct)
+    {
+        // The first commit takes in the folder's Parquet files, and a bad one among those must not be blamed on these.
+        if (await tables.FindLogAsync(plan.Dataset, ct) is null)
+            await new ArrivalLoader(catalog, tables, receipts).CommitAsync(plan.Dataset, ct);
+        var areWanted = await Concurrent.SelectAsync(
+            plan.Files, async file => await FindErrorAsync(file, ct) is null && await IsCurrentAsync(file, ct), ct);
+        await Bisection.CommitAsync([.. plan.Files.Where((_, i) => areWanted[i])], commit, (file, error) => RejectAsync(file, error, ct));
+        var errors = await Concurrent.SelectAsync(plan.Files, file => FindErrorAsync(file, ct), ct);
+        return [.. plan.Files.Zip(errors).Where(pair => pair.Second is not null).Select(pair => (pair.First, pair.Second!))];
+    }
+
+    private async Task<string?> FindErrorAsync(ImportFile file, CancellationToken ct) =>
+        await receipts.FindOutcomeAsync(file.Path, ct) is { } outcome && outcome.ETag == file.ETag ? outcome.Error : null;
+
+    // A blob that was replaced belongs to a later batch, whose rows and receipt this one must not overwrite.
+    private async Task<bool> IsCurrentAsync(ImportFile file, CancellationToken ct) =>
+        (await Store.FindAsync(DatasetFolders.Container, file.Path, ct))?.ETag == file.ETag;
+
+    private async Task RejectAsync(ImportFile file, Exception error, CancellationToken ct)
+    {
+        if (!await IsCurrentAsync(file, ct)) return;
+        if ((await tables.Pseudonyms.FindAsync(plan.Dataset, ct)).Columns.Count == 0)
+        {
+            await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, error.Message), ct);
+            return;
+        }
+
+        var entry = new UnloadedEntry(file.Path, file.ETag, UnloadedCause.Rejected, catalog.Time.GetUtcNow()) { IsDeleted = true };
+        await UnloadedList.AddAsync(Store, plan.Dataset, [entry], ct);
+        await Store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
+        await receipts.CloseAsync(file.Path, new ImportedFile(file.ETag, error.Message), ct);
+    }
+}

@@ -1,0 +1,99 @@
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Uploads;
+
+/// <summary>The last task of an import: adds the Parquet files that its run has written, and closes the receipts.</summary>
+internal sealed class ImportCommitter(
+    ImportPlan plan, ImportCommit run, DatasetCatalog catalog, TableCommitter tables, ImportReceipts receipts, UploadManifests manifests)
+{
+    private readonly List<ImportFile> _sources = [];
+    private readonly List<ObjectInfo> _added = [];
+    private readonly List<UploadCommit> _commits = [];
+
+    private IObjectStore Store => catalog.Store;
+
+    /// <summary>Deletes a file with real values, which must not stay beside a pseudonymised table.</summary>
+    public static async Task RemoveOriginalAsync(
+        IObjectStore store, DatasetPseudonyms pseudonyms, string dataset, ImportFile file, CancellationToken ct)
+    {
+        if ((await pseudonyms.FindAsync(dataset, ct)).Columns.Count > 0
+            && (await store.FindAsync(DatasetFolders.Container, file.Path, ct))?.ETag == file.ETag)
+            await store.DeleteAsync(DatasetFolders.Container, file.Path, ct);
+    }
+
+    /// <exception cref="StorageException">No file was added: one of an upload is rejected, or all of a batch of copies.</exception>
+    public async Task<ImportOutcome> RunAsync(CancellationToken ct)
+    {
+        List<(ImportFile File, string Error)> rejected = [];
+        if (plan.IsOfCopies)
+            rejected = await new CopiedBatch(plan, catalog, tables, receipts).CommitAsync(files => CommitAsync(files, ct), ct);
+        else
+            await CommitAsync([.. plan.Files], ct);
+
+        var outcome = Summarize([.. rejected.Select(one => Path.GetFileName(one.File.Path))]);
+        try
+        {
+            await FinishAsync(ct);
+            var columns = _commits.SelectMany(commit => commit.Columns).DistinctBy(column => column.Name).Select(ToResult).ToList();
+            outcome = outcome with { Columns = await ResultSchemas.OffloadAsync(Store, run.JobId, columns, ct) };
+        }
+        catch (Exception e) when (_commits.Count > 0 && AfterCommit.IsOutage(e))
+        {
+            return outcome with { Outage = AfterCommit.Warning("import", e) };
+        }
+
+        return rejected.Count > 0 && rejected.Count == plan.Files.Count ? throw new StorageException(rejected[0].Error) : outcome;
+    }
+
+    private static ResultColumn ToResult(ColumnSchema column) => new(column.Name, column.Type);
+
+    private async Task CommitAsync(ImportFile[] sources, CancellationToken ct)
+    {
+        var wanted = sources.ToHashSet();
+        var targets = plan.Files.Index().Where(file => wanted.Contains(file.Item)).SelectMany(TargetsOf).ToList();
+        // A part without rows leaves no file.
+        var found = await Concurrent.SelectAsync(targets, path => Store.FindAsync(DatasetFolders.Container, path, ct), ct);
+        var files = found.OfType<ObjectInfo>().ToList();
+        var empty = sources.Select(file => DatasetFolders.DataName(file.Path))
+            .Except(files.Select(file => DatasetUploads.ShownName(file.Path)));
+        _commits.Add(await new UploadCommitter(Store, catalog, tables).CommitAsync(
+            plan.Dataset, files, plan.Replaces, ct, emptyFiles: [.. empty.Select(path => path[(plan.Dataset.Length + 1)..])]));
+        _sources.AddRange(sources);
+        _added.AddRange(files);
+    }
+
+    private IEnumerable<string> TargetsOf((int Index, ImportFile Item) file)
+    {
+        var parts = run.Whole.Contains(file.Index) ? [-1] : Enumerable.Range(0, file.Item.Parts);
+        return parts.Select(part => new ImportPart(run.JobId, run.Run, file.Index, part).Target(file.Item.Path));
+    }
+
+    private ImportOutcome Summarize(List<string> rejected)
+    {
+        var warnings = _commits.SelectMany(commit => commit.Summary.Warnings).ToList();
+        if (rejected.Count > 0)
+            warnings.Insert(0, $"Rejected: {FileNames.Some(rejected)}. 'pipeline datasets {plan.Dataset}' has the reasons.");
+        var rows = _commits.Sum(commit => commit.Summary.RowsAdded);
+        return new ImportOutcome([], [.. _added.Take(100).Select(file => file.Path)], rows, _added.Sum(file => file.Length))
+        {
+            FileCount = _added.Count,
+            Summary = new UploadSummary(rows, _commits.Sum(commit => commit.Summary.RowsRemoved), ReadWarnings.Join(null, warnings) ?? []),
+        };
+    }
+
+    private async Task FinishAsync(CancellationToken ct)
+    {
+        await Concurrent.ForEachAsync(_sources, async source =>
+        {
+            await RemoveOriginalAsync(Store, tables.Pseudonyms, plan.Dataset, source, ct);
+            await receipts.CloseAsync(source.Path, new ImportedFile(source.ETag), ct);
+        }, ct);
+        if (_sources.Count < plan.Files.Count)
+            await ImportRemains.RemovePartsAsync(Store, await tables.FindLogAsync(plan.Dataset, ct), plan.Dataset, [run.Run], ct);
+        // The subscribers' jobs warn of the files that are listed by then.
+        if (plan.IsOfCopies) await new ArrivalInspector(catalog, receipts).InspectAsync(plan.Dataset, ct);
+        await manifests.WriteAsync(plan.Dataset, ct);
+    }
+}
