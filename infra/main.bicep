@@ -121,6 +121,9 @@ param hierarchicalNamespace bool
 @description('Comma-separated object ids of the principals that may read the datasets directly from storage.')
 param dataReaders string = ''
 
+@description('Comma-separated object ids of the principals that may copy blobs to datasets and jobs, or none. Empty means the deployer.')
+param dataWriters string = ''
+
 @description('Comma-separated object ids of the principals that may send to the input hubs, or none. Empty means the deployer.')
 param eventSenders string = ''
 
@@ -178,6 +181,8 @@ var streamsEnabled = streams == 'auto' ? !empty(inputs) : streams == 'true'
 var hasEventHubs = streamsEnabled || vnetEnabled
 var outputs = filter(map(split(outputHubs, ','), name => trim(name)), name => !empty(name))
 var readers = filter(map(split(dataReaders, ','), id => toLower(trim(id))), id => !empty(id))
+var writerList = empty(dataWriters) ? deployerId : dataWriters
+var writers = filter(map(split(writerList, ','), id => toLower(trim(id))), id => !empty(id) && id != 'none')
 var senderList = empty(eventSenders) ? deployerId : eventSenders
 var senders = filter(map(split(senderList, ','), id => toLower(trim(id))), id => !empty(id) && id != 'none')
 var warm = map(filter(split(alwaysReady, ','), entry => contains(entry, '=')), entry => {
@@ -253,6 +258,7 @@ module dataStorage 'modules/data-storage.bicep' = {
     retentionInDays: dataRetentionDays
     hierarchicalNamespace: hierarchicalNamespace
     readerIds: union(readers, [])
+    writerIds: union(writers, [])
     workspaceId: monitoring.outputs.workspaceId
   }
 }

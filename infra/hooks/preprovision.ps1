@@ -8,6 +8,19 @@ if ($env:GITHUB_ACTIONS) {
     exit 0
 }
 
+# The later hooks need the Azure CLI, whose sign-in is separate from azd's.
+try {
+    az account get-access-token --output none
+    $isSignedIn = $LASTEXITCODE -eq 0
+} catch {
+    $isSignedIn = $false
+}
+
+if (-not $isSignedIn) {
+    Write-Output "The Azure CLI is missing or not signed in, so nothing was provisioned. Run 'az login', and then 'azd up' again."
+    exit 1
+}
+
 $pending = $env:PIPELINE_ENTRA_PENDING -eq 'true'
 if (-not $env:AZURE_FUNCTION_APP_NAME) {
     if (-not $env:PIPELINE_DEFAULT_ROLE) { azd env set PIPELINE_DEFAULT_ROLE reader }

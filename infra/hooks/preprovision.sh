@@ -6,6 +6,12 @@ set -eu
 # A workflow takes all variables from the repository.
 [ -z "${GITHUB_ACTIONS:-}" ] || exit 0
 
+# The later hooks need the Azure CLI, whose sign-in is separate from azd's.
+if ! az account get-access-token --output none; then
+  echo "The Azure CLI is missing or not signed in, so nothing was provisioned. Run 'az login', and then 'azd up' again."
+  exit 1
+fi
+
 pending=${PIPELINE_ENTRA_PENDING:-false}
 if [ -z "${AZURE_FUNCTION_APP_NAME:-}" ]; then
   [ -n "${PIPELINE_DEFAULT_ROLE:-}" ] || azd env set PIPELINE_DEFAULT_ROLE reader

@@ -31,9 +31,12 @@ param hierarchicalNamespace bool
 @description('Object ids of the users, groups and applications that may read the datasets.')
 param readerIds string[]
 
+@description('Object ids of those that may copy blobs into the datasets, and specs into the inbox and the subscriptions.')
+param writerIds string[]
+
 param workspaceId string
 
-// Written once, read soon, of no use after that: receipts, and manifests of uploads.
+// Receipts, and manifests of uploads. The app's sweep relies on them for 28 days.
 var temporaryPrefixes = ['jobs/receipts/', 'jobs/uploads/']
 
 // Working files of jobs, schedules and lists of alerts are rewritten and removed all the time.
@@ -190,6 +193,40 @@ resource readers 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
     properties: {
       principalId: id
       roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles.storageBlobDataReader)
+    }
+    dependsOn: [
+      containers
+    ]
+  }
+]
+
+resource jobs 'Microsoft.Storage/storageAccounts/blobServices/containers@2025-01-01' existing = {
+  parent: blobs
+  name: 'jobs'
+}
+
+// Shared keys are off, and even the owner of a subscription has no right to data.
+resource datasetWriters 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
+  for id in writerIds: {
+    scope: datasets
+    name: guid(datasets.id, id, roles.storageBlobDataContributor)
+    properties: {
+      principalId: id
+      roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles.storageBlobDataContributor)
+    }
+    dependsOn: [
+      containers
+    ]
+  }
+]
+
+resource jobWriters 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
+  for id in writerIds: {
+    scope: jobs
+    name: guid(jobs.id, id, roles.storageBlobDataContributor)
+    properties: {
+      principalId: id
+      roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles.storageBlobDataContributor)
     }
     dependsOn: [
       containers

@@ -1,7 +1,7 @@
 metadata description = 'Event Grid filters that drop the notifications for unfinished files and for the files that the app writes.'
 
 // Parts of the paths of: a table's log, the window lists and data files of streams, compacted and erased files, parts of large uploads,
-// and files that wait for a commit. The output files of jobs have no fixed part in their names, so the app ignores those itself.
+// receipts, and files that wait for a commit. The output files of jobs have no fixed part in their names, so the app ignores those itself.
 var ownFiles = [
   '/_delta_log/'
   '/_windows/'
@@ -9,6 +9,7 @@ var ownFiles = [
   '/compacted~'
   '/erased~'
   '/_parts/'
+  '/_imports/'
   '.staged~'
   '.upload~'
   '.rewrite~'

@@ -12,6 +12,7 @@ public class DataAccessTests
 {
     private const string Sender = "2b629674-e913-4c01-ae53-ef4638d8f975";
     private const string Reader = "2a2b9908-6ea1-4ae2-8e65-a410df84e7d1";
+    private const string Contributor = "ba92f5b4-2d11-453d-a403-e96b0029c9fe";
     private const string Delegator = "db58b8e5-c6ad-4a2a-8342-4190687cbf4a";
 
     private static readonly Scenario s_lake = new(
@@ -20,12 +21,15 @@ public class DataAccessTests
             ("AZURE_PRINCIPAL_ID", "deployer"));
 
     [SkippableFact]
-    public void Deployer_MaySendToTheInputHubsOnly_UnlessSendersAreNamed()
+    public void Deployer_MaySendEventsAndCopyBlobs_UnlessOthersAreNamed()
     {
         var named = Deployment.Of(new Scenario(
-            "senders", ("PIPELINE_INPUT_HUBS", "a"), ("PIPELINE_EVENT_SENDERS", "device, none"), ("AZURE_PRINCIPAL_ID", "deployer")));
+            "senders", ("PIPELINE_INPUT_HUBS", "a"), ("PIPELINE_EVENT_SENDERS", "device, none"), ("AZURE_PRINCIPAL_ID", "deployer"),
+            ("PIPELINE_DATA_WRITERS", "Factory, factory, none")));
 
-        Assert.Equal([("a", Sender), ("b", Sender)], RolesOf(Deployment.Of(s_lake), "deployer"));
+        Assert.Equal(
+            [("a", Sender), ("b", Sender), ("datasets", Contributor), ("jobs", Contributor)], RolesOf(Deployment.Of(s_lake), "deployer"));
+        Assert.Equal([("datasets", Contributor), ("jobs", Contributor)], RolesOf(named, "factory"));
         Assert.Equal([("a", Sender)], RolesOf(named, "device"));
         Assert.Empty(RolesOf(named, "deployer").Concat(RolesOf(named, "none")));
     }
@@ -59,6 +63,8 @@ public class DataAccessTests
     [SkippableTheory]
     [InlineData("sales/part-0.parquet")]
     [InlineData("sales/_SUCCESS")]
+    [InlineData("sales/_committed_42")]
+    [InlineData("sales/_spark_metadata/9.compact")]
     [InlineData("sales/month=1/report~2.input-3.csv")]
     [InlineData("sales/a.upload-0123456789ab.parquet")]
     public void Notification_OfAnUpload_PassesTheFilters(string path) => Assert.Equal([1, 1], Deliveries($"datasets/blobs/{path}"));

@@ -25,6 +25,7 @@ public sealed class HookTests : IDisposable
         esac
         """;
 
+    private const string SignInCheck = "account get-access-token --output none";
     private const string Create = "POST --url https://graph.microsoft.com/v1.0/applications ";
     private const string Assign = "POST --url https://graph.microsoft.com/v1.0/servicePrincipals";
 
@@ -189,7 +190,18 @@ public sealed class HookTests : IDisposable
             && call.Contains("servicePrincipals/principal-of-test/appRoleAssignedTo", StringComparison.Ordinal));
         Assert.Contains("you have the operator role", output, StringComparison.Ordinal);
         Assert.Contains("has the operator role", told, StringComparison.Ordinal);
-        Assert.Empty(none);
+        Assert.Equal([SignInCheck], none);
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(PreProvisionScripts))]
+    public void PreProvision_WithoutAzLogin_StopsBeforeAnythingIsChanged(string script)
+    {
+        var (exit, output, calls) = PreProvision(script, failures: 99);
+
+        Assert.Equal(1, exit);
+        Assert.Contains("Run 'az login'", output, StringComparison.Ordinal);
+        Assert.Equal([SignInCheck], calls);
     }
 
     [SkippableTheory]
@@ -200,7 +212,7 @@ public sealed class HookTests : IDisposable
         var (_, _, withSignIn) = PreProvision(script, failures: 0, ("PIPELINE_SIGN_IN", "host"), ("PIPELINE_ENTRA_CLIENT_ID", "none"));
 
         Assert.Equal(["SIGN_IN app", .. s_registered], Variables(withRole));
-        Assert.Equal(["env set PIPELINE_DEFAULT_ROLE reader"], withSignIn);
+        Assert.Equal([SignInCheck, "env set PIPELINE_DEFAULT_ROLE reader"], withSignIn);
     }
 
     [SkippableTheory]

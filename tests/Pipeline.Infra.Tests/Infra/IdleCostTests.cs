@@ -18,18 +18,20 @@ public sealed class IdleCostTests
     private const double Logs = 2.30;
 
     [SkippableTheory]
-    [InlineData("no-streams", 10)]
-    [InlineData("public", 35)]
-    public async Task App_AtRest_CostsWhatTheGuideSays(string scenario, int limit)
+    [InlineData("no-streams", 0, 60, 10)]
+    [InlineData("no-streams", 1_000, 400, 10)]
+    [InlineData("public", 0, 60, 35)]
+    public async Task App_AtRest_CostsWhatTheGuideSays(string scenario, int tables, int minutes, int limit)
     {
         var deployment = Deployment.OfScenario(scenario);
         var logAlerts = deployment.Alerts().Of("Microsoft.Insights/scheduledQueryRules").ToList();
         var hubs = deployment.Of("Microsoft.EventHub/namespaces").Count();
 
-        var hour = await IdleHour.MeasureAsync(deployment.Settings);
+        var hour = await IdleHour.MeasureAsync(deployment.Settings, tables, minutes);
 
         Assert.All(logAlerts, rule => Assert.Equal("PT15M", rule.Text("evaluationFrequency")));
-        var perHour = (hour.Executions * Firing) + (hour.Writes * Write) + (hour.Reads * Read) + (hubs * ThroughputUnitHour);
+        var seconds = hour.Executions + hour.Pages;
+        var perHour = (seconds * Firing) + (hour.Writes * Write) + (hour.Reads * Read) + (hubs * ThroughputUnitHour);
         var alerts = (logAlerts.Count * LogAlert) + (deployment.Alerts().Of("Microsoft.Insights/metricAlerts").Count() * MetricAlert);
         var month = (HoursPerMonth * perHour) + alerts + Logs;
         var row = FormattableString.Invariant($"| {hour.Executions} | {hour.Writes} | {hour.Reads} | {alerts:F2} | **{month:F2}** |");
@@ -40,7 +42,8 @@ public sealed class IdleCostTests
     [Fact]
     public async Task Functions_ThatTheMinuteTimerRuns_CanStillBeDisabled()
     {
-        string[] disabled = ["StartScheduledJobs", "RefreshSubscribedViews", "SampleMetrics", "StreamTick", "CompactDatasets"];
+        string[] disabled =
+            ["SweepArrivals", "StartScheduledJobs", "RefreshSubscribedViews", "SampleMetrics", "StreamTick", "CompactDatasets"];
 
         var hour = await IdleHour.MeasureAsync(disabled.ToDictionary(name => $"AzureWebJobs.{name}.Disabled", _ => "true"));
 

@@ -19,12 +19,18 @@ namespace Pipeline.Tests.Infra;
 /// <param name="Reads">Other requests for blobs.</param>
 internal sealed record IdleHour(int Executions, int Writes, int Reads)
 {
-    /// <summary>Runs the timers that the settings leave enabled.</summary>
-    public static async Task<IdleHour> MeasureAsync(IReadOnlyDictionary<string, string> deployed)
+    /// <summary>The full pages among the listings, each of 5,000 names.</summary>
+    public int Pages { get; init; }
+
+    /// <summary>Runs the timers that the settings leave enabled. The first minute, in which the app settles, is not counted.</summary>
+    /// <param name="deployed">The settings.</param>
+    /// <param name="tables">How many datasets of 1,000 files there are.</param>
+    /// <param name="minutes">How long it runs. The counts are the mean of an hour, rounded up.</param>
+    public static async Task<IdleHour> MeasureAsync(IReadOnlyDictionary<string, string> deployed, int tables = 0, int minutes = 60)
     {
         using var folder = new TemporaryFolder();
         var time = new FakeTimeProvider(new DateTimeOffset(2027, 1, 5, 12, 0, 0, TimeSpan.Zero));
-        var store = new CountedStore(new DirectoryObjectStore(folder.Path));
+        var store = new CountedStore(new DirectoryObjectStore(folder.Path), tables);
         var settings = deployed.Where(setting => setting.Key.EndsWith(".Disabled", StringComparison.Ordinal))
             .ToDictionary(setting => setting.Key, string? (setting) => setting.Value);
         var timers = AppFunction.All.Where(one => one.Trigger is TimerTriggerAttribute)
@@ -41,8 +47,14 @@ internal sealed record IdleHour(int Executions, int Writes, int Reads)
 
         var executions = 0;
         var scheduler = test.Host.Services.GetRequiredService<StreamRuntime>().Scheduler;
-        for (var second = 0; second < 3600; second++)
+        for (var second = -60; second < minutes * 60; second++)
         {
+            if (second == 0)
+            {
+                executions = store.Pages = 0;
+                store.Requests.Clear();
+            }
+
             var before = time.GetUtcNow();
             time.Advance(TimeSpan.FromSeconds(1));
             await scheduler.WhenIdleAsync();
@@ -55,18 +67,28 @@ internal sealed record IdleHour(int Executions, int Writes, int Reads)
         }
 
         Assert.DoesNotContain(test.Logs.All, line => line.Level >= Microsoft.Extensions.Logging.LogLevel.Error);
-        return new IdleHour(executions, store.Requests.Count(isWrite => isWrite), store.Requests.Count(isWrite => !isWrite));
+        var writes = store.Requests.Count(isWrite => isWrite);
+        return new IdleHour(Hourly(executions), Hourly(writes + store.Pages), Hourly(store.Requests.Count - writes))
+        {
+            Pages = Hourly(store.Pages),
+        };
+
+        int Hourly(int count) => (int)Math.Ceiling(count * 60.0 / minutes);
     }
 
-    private sealed class CountedStore(IObjectStore inner) : IObjectStore
+    private sealed class CountedStore(IObjectStore inner, int tables) : IObjectStore
     {
+        private const int PageSize = 5_000;
+
+        public int Pages { get; set; }
+
         public ConcurrentQueue<bool> Requests { get; } = new();
 
         public Task<ObjectInfo?> FindAsync(string container, string path, CancellationToken ct) =>
             Count(isWrite: false).FindAsync(container, path, ct);
 
         public IAsyncEnumerable<ObjectInfo> ListAsync(string container, string prefix, CancellationToken ct) =>
-            Count(isWrite: true).ListAsync(container, prefix, ct);
+            Count(isWrite: true).ListAsync(container, prefix, ct).Concat(Tables(container, prefix).ToAsyncEnumerable());
 
         public Task<Stream> OpenReadAsync(string container, string path, CancellationToken ct) =>
             Count(isWrite: false).OpenReadAsync(container, path, ct);
@@ -82,6 +104,24 @@ internal sealed record IdleHour(int Executions, int Writes, int Reads)
             Count(isWrite: false).DeleteAsync(container, path, ct);
 
         public string? LocalPath(string container, string path) => null;
+
+        // One in fifty has copied files, and jobs have written the others.
+        private IEnumerable<ObjectInfo> Tables(string container, string prefix)
+        {
+            var folders = Enumerable.Range(0, container == DatasetFolders.Container ? tables : 0)
+                .Where(table => $"t{table:D4}/".StartsWith(prefix, StringComparison.Ordinal));
+            var paths = folders.SelectMany(table => Enumerable.Range(0, 1_000).Select(file => (table % 50, file) switch
+            {
+                (0, _) => $"t{table:D4}/copy-{file:D3}.parquet",
+                (_, 0) => DeltaPath.Commit($"t{table:D4}", 0),
+                _ => $"t{table:D4}/part~0123456789ab-{file:D3}.parquet",
+            }));
+            foreach (var (index, path) in paths.Index())
+            {
+                if (index % PageSize == PageSize - 1) Pages++;
+                yield return new ObjectInfo(container, path, 1, "1", DateTimeOffset.UnixEpoch);
+            }
+        }
 
         private IObjectStore Count(bool isWrite)
         {
