@@ -54,5 +54,5 @@ internal sealed class ArrivalSweep(
     /// <param name="At">When the last whole sweep began.</param>
     /// <param name="Objects">How many objects it listed.</param>
     /// <param name="Unfinished">The datasets whose files were still being loaded.</param>
-    private sealed record LastSweep(DateTimeOffset At, long Objects, IReadOnlyList<string> Unfinished);
+    private sealed record LastSweep(DateTimeOffset At, long Objects, List<string> Unfinished);
 }

@@ -1,6 +1,5 @@
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.Logging;
-using Pipeline.Jobs;
 using Pipeline.Storage;
 
 namespace Pipeline.Uploads;

@@ -23,7 +23,7 @@ public sealed class EncodingGuardTests : IDisposable
         await _t.UploadAsync("a.csv", "id\n1\n");
         await _t.Store.WriteAsync("datasets", "t/c.parquet", new MemoryStream(file), WriteCondition.None, default);
 
-        Assert.Contains(reason, Assert.Single(await _t.Writer.Completer.CommitUnattendedAsync("t", default)), StringComparison.Ordinal);
+        Assert.Contains(reason, Assert.Single(await _t.LoadCopiesAsync()).Reason, StringComparison.Ordinal);
         Assert.Equal("1", await _t.ReadAsync("id"));
     }
 
