@@ -20,13 +20,14 @@ public sealed partial class RecursionTests
 
         // They halve their input, or descend a balanced tree.
         "ClockSql.Gcd", "ColumnUse.DropAsync", "DatasetSubjects.SearchAsync", "MetadataColumns.Search", "OnnxPredictor.Bisect",
-        "PuncturableFunction", "ScoringSession.SayOfSomeAsync", "SliceTree.Combine", "StoreWriter.Write", "UploadCompleter.CommitGoodAsync",
+        "PuncturableFunction", "ScoringSession.SayOfSomeAsync", "SliceTree.Combine", "StoreWriter.Write", "Bisection.CommitAsync",
 
         // They call themselves once, for a simpler case.
         "BlobObjectStore.ReadRangeAsync", "ClockSql.Pane", "DuckDbSession.Execute", "EventIntake.Take", "KafkaMetadata.Ask",
         "Literals.OfBinary", "Literals.OfText", "NetCdfFormat.AxisAttributes", "Predictor.Dispose", "PseudonymKeys.LoadAsync",
         "SqlParameters.Constant", "StreamQuery.Describe", "StreamQuery.ToWindow", "StreamRuntime.FlushAsync", "StreamTask.Apply",
         "StreamWindow", "TableFile.Is", "UserFunction.Show", "WindowCall.IsMadeOf", "WindowSql", "WorkFiles.FetchAsync",
+        "Imports.EnsureSpecAsync",
 
         // They call their base class, or one target of another kind.
         "InsertTarget.PlanChangeAsync", "SinkTarget",

@@ -81,6 +81,10 @@ internal static class SettingsPage
         ("`PipelineCompactionGrace`", "min time that replaced files are retained for running jobs", Time(new CompactionOptions().Grace)),
         ("`PipelineUploadConcurrency`", "uploads and previews on an instance's temporary disk at once; further ones wait",
             "no limit; 2 on Azure"),
+        ("`PipelineSweepInterval`",
+            "how often the [sweep](../Pipeline.Uploads/Arrivals/README.md#when-files-are-loaded) looks for missed blobs. "
+            + "`AzureWebJobs.SweepArrivals.Disabled` turns it off",
+            "1m; on Azure, by the number of files"),
         ("`PipelineUploadHub`", "the hub of upload notifications in a private network", ""));
 
     private static string Streams => Table(
