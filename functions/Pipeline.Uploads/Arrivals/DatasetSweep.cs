@@ -89,7 +89,7 @@ internal sealed partial class DatasetSweep(
             await foreach (var file in catalog.Store.ListAsync(DatasetFolders.Container, prefix, ct))
             {
                 objects++;
-                if (file.Path.Split('/', 2) is not [var dataset, _]) continue;
+                if (file.Path.Split('/', 2) is not [var dataset, _] || ProbeDataset.Is(dataset)) continue;
                 if (!folders.TryGetValue(dataset, out var digest)) folders[dataset] = digest = new FolderDigest(dataset);
                 digest.Add(file);
             }

@@ -36,7 +36,7 @@ internal sealed partial class JobSweep(
     {
         var all = await new SubscriptionStore(jobs, store).ListAsync(ct);
         var objects = 0L;
-        foreach (var dataset in all.SelectMany(subscription => subscription.Triggers).Distinct())
+        foreach (var dataset in all.SelectMany(subscription => subscription.Triggers).Distinct().Where(name => !ProbeDataset.Is(name)))
         {
             await TryAsync(dataset, async () =>
             {

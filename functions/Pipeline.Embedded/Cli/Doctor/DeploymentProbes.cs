@@ -6,6 +6,7 @@ using Pipeline.Embedded.Cli.Rendering;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Streams;
+using Pipeline.Uploads;
 
 namespace Pipeline.Embedded.Cli.Doctor;
 
@@ -18,7 +19,7 @@ internal sealed class DeploymentProbes(PipelineClient client, TimeProvider time,
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly string _name = $"doctor-{Guid.NewGuid().ToString("N")[..8]}";
+    private readonly string _name = ProbeDataset.CreateName();
     private readonly ConcurrentQueue<string> _leftovers = new();
 
     /// <summary>Runs the probes until the deadline. The cleanup runs after it too.</summary>

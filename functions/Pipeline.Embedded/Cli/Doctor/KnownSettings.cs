@@ -17,7 +17,7 @@ internal static class KnownSettings
         "PipelineGridShards", "PipelineGridDailyResults", "PipelineGridResultsInProgress", "PipelineGridMaxPending", "PipelineGridLiveUnits", "PipelineGridUnitsPerFile",
         "PipelineGridAddressRequestsPerSecond", "PipelineGridHostRequestsPerSecond", "PipelineGridRegistrationsPerMinute", "PipelineGridRequestsAtOnce",
         "PipelineCommandSharedFolders", "PipelineNotifyWebhook", "PipelineNotifySecret",
-        "PipelinePseudonymKeyReference", "PipelineStreamBatchInterval", "PipelineUploadConcurrency",
+        "PipelinePseudonymKeyReference", "PipelineStreamBatchInterval", "PipelineUploadConcurrency", "PipelineSweepInterval",
         "PipelineGridTitle", "PipelineGridDescription", "PipelineGridDownloadUrl",
         "PipelineGridWaitsAtOnce", "PipelineGridTransfersAtOnce", "PipelineGridProjectKey", "PipelinePseudonymKey", "AzureWebJobsDisableHomepage",
     ];

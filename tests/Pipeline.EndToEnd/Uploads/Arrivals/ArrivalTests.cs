@@ -74,6 +74,22 @@ public sealed class ArrivalTests
     }
 
     [Fact]
+    public async Task Sweep_SkipsTheProbeOfDoctor_AndListsATxtFileWithoutRows()
+    {
+        await using var app = await ArrivalApp.StartAsync();
+        var probe = Pipeline.Uploads.ProbeDataset.CreateName();
+        await app.CopyAsync($"datasets/{probe}/a.csv", "id\n1\n");
+        await app.CopyAsync("datasets/doctor-20261201/a.txt", "id,v\n1,2\n");
+        await app.CopyAsync("datasets/doctor-20261201/notes.txt", "Visits by day");
+
+        await app.SettleAsync();
+
+        Assert.Empty(await app.JobsAsync(probe));
+        Assert.Equal([1L], await app.IdsAsync("doctor-20261201"));
+        Assert.Equal("notes.txt", Assert.Single(await app.UnloadedAsync("doctor-20261201")).Path);
+    }
+
+    [Fact]
     public async Task BadBlobs_AreShownEverywhere_UntilTheyAreCorrectedOrDeleted()
     {
         await using var receiver = await Receiver.StartAsync();

@@ -1,0 +1,14 @@
+using System.Text.RegularExpressions;
+
+namespace Pipeline.Uploads;
+
+/// <summary>The temporary dataset with which <c>doctor</c> tests the notifications. A sweep of it would hide that they are lost.</summary>
+internal static partial class ProbeDataset
+{
+    public static string CreateName() => $"doctor-probe-{Guid.NewGuid().ToString("N")[..8]}";
+
+    public static bool Is(string dataset) => Name().IsMatch(dataset);
+
+    [GeneratedRegex("^doctor-probe-[0-9a-f]{8}$")]
+    private static partial Regex Name();
+}
