@@ -3,6 +3,8 @@
 import json
 import sys
 
+from py4j.protocol import Py4JJavaError
+from pyspark.errors import PySparkException
 from pyspark.sql import SparkSession
 
 
@@ -33,7 +35,7 @@ def main() -> None:
         try:
             write(spark, json.loads(line))
             print("written", flush=True)
-        except Exception as error:
+        except (Py4JJavaError, PySparkException) as error:
             print("failed", json.dumps(str(error)), flush=True)
 
 
