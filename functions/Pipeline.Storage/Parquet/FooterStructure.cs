@@ -95,5 +95,6 @@ internal static class FooterStructure
         Int64(3, "num_rows") with { IsRequired = true },
         List(4, "row_groups", s_rowGroup) with { IsRequired = true },
         List(5, "key_value_metadata", new("KeyValue", Bytes(1, "key"), Bytes(2, "value"))),
+        Bytes(6, "created_by"),
         Struct(8, "encryption_algorithm", s_marker) with { Refusal = "it is encrypted" });
 }

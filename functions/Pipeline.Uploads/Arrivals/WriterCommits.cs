@@ -53,7 +53,7 @@ internal sealed class WriterCommits(DatasetCatalog catalog, ArrivalFolder folder
             file => file.Path.Contains(".c000", StringComparison.Ordinal) && replaced.Contains(CommitManifests.FolderOf(file.Path)));
     }
 
-    // delta-rs names its files as Spark does, but signs them.
+    // delta-rs names its files as Spark does, but signs them with its own name or its Parquet library's.
     private async Task<bool> IsOfDeltaWriterAsync(ObjectInfo file, CancellationToken ct)
     {
         if (folder.Table is null || !DatasetFolders.IsDataFile(file.Path) || !DatasetUploads.IsOfOtherWriter(file.Path)) return false;
@@ -61,7 +61,7 @@ internal sealed class WriterCommits(DatasetCatalog catalog, ArrivalFolder folder
         try
         {
             return !CommitManifests.IsOfSpark(file.Path)
-                || (await catalog.Footers.ReadAsync(file, ct)).CreatedBy?.StartsWith("delta-rs", StringComparison.Ordinal) == true;
+                || (await catalog.Footers.ReadAsync(file, ct)).CreatedBy?.Split(' ')[0] is "delta-rs" or "parquet-rs";
         }
         catch (StorageException e) when (e is CorruptParquetException or ObjectNotFoundException or ConditionFailedException)
         {
