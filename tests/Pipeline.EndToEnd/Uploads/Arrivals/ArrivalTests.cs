@@ -85,7 +85,7 @@ public sealed class ArrivalTests
         await app.SettleAsync();
 
         Assert.Empty(await app.JobsAsync(probe));
-        Assert.Equal([1L], await app.IdsAsync("doctor-20261201"));
+        Assert.Equal([1L], await app.IdsAsync("\"doctor-20261201\""));
         Assert.Equal("notes.txt", Assert.Single(await app.UnloadedAsync("doctor-20261201")).Path);
     }
 
