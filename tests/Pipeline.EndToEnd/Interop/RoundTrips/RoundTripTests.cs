@@ -112,7 +112,7 @@ public sealed class RoundTripTests(ITestOutputHelper output) : IAsyncLifetime, I
         {
             report = await LoadAsync(table, file, name, way, isDeclared, options);
         }
-        catch (PipelineException e) when (!isDeclared && e.Message.Contains("--decimal", StringComparison.Ordinal))
+        catch (PipelineException e) when (!isDeclared && e.Message.Contains(DecimalOption(way), StringComparison.Ordinal))
         {
             _refusals++;
             report = await LoadAsync(table, file, name, way, isDeclared, new TextOptions(DecimalMark.Point));
@@ -134,6 +134,9 @@ public sealed class RoundTripTests(ITestOutputHelper output) : IAsyncLifetime, I
             else _failures.Add($"{label}: '{column.Name}' {difference}");
         }
     }
+
+    // A refusal must spell the option as this way in takes it.
+    private static string DecimalOption(WayIn way) => way == WayIn.InPlace ? "?decimal=point" : "--decimal point";
 
     // An export for Excel has added apostrophes, which the reader is to remove.
     private static TextOptions KeepingAll(string file) => new(DecimalMark.Point)
