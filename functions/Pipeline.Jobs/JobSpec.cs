@@ -21,7 +21,7 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
     public JobSchedule? Schedule { get; private init; }
 
     /// <summary>Whose days its dates are.</summary>
-    internal TimeZoneInfo Zone { get; private init; } = TimeZoneInfo.Utc;
+    internal IanaZone Zone { get; private init; } = IanaZone.Utc;
 
     /// <summary>Its weight among its owner's jobs: see <see cref="JobShare"/>. Null for the default.</summary>
     internal int? Priority { get; private init; }
@@ -119,7 +119,7 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
         return (kind, name, id);
     }
 
-    private static (JobSchedule? Schedule, TimeZoneInfo Zone) ReadSchedule(SpecReader reader, Envelope fields)
+    private static (JobSchedule? Schedule, IanaZone Zone) ReadSchedule(SpecReader reader, Envelope fields)
     {
         var (cron, zone, catchUp) = (JobSchedule.IsIn(reader.Element) ? reader.Read(fields.Schedule) : null, reader.Read(fields.TimeZone) ?? "UTC", reader.Read(fields.CatchUp));
         if (cron is not null && JobSchedule.Fault(cron) is { } cronFault)
@@ -129,7 +129,7 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
             reader.Fault("timeZone", zoneFault);
             zone = "UTC";
         }
-        return (cron is null ? null : new JobSchedule(cron, zone, catchUp), TimeZoneInfo.FindSystemTimeZoneById(zone));
+        return (cron is null ? null : new JobSchedule(cron, zone, catchUp), IanaZone.Find(zone)!);
     }
 
     /// <summary>Starts to read the fields of a kind's own; the envelope's are known already.</summary>

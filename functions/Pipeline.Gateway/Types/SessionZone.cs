@@ -6,10 +6,9 @@ namespace Pipeline.Gateway;
 /// <summary>A value of the setting TimeZone.</summary>
 /// <param name="Name">As PostgreSQL shows it: an IANA name, or a POSIX offset, which counts westwards.</param>
 /// <param name="Rules">Its offsets.</param>
-internal sealed partial record SessionZone(string Name, TimeZoneInfo Rules)
+internal sealed partial record SessionZone(string Name, IanaZone Rules)
 {
     private const int MaxOffsetMinutes = 14 * 60;
-    private const string FixedId = "fixed";
 
     public static SessionZone Utc { get; } = Fixed("UTC", 0);
 
@@ -21,24 +20,21 @@ internal sealed partial record SessionZone(string Name, TimeZoneInfo Rules)
         if (Interval().Match(text) is { Success: true } interval) return East(MinutesOf(interval));
         if (Posix().Match(text) is { Success: true } posix) return Fixed(text.ToUpperInvariant(), -MinutesOf(posix));
         if (!IanaName().IsMatch(text)) throw Invalid(text);
-        var rules = TimeZoneInfo.TryFindSystemTimeZoneById(text, out var exact) ? exact
-            : TimeZoneInfo.GetSystemTimeZones().FirstOrDefault(zone => zone.Id.Equals(text, StringComparison.OrdinalIgnoreCase));
-        return rules is null ? throw Invalid(text) : new SessionZone(rules.Id, rules);
+        return IanaZone.Find(text) is { } rules ? new SessionZone(rules.Id, rules) : throw Invalid(text);
     }
 
     /// <summary>The minutes east of UTC at a time, in microseconds since 1970.</summary>
     public int OffsetAt(long microseconds)
     {
-        if (Rules.Id == FixedId) return (int)Rules.BaseUtcOffset.TotalMinutes;
         var seconds = (microseconds / 1_000_000) - (microseconds % 1_000_000 < 0 ? 1 : 0);
         seconds = Math.Clamp(seconds, DateTimeOffset.MinValue.ToUnixTimeSeconds(), DateTimeOffset.MaxValue.ToUnixTimeSeconds());
-        return (int)Rules.GetUtcOffset(DateTimeOffset.FromUnixTimeSeconds(seconds)).TotalMinutes;
+        return (int)Rules.OffsetAt(DateTimeOffset.FromUnixTimeSeconds(seconds)).TotalMinutes;
     }
 
     private static SessionZone East(int minutes) => Fixed($"<{TimeText.Offset(minutes)}>{TimeText.Offset(-minutes)}", minutes);
 
     private static SessionZone Fixed(string name, int minutes) => Math.Abs(minutes) > MaxOffsetMinutes ? throw Invalid(name)
-        : new SessionZone(name, TimeZoneInfo.CreateCustomTimeZone(FixedId, TimeSpan.FromMinutes(minutes), null, null));
+        : new SessionZone(name, IanaZone.Fixed(TimeSpan.FromMinutes(minutes)));
 
     private static int MinutesOf(Match offset)
     {

@@ -12,11 +12,11 @@ namespace Pipeline.Jobs;
 /// <param name="zone">The time zone whose days count.</param>
 /// <param name="schedule">The times of the spec's runs.</param>
 /// <param name="faults">Takes what is none of these, but was meant to be.</param>
-internal sealed partial class DateTexts(DateTimeOffset moment, TimeZoneInfo zone, JobSchedule schedule, List<SpecFault> faults)
+internal sealed partial class DateTexts(DateTimeOffset moment, IanaZone zone, JobSchedule schedule, List<SpecFault> faults)
 {
     private static readonly string[] Words = ["now", "today", "yesterday", "intervalStart", "intervalEnd"];
 
-    private readonly DateTimeOffset _now = TimeZoneInfo.ConvertTime(moment, zone);
+    private readonly DateTimeOffset _now = zone.Convert(moment);
 
     private (DateTimeOffset Start, DateTimeOffset End) Interval =>
         schedule.IntervalAt(_now) ?? throw new ArgumentOutOfRangeException(nameof(moment));
@@ -111,7 +111,7 @@ internal sealed partial class DateTexts(DateTimeOffset moment, TimeZoneInfo zone
                 "now" => _now,
                 "intervalStart" => Interval.Start,
                 "intervalEnd" => Interval.End,
-                _ => Local(_now.Date.AddDays(word == "yesterday" ? -1 : 0)),
+                _ => zone.AtLocal(_now.Date.AddDays(word == "yesterday" ? -1 : 0)),
             };
             var time = steps.Aggregate(start, Add);
             if (isTime && steps.All(step => step.Groups["unit"].Value is not ("h" or "m"))) time = schedule.Align(start, time);
@@ -130,17 +130,14 @@ internal sealed partial class DateTexts(DateTimeOffset moment, TimeZoneInfo zone
         var count = int.Parse(step.Groups["count"].ValueSpan, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
         return step.Groups["unit"].Value switch
         {
-            "m" => TimeZoneInfo.ConvertTime(time.AddMinutes(count), zone),
-            "h" => TimeZoneInfo.ConvertTime(time.AddHours(count), zone),
-            "d" => Local(time.DateTime.AddDays(count)),
-            "w" => Local(time.DateTime.AddDays(7L * count)),
-            "M" => Local(time.DateTime.AddMonths(count)),
-            _ => Local(time.DateTime.AddYears(count)),
+            "m" => zone.Convert(time.AddMinutes(count)),
+            "h" => zone.Convert(time.AddHours(count)),
+            "d" => zone.AtLocal(time.DateTime.AddDays(count)),
+            "w" => zone.AtLocal(time.DateTime.AddDays(7L * count)),
+            "M" => zone.AtLocal(time.DateTime.AddMonths(count)),
+            _ => zone.AtLocal(time.DateTime.AddYears(count)),
         };
     }
-
-    // A time that the clocks leave out is the one as long after it.
-    private DateTimeOffset Local(DateTime time) => TimeZoneInfo.ConvertTime(new DateTimeOffset(time, zone.GetUtcOffset(time)), zone);
 
     [GeneratedRegex(@"\{ *(?<word>[A-Za-z]+) *(?<arithmetic>([+-][^{}]*)?)\}")]
     private static partial Regex Placeholder();

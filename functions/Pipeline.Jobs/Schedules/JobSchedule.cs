@@ -13,16 +13,16 @@ public sealed record JobSchedule(string Cron, string TimeZone, int CatchUp)
     internal static bool IsIn(JsonElement spec) => spec.ValueKind == JsonValueKind.Object && spec.TryGetProperty("schedule", out var schedule) && SpecTypes.IsCron(schedule);
 
     /// <summary>The first time after a moment; null where none comes.</summary>
-    public DateTimeOffset? Next(DateTimeOffset after) => Expression.GetNextOccurrence(after, Zone);
+    public DateTimeOffset? Next(DateTimeOffset after) => Times.Next(after);
 
     /// <summary>The data interval of a run: from the schedule's time before the last one up to the last one, as of a moment.</summary>
     /// <remarks>Only searches forward, as the scheduler does: Cronos's backward search finds other times where the clocks change.</remarks>
     internal (DateTimeOffset Start, DateTimeOffset End)? IntervalAt(DateTimeOffset moment)
     {
-        var (expression, zone) = (Expression, Zone);
+        var cron = Times;
         for (var window = TimeSpan.FromMinutes(2); window < moment - DateTimeOffset.MinValue; window *= 2)
         {
-            var times = expression.GetOccurrences(moment - window, moment, zone, fromInclusive: false, toInclusive: true);
+            var times = cron.Between(moment - window, moment);
             if (times.TakeLast(2).ToList() is [var start, var end]) return (start, end);
         }
         return null;
@@ -38,7 +38,7 @@ public sealed record JobSchedule(string Cron, string TimeZone, int CatchUp)
     {
         var shift = new[] { ClockChangeNear(run), ClockChangeNear(sameClockTime) }.Max();
         if (shift == TimeSpan.Zero || Next(run.AddSeconds(-1)) != run) return sameClockTime;
-        return Expression.GetOccurrences((sameClockTime - shift).AddSeconds(-1), sameClockTime + shift, Zone, toInclusive: true)
+        return Times.Between((sameClockTime - shift).AddSeconds(-1), sameClockTime + shift)
             .DefaultIfEmpty(sameClockTime).MinBy(time => (time - sameClockTime).Duration());
     }
 
@@ -54,7 +54,7 @@ public sealed record JobSchedule(string Cron, string TimeZone, int CatchUp)
     {
         var due = new Queue<DateTimeOffset>();
         skipped = 0;
-        foreach (var time in after < now ? Expression.GetOccurrences(after, now, Zone, fromInclusive: false, toInclusive: true) : [])
+        foreach (var time in Times.Between(after, now))
         {
             due.Enqueue(time);
             if (due.Count <= CatchUp) continue;
@@ -65,12 +65,11 @@ public sealed record JobSchedule(string Cron, string TimeZone, int CatchUp)
     }
 
     private TimeSpan ClockChangeNear(DateTimeOffset time) =>
-        (Zone.GetUtcOffset(time.AddHours(3)) - Zone.GetUtcOffset(time.AddHours(-3))).Duration();
+        (Zone.OffsetAt(time.AddHours(3)) - Zone.OffsetAt(time.AddHours(-3))).Duration();
 
-    // A clock that is put forward or back makes no time vanish or come twice: that is the library's part.
-    private CronExpression Expression => CronExpression.Parse(Cron);
+    private ZonedCron Times => new(Cron, Zone);
 
-    private TimeZoneInfo Zone => TimeZoneInfo.FindSystemTimeZoneById(TimeZone);
+    private IanaZone Zone => IanaZone.Find(TimeZone) ?? throw new TimeZoneNotFoundException(ZoneFault(TimeZone));
 
     /// <summary>What is wrong with a cron expression; null where nothing is.</summary>
     internal static string? Fault(string cron)
@@ -87,6 +86,10 @@ public sealed record JobSchedule(string Cron, string TimeZone, int CatchUp)
     }
 
     /// <summary>What is wrong with the name of a time zone; null where nothing is.</summary>
-    internal static string? ZoneFault(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name, out _) ? null
-        : $"There is no time zone '{name}'. Use an IANA name such as Europe/Berlin or UTC.{(NearestName.Find(name, TimeZoneInfo.GetSystemTimeZones().Select(z => z.Id)) is { } meant ? $" Did you mean '{meant}'?" : "")}";
+    internal static string? ZoneFault(string name)
+    {
+        if (IanaZone.Find(name) is not null) return null;
+        var hint = NearestName.Find(name, IanaZone.Names) is { } meant ? $" Did you mean '{meant}'?" : "";
+        return $"There is no time zone '{name}'. Use an IANA name such as Europe/Berlin or UTC.{hint}";
+    }
 }

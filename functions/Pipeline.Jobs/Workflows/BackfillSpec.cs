@@ -79,8 +79,7 @@ internal static class BackfillSpec
             yield return (at.Value.UtcDateTime.ToString(ScheduleService.TimeFormat, CultureInfo.InvariantCulture), at.Value);
     }
 
-    private static DateTimeOffset Midnight(DateOnly date, TimeZoneInfo zone) =>
-        new(date, TimeOnly.MinValue, zone.GetUtcOffset(date.ToDateTime(TimeOnly.MinValue)));
+    private static DateTimeOffset Midnight(DateOnly date, IanaZone zone) => zone.AtLocal(date.ToDateTime(TimeOnly.MinValue));
 
     private static WorkflowStep Run(JobSpec spec, string name, DateTimeOffset at)
     {
