@@ -43,7 +43,7 @@ internal static class LightGbmLibrary
     private static string Remedy() => TorchLibrary.PortableIdentifier() switch
     {
         "linux-x64" => "Install the OpenMP runtime, such as with 'apt-get install libgomp1'.",
-        "win-x64" => "Install the Microsoft Visual C++ Redistributable.",
+        "win-x64" => NativePrerequisites.VisualCpp,
         "osx-x64" => "Install the OpenMP runtime with 'brew install libomp'.",
         "osx-arm64" => "Install it with 'brew install lightgbm'.",
         var platform => $"Its package has no build for {platform}: put {Name} of version 4 on the library path.",

@@ -41,7 +41,8 @@ internal static class OnnxRuntimeLibrary
             }
             catch (Exception e) when (e is DllNotFoundException or BadImageFormatException or TypeInitializationException)
             {
-                throw new TorchUnavailableException($"ONNX Runtime cannot be loaded from {folder}: {e.Message}", e);
+                throw new TorchUnavailableException(
+                    $"ONNX Runtime cannot be loaded from {folder}: {e.Message}{NativePrerequisites.Remedy}", e);
             }
             s_isLoaded = true;
         }

@@ -63,6 +63,8 @@ internal static class TorchLibrary
             NativeEnvironment.SetDefault("MKL_CBWR", "AUTO,STRICT");
             if (Source?.Find() == folder)
                 AssemblyLoadContext.Default.ResolvingUnmanagedDll += (_, name) => Resolve(folder, name);
+            if (OperatingSystem.IsMacOS())
+                NativePrerequisites.LoadOpenMPOnMac(folder);
             if (OperatingSystem.IsLinux())
             {
                 NativeHeap.KeepFreedMemory();
@@ -78,7 +80,7 @@ internal static class TorchLibrary
         }
         catch (Exception e) when (e is DllNotFoundException or BadImageFormatException or TypeInitializationException or NotSupportedException or InvalidDataException or IOException or UnauthorizedAccessException)
         {
-            return new TorchUnavailableException($"PyTorch cannot be loaded from {folder}: {e.Message}", e);
+            return new TorchUnavailableException($"PyTorch cannot be loaded from {folder}: {e.Message}{NativePrerequisites.Remedy}", e);
         }
     }
 
