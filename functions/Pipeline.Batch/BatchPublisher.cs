@@ -178,8 +178,8 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         return await outputs.AddAsync(output, [.. written.OrderBy(f => f.Path, StringComparer.Ordinal).Select((f, i) =>
         {
             var values = DeltaPartition.ValuesOf(f.Partition, partitionBy);
-            return (BatchFiles.Published(output, run, i, DeltaPartition.FolderOf(values)),
-                (Func<Stream>?)(() => File.OpenRead(f.Path)), values);
+            return (BatchFiles.Published(output, run, i, PartitionFolders.Of(store, output.Dataset, values)),
+                (Func<Stream>?)(() => PortableFile.OpenRead(f.Path)), values);
         })], cancellationToken);
     }
 

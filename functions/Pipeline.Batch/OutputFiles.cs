@@ -45,9 +45,9 @@ public sealed class OutputFiles(IObjectStore store, FooterReader footers)
         {
             return await session.WriteAsync(sql, stored, folder, compression, partitionBy, cancellationToken);
         }
-        catch (SqlExecutionException e) when (e.Message.Contains("create directory", StringComparison.Ordinal))
+        catch (SqlExecutionException e) when (e.DuckDbType == PartitionKeys.ValueTooLong)
         {
-            throw new SpecException("/output/partitionBy", $"A value of {string.Join(" or ", partitionBy)} is too long for a folder name. Partition by a column with shorter values.");
+            throw new SpecException("/output/partitionBy", e.Message);
         }
     }
 }

@@ -16,11 +16,16 @@ internal sealed class FileUpload : HttpContent
     /// <param name="onBytes">Is told the bytes of every piece that was handed to the network.</param>
     public FileUpload(string path, long offset, long length, Action<int> onBytes)
     {
-        _file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.Asynchronous | FileOptions.SequentialScan);
+        _file = Open(path);
         _file.Position = offset;
         (_length, _onBytes) = (length, onBytes);
         Headers.ContentType = new MediaTypeHeaderValue("application/vnd.apache.parquet");
     }
+
+    /// <summary>Opens a user's file, which Excel or another program may have open for writing.</summary>
+    public static FileStream Open(string path) => new(
+        path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 1,
+        FileOptions.Asynchronous | FileOptions.SequentialScan);
 
     protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
         SerializeToStreamAsync(stream, context, CancellationToken.None);

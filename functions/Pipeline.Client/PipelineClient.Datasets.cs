@@ -66,7 +66,7 @@ public partial class PipelineClient
             return await UploadFileAsync(upload, path, body, null, cancellationToken).ConfigureAwait(false);
         }
         string sha256;
-        var content = File.OpenRead(file);
+        var content = FileUpload.Open(file);
         await using (content.ConfigureAwait(false))
             sha256 = Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancellationToken).ConfigureAwait(false));
         var gate = upload.PartGates.GetOrAdd(sha256, _ => new SemaphoreSlim(1));

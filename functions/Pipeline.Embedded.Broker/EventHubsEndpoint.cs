@@ -106,13 +106,13 @@ internal sealed class EventHubsEndpoint : IAsyncDisposable
     public static string IdOf(string root)
     {
         var path = Path.Combine(Directory.CreateDirectory(Path.Combine(root, "eventhubs")).FullName, "id");
-        if (!File.Exists(path) || File.ReadAllText(path) is not { Length: > 0 })
+        if (!File.Exists(path) || PortableFile.ReadAllText(path) is not { Length: > 0 })
         {
             File.WriteAllText(path + ".tmp", $"{Environment.MachineName}-{Guid.NewGuid():n}");
-            File.Move(path + ".tmp", path, overwrite: true);
+            PortableFile.Replace(path + ".tmp", path);
         }
 
-        return File.ReadAllText(path);
+        return PortableFile.ReadAllText(path);
     }
 
     private static T Listen<T>(int? port, int preferred, Func<int, T> start)

@@ -34,7 +34,7 @@ internal static class EventHubsKey
     /// <param name="fault">What is wrong with it, as a sentence without its full stop.</param>
     public static string? Read(string path, out string? fault)
     {
-        var key = File.ReadAllText(path).Trim();
+        var key = PortableFile.ReadAllText(path).Trim();
         fault = key.Length >= ShortestKey ? null : $"{path} contains no key of at least {ShortestKey} characters";
         return fault is null ? key : null;
     }

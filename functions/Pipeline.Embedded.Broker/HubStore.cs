@@ -101,7 +101,7 @@ internal sealed class HubStore(string folder, EventHubsOptions options) : IDispo
             {
                 // Moved first: a crash must not leave a hub with half of its files.
                 EmptyDeleted();
-                Directory.Move(hub.Folder, Path.Combine(folder, DeletedFolder));
+                PortableFile.MoveFolder(hub.Folder, Path.Combine(folder, DeletedFolder));
                 EmptyDeleted();
                 return true;
             }
@@ -128,14 +128,14 @@ internal sealed class HubStore(string folder, EventHubsOptions options) : IDispo
 
     private void EmptyDeleted()
     {
-        if (Path.Combine(folder, DeletedFolder) is var deleted && Directory.Exists(deleted)) Directory.Delete(deleted, recursive: true);
+        if (Path.Combine(folder, DeletedFolder) is var deleted && Directory.Exists(deleted)) PortableFile.DeleteFolder(deleted);
     }
 
     private HubDeclaration Read(string path)
     {
         try
         {
-            var stored = JsonSerializer.Deserialize<Created>(File.ReadAllText(path), s_json) ?? throw new JsonException("It is empty.");
+            var stored = JsonSerializer.Deserialize<Created>(PortableFile.ReadAllText(path), s_json) ?? throw new JsonException("It is empty.");
             var declaration = new HubDeclaration(stored.Name)
             {
                 KeepsPartitions = true,

@@ -93,7 +93,7 @@ internal sealed class PostgresUpsert(PostgresServer server, DatabaseSink sink, I
                 + $"TO {SqlText.Literal(csv)} (FORMAT csv, HEADER false, FORCE_QUOTE *, USE_TMP_FILE false)", reader => reader.Read(), ct);
         }
 
-        using var rows = File.OpenText(csv);
+        using var rows = PortableFile.OpenText(csv);
         await using var copy = await connection.BeginTextImportAsync($"COPY {target.Staged} FROM STDIN (FORMAT csv)", ct);
         var buffer = new char[1 << 16];
         for (int read; (read = await rows.ReadAsync(buffer, ct)) > 0;) await copy.WriteAsync(buffer.AsMemory(0, read), ct);

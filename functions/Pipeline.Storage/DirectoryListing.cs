@@ -10,6 +10,19 @@ internal static class DirectoryListing
         return Walk(new DirectoryInfo(Path.Combine(directory, folder)), folder, prefix, [], ct);
     }
 
+    /// <summary>The names of a folder's files and folders; none if it does not exist.</summary>
+    public static List<string> Names(string folder)
+    {
+        try
+        {
+            return [.. Directory.EnumerateFileSystemEntries(folder).Select(entry => Path.GetFileName(entry))];
+        }
+        catch (IOException e) when (IsMissing(e, folder))
+        {
+            return [];
+        }
+    }
+
     private static IEnumerable<(string Path, FileInfo File)> Walk(
         DirectoryInfo directory, string path, string prefix, HashSet<string> links, CancellationToken ct)
     {
@@ -45,9 +58,13 @@ internal static class DirectoryListing
                 .OrderBy(entry => entry.Key, StringComparer.Ordinal)
                 .ToList();
         }
-        catch (DirectoryNotFoundException)
+        catch (IOException e) when (IsMissing(e, directory.FullName))
         {
             return [];
         }
     }
+
+    // Windows has another error for a path that is a file.
+    private static bool IsMissing(IOException error, string folder) =>
+        error is DirectoryNotFoundException || File.Exists(Path.TrimEndingDirectorySeparator(folder));
 }

@@ -9,8 +9,8 @@ namespace Pipeline.Storage;
 /// <remarks>
 /// <para>A write goes to a temporary file, is flushed to the disk and renamed into place. <c>{root}/.store</c> holds the
 /// temporary files and the locks; no container can have that name.</para>
-/// <para>Unlike Blob storage, a file system has no object below another (<c>a</c> and <c>a/b</c>), and some of them take names
-/// that differ only in case for one.</para>
+/// <para>Unlike Blob storage, a file system has no object below another (<c>a</c> and <c>a/b</c>). Some file systems take names that
+/// differ only in case for one. There, an object is still found only by its exact name, and writing a second spelling fails.</para>
 /// </remarks>
 public sealed class DirectoryObjectStore : IObjectStore
 {
@@ -25,6 +25,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     private readonly FileLocks _locks;
     private readonly RestoredFiles _restored;
     private volatile bool _wasThere;
+    private bool? _ignoresCase = OperatingSystem.IsLinux() ? null : true;
 
     /// <summary>Creates a store over a directory, which need not exist yet.</summary>
     /// <param name="root">The directory.</param>
@@ -74,11 +75,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     {
         ct.ThrowIfCancellationRequested();
         var file = FileOf(container, path);
-        return Task.FromResult(Open<Stream>(container, path, file, static f => new FileStream(f, new FileStreamOptions
-        {
-            Share = FileShare.ReadWrite | FileShare.Delete,
-            Options = FileOptions.Asynchronous,
-        })));
+        return Task.FromResult(Open<Stream>(container, path, file, static f => PortableFile.OpenRead(f, options: FileOptions.Asynchronous)));
     }
 
     /// <inheritdoc/>
@@ -88,8 +85,7 @@ public sealed class DirectoryObjectStore : IObjectStore
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
         ct.ThrowIfCancellationRequested();
         var file = FileOf(container, path);
-        using var handle = Open(container, path, file, static f => File.OpenHandle(
-            f, share: FileShare.ReadWrite | FileShare.Delete, options: FileOptions.Asynchronous));
+        using var handle = Open(container, path, file, static f => PortableFile.OpenReadHandle(f, FileOptions.Asynchronous));
 
         // The handle stays on one version whatever is renamed over the path, so this check holds for what is read below.
         if (ifMatch is not null
@@ -154,7 +150,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     public async Task<bool> DeleteAsync(string container, string path, CancellationToken ct)
     {
         var file = FileOf(container, path);
-        if (!File.Exists(file))
+        if (!Exists(container, path, file))
         {
             EnsureThere(container, path);
             return false;
@@ -165,7 +161,7 @@ public sealed class DirectoryObjectStore : IObjectStore
             using (await _locks.AcquireAsync($"{container}/{path}", ct))
             {
                 if (!File.Exists(file)) return false;
-                File.Delete(file);
+                PortableFile.Delete(file);
                 DurableFolder.Flush(Path.GetDirectoryName(file)!);
                 DurableFolder.RemoveEmpty(Path.GetDirectoryName(file)!, upTo: Path.Combine(Root, container));
                 return true;
@@ -181,7 +177,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     public string? LocalPath(string container, string path)
     {
         var file = FileOf(container, path);
-        return File.Exists(file) ? file : null;
+        return Exists(container, path, file) ? file : null;
     }
 
     /// <summary>Runs an action during which no process changes an object: writes and deletions wait, reads continue.</summary>
@@ -190,6 +186,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     private IEnumerable<ObjectInfo> List(string container, string prefix, CancellationToken ct)
     {
         EnsureThere(container, prefix);
+        if (FindConflict(container, prefix[..(prefix.LastIndexOf('/') + 1)]) is not null) yield break;
         using var files = DirectoryListing.Files(FolderOf(container), prefix, ct).GetEnumerator();
         while (true)
         {
@@ -242,10 +239,12 @@ public sealed class DirectoryObjectStore : IObjectStore
     private bool IsForeign(string container, string path) =>
         (HasForeignNames || ForeignName.IsAllowedAt(container, path)) && ForeignName.IsFile(path);
 
-    private string FolderOf(string container) => IsOneContainer ? Root : Path.Combine(Root, container);
+    /// <summary>The folder of a container.</summary>
+    internal string FolderOf(string container) => IsOneContainer ? Root : Path.Combine(Root, container);
 
     private ObjectInfo Commit(string temporary, string container, string path, string file, WriteCondition condition)
     {
+        CheckSpelling(container, path);
         if (Directory.Exists(file))
             throw new InvalidObjectNameException(
                 $"'{path}' is not a valid object name in container '{container}': it is a folder that contains objects.");
@@ -275,6 +274,7 @@ public sealed class DirectoryObjectStore : IObjectStore
                 throw new StorageException(e.Message, e);
             }
 
+            if (previous is null) ConfirmSpelling(container, path, file);
             DurableFolder.Flush(Path.GetDirectoryName(file)!);
             // The disk may have gone since the write began: then the object lies beneath it, and nobody will find it.
             EnsureThere(container, path);
@@ -282,10 +282,40 @@ public sealed class DirectoryObjectStore : IObjectStore
         }
     }
 
+    // Linux can mount such file systems too. The first write creates the mark by which they are recognized.
+    private bool IgnoresCase()
+    {
+        if (_ignoresCase is null && File.Exists(Mark)) _ignoresCase = File.Exists(Path.Combine(Root, Private, "HERE"));
+        return _ignoresCase == true;
+    }
+
+    private NameConflict? FindConflict(string container, string path) =>
+        IgnoresCase() ? ExactNames.FindConflict(FolderOf(container), path) : null;
+
+    private void CheckSpelling(string container, string path)
+    {
+        if (FindConflict(container, path) is not { } conflict) return;
+        // Folders without files are no objects, so they take no name.
+        if (!DurableFolder.TryRemoveEmptyTree(conflict.Entry)) throw conflict.ToException(container, path);
+    }
+
+    // A file that the file system has stored under another name could not be found again.
+    private void ConfirmSpelling(string container, string path, string file)
+    {
+        if (!IgnoresCase()) return;
+        ExactNames.Add(file);
+        if (FindConflict(container, path) is not { } conflict) return;
+        PortableFile.Delete(file);
+        DurableFolder.RemoveEmpty(Path.GetDirectoryName(file)!, upTo: FolderOf(container));
+        throw conflict.ToException(container, path);
+    }
+
     private void MakeFolder(string container, string path, string folder)
     {
         try
         {
+            if (IgnoresCase() && ExactNames.CreateFolders(FolderOf(container), path[..(path.LastIndexOf('/') + 1)]) is { } conflict)
+                throw conflict.ToException(container, path);
             DurableFolder.Create(folder);
             if (SecretObjects.Containers.Contains(container)) OwnerOnly.Restrict(FolderOf(container));
         }
@@ -327,7 +357,10 @@ public sealed class DirectoryObjectStore : IObjectStore
         if (!holds) throw ConditionFailedException.Of(condition, container, path);
     }
 
-    private ObjectInfo? Find(string container, string path, string file) => InfoOf(container, path, new FileInfo(file));
+    private ObjectInfo? Find(string container, string path, string file) =>
+        InfoOf(container, path, new FileInfo(file)) is { } info && FindConflict(container, path) is null ? info : null;
+
+    private bool Exists(string container, string path, string file) => File.Exists(file) && FindConflict(container, path) is null;
 
     private ObjectInfo? InfoOf(string container, string path, FileInfo file)
     {
@@ -349,7 +382,7 @@ public sealed class DirectoryObjectStore : IObjectStore
     {
         try
         {
-            return open(file);
+            return FindConflict(container, path) is null ? open(file) : throw new FileNotFoundException();
         }
         // Not found is not found, even if the file appears before one can look again.
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException || (e is UnauthorizedAccessException or IOException && !File.Exists(file)))

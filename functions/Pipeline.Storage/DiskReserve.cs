@@ -12,7 +12,7 @@ internal sealed class DiskReserve(string root)
     /// <summary>Frees a part of the reserve if the disk is full.</summary>
     public void MakeRoom() => BestEffort(() =>
     {
-        if (FreeBytes() < FileBytes / 2 && Paths().LastOrDefault(File.Exists) is { } path) File.Delete(path);
+        if (FreeBytes() < FileBytes / 2 && Paths().LastOrDefault(File.Exists) is { } path) PortableFile.Delete(path);
     });
 
     /// <summary>Sets the space aside, as far as that leaves as much again.</summary>

@@ -34,7 +34,7 @@ internal static class FileTimes
     {
         var note = PathOf(root);
         if (!File.Exists(note)) return;
-        using (var lines = File.ReadLines(note).GetEnumerator())
+        using (var lines = PortableFile.ReadLines(note).GetEnumerator())
         {
             if (lines.MoveNext() && lines.Current != Text(File.GetLastWriteTimeUtc(note).Ticks))
             {
@@ -49,7 +49,7 @@ internal static class FileTimes
             }
         }
 
-        File.Delete(note);
+        PortableFile.Delete(note);
     }
 
     private static string PathOf(string root) => Path.Combine(root, ".store", "times");

@@ -30,8 +30,7 @@ internal sealed class TemporaryFiles(string directory, TimeProvider time)
             try
             {
                 // Opening fails while a writer holds the file open.
-                using (file.Open(FileMode.Open, FileAccess.Write, FileShare.None))
-                    file.Delete();
+                new FileStream(file.FullName, FileMode.Open, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose).Dispose();
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -43,6 +42,6 @@ internal sealed class TemporaryFiles(string directory, TimeProvider time)
     {
         public string Path { get; } = path;
 
-        public void Dispose() => File.Delete(Path);
+        public void Dispose() => PortableFile.Delete(Path);
     }
 }

@@ -14,7 +14,7 @@ internal sealed class ResultSender(GridClient client)
     public async Task SendAsync(HeldTask task, Retry retry, CancellationToken cancellationToken)
     {
         var (sha256, length) = (task.Outcome!.ResultSha256!, task.Outcome.ResultBytes);
-        var result = await File.ReadAllBytesAsync(task.ResultPath, cancellationToken);
+        var result = await PortableFile.ReadAllBytesAsync(task.ResultPath, cancellationToken);
         try
         {
             // A file of one part is as soon sent as asked for.

@@ -46,7 +46,7 @@ internal sealed class TaskRunner(VolunteerSettings settings, PauseSwitch pause)
             catch (InvalidDataException)
             {
                 // Of another version of the client, say: from the beginning, then.
-                File.Delete(run.Task.CheckpointPath);
+                PortableFile.Delete(run.Task.CheckpointPath);
             }
         }
         return application.Open(payload, default);

@@ -25,10 +25,7 @@ internal sealed class VolunteerFolder : IDisposable
     public static VolunteerFolder Open(string path)
     {
         var root = Path.GetFullPath(path);
-        if (OperatingSystem.IsWindows())
-            Directory.CreateDirectory(root);
-        else
-            Directory.CreateDirectory(root, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        OwnerOnly.CreateFolder(root);
         var claim = new FileStream(Path.Combine(root, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         var folder = new VolunteerFolder(root, claim);
         GitIgnore.Ensure(root, ["/volunteer.json", "/lock", "/files/", "/tasks/"]);
@@ -87,12 +84,12 @@ internal sealed class VolunteerFolder : IDisposable
             {
                 // The server sends again what it finds missing.
             }
-            Directory.Delete(folder, recursive: true);
+            PortableFile.DeleteFolder(folder);
         }
         return tasks;
     }
 
-    public static void Remove(HeldTask task) => Directory.Delete(task.Folder, recursive: true);
+    public static void Remove(HeldTask task) => PortableFile.DeleteFolder(task.Folder);
 
     /// <summary>Makes room: removes shared files that no task needs, the longest unused first, until the rest takes no more than this.</summary>
     /// <param name="bytes">Bytes that may stay.</param>
@@ -108,7 +105,7 @@ internal sealed class VolunteerFolder : IDisposable
             if (needed.Contains(Path.GetFileNameWithoutExtension(file.Name)))
                 continue;
             total -= file.Length;
-            file.Delete();
+            PortableFile.Delete(file.FullName);
         }
     }
 

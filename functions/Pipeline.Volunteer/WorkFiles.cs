@@ -29,7 +29,7 @@ internal sealed class WorkFiles(GridClient client, VolunteerFolder folder, Volun
                 paths[file.Name] = path;
             }
             await FetchAsync(work.InputPath, task.InputPath, work.InputSha256, settings.MaxInputBytes, cancellationToken);
-            return new UnitPayload(work.UnitName, await File.ReadAllBytesAsync(task.InputPath, cancellationToken), paths)
+            return new UnitPayload(work.UnitName, await PortableFile.ReadAllBytesAsync(task.InputPath, cancellationToken), paths)
             {
                 MemoryBytes = work.MemoryBytes,
                 MaxResultBytes = work.MaxResultBytes,
@@ -52,11 +52,11 @@ internal sealed class WorkFiles(GridClient client, VolunteerFolder folder, Volun
             // It was right when it came; a disk may have spoilt it since.
             if (await HashAsync(to, cancellationToken) == sha256)
                 return;
-            File.Delete(to);
+            PortableFile.Delete(to);
         }
         var part = to + ".part";
         var resumed = File.Exists(part);
-        await using (var file = new FileStream(part, FileMode.OpenOrCreate, FileAccess.ReadWrite))
+        await using (var file = new FileStream(part, FileMode.OpenOrCreate, FileAccess.ReadWrite, PortableFile.WithAll))
         {
             if (file.Length > limit)
                 file.SetLength(0);
@@ -65,10 +65,10 @@ internal sealed class WorkFiles(GridClient client, VolunteerFolder folder, Volun
         }
         if (await HashAsync(part, cancellationToken) == sha256)
         {
-            File.Move(part, to, overwrite: true);
+            PortableFile.Replace(part, to);
             return;
         }
-        File.Delete(part);
+        PortableFile.Delete(part);
         // What was here before may be to blame: once more from the beginning.
         if (!resumed)
             throw new UntrustedWorkException($"'{from}' does not match its signed hash.");
@@ -77,7 +77,7 @@ internal sealed class WorkFiles(GridClient client, VolunteerFolder folder, Volun
 
     private static async Task<string> HashAsync(string path, CancellationToken cancellationToken)
     {
-        await using var stream = File.OpenRead(path);
+        await using var stream = PortableFile.OpenRead(path);
         return Convert.ToHexStringLower(await SHA256.HashDataAsync(stream, cancellationToken));
     }
 }

@@ -21,7 +21,7 @@ internal sealed class JoinedFiles(ReadOnlyMemory<byte> head, IReadOnlyList<strin
 
         while (buffer.Length > 0 && (_file is not null || _next < files.Count))
         {
-            _file ??= File.OpenRead(files[_next++]);
+            _file ??= PortableFile.OpenRead(files[_next++]);
             if (await _file.ReadAsync(buffer, cancellationToken) is > 0 and var read)
                 return read;
             await _file.DisposeAsync();

@@ -89,8 +89,9 @@ public sealed class PartitionedOutput(IObjectStore store, ShuffleStore shuffles,
         return (await files.AddAsync(output, [.. written.Select((f, i) =>
         {
             var values = DeltaPartition.ValuesOf(f.Partition, output.PartitionBy);
-            return (BatchFiles.Published(output, run, (task.Index * NumbersPerTask) + before + i, DeltaPartition.FolderOf(values)),
-                (Func<Stream>?)(() => File.OpenRead(f.Path)), values);
+            var folders = PartitionFolders.Of(store, output.Dataset, values);
+            return (BatchFiles.Published(output, run, (task.Index * NumbersPerTask) + before + i, folders),
+                (Func<Stream>?)(() => PortableFile.OpenRead(f.Path)), values);
         })], cancellationToken), spilled);
 
         async Task<IReadOnlyList<WrittenFile>> JoinAsync()

@@ -119,7 +119,7 @@ public sealed class ShuffleStore(IObjectStore store)
         var buffer = ArrayPool<byte>.Shared.Rent(BufferLength);
         try
         {
-            await using var content = File.OpenRead(file);
+            await using var content = PortableFile.OpenRead(file);
             var (length, checksum) = (0L, 0u);
             for (int read; (read = await content.ReadAsync(buffer, cancellationToken)) > 0; length += read)
                 checksum = Checksum.Of(buffer.AsSpan(0, read), checksum);

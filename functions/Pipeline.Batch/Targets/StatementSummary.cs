@@ -37,7 +37,7 @@ internal static class StatementSummary
         var path = folder.File("result.parquet");
         using (var session = DuckDbSession.Rent())
             await session.WriteAsync($"SELECT {string.Join(", ", values)}", columns, path, "snappy", [], ct);
-        await using var content = File.OpenRead(path);
+        await using var content = PortableFile.OpenRead(path);
         await store.CommitAsync(JobFiles.Results, BatchFiles.Summary(run), content, ct);
     }
 }

@@ -39,7 +39,7 @@ internal sealed class TaskWriter(IObjectStore store, BatchInputs inputs, BatchSc
         {
             return await RunAsync(plan, output.Run, addTables, write, async path =>
             {
-                await using var file = File.OpenRead(path);
+                await using var file = PortableFile.OpenRead(path);
                 return await store.CommitAsync(output.Container, output.Path, file, ct);
             }, ct);
         }

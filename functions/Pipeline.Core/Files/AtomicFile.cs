@@ -9,11 +9,11 @@ internal static class AtomicFile
         var temporary = WriteTemporary(path, content);
         try
         {
-            File.Move(temporary, path, overwrite: true);
+            PortableFile.Replace(temporary, path);
         }
         finally
         {
-            File.Delete(temporary);
+            PortableFile.Delete(temporary);
         }
     }
 
@@ -28,7 +28,7 @@ internal static class AtomicFile
         }
         finally
         {
-            File.Delete(temporary);
+            PortableFile.Delete(temporary);
         }
     }
 
@@ -37,7 +37,7 @@ internal static class AtomicFile
     {
         try
         {
-            return File.ReadAllBytes(path);
+            return PortableFile.ReadAllBytes(path);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -49,19 +49,16 @@ internal static class AtomicFile
     {
         // A name of its own: several may write the same file at once.
         var temporary = $"{path}.{Guid.NewGuid():n}.tmp";
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         try
         {
-            using var file = new FileStream(temporary, options);
+            using var file = OwnerOnly.CreateFile(temporary);
             file.Write(content);
             file.Flush(flushToDisk: true);
             return temporary;
         }
         catch (IOException)
         {
-            File.Delete(temporary); // The disk is full, say.
+            PortableFile.Delete(temporary); // The disk is full, say.
             throw;
         }
     }

@@ -38,7 +38,7 @@ internal static class DurableFolder
     {
         // Not File.Move on Unix: between file systems that copies, and readers would see half a file.
         if (OperatingSystem.IsWindows())
-            File.Move(from, to, overwrite: true);
+            PortableFile.Replace(from, to);
         else if (rename(from, to) != 0)
             throw Failure(from, to, Marshal.GetLastPInvokeError());
     }
@@ -54,7 +54,7 @@ internal static class DurableFolder
         {
             if (link(from, to) == 0)
             {
-                File.Delete(from);
+                PortableFile.Delete(from);
                 return true;
             }
 
@@ -66,7 +66,7 @@ internal static class DurableFolder
         // Windows, or a file system without links.
         try
         {
-            File.Move(from, to, overwrite: false);
+            PortableFile.Move(from, to);
             return true;
         }
         catch (IOException) when (File.Exists(to))
@@ -90,9 +90,27 @@ internal static class DurableFolder
                 Directory.Delete(folder);
             }
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException || SharingRetry.IsTransient(e))
         {
             // Not empty, or another has removed it: either way there is no more to do.
+        }
+    }
+
+    /// <summary>Removes a folder that has only folders in it, at any depth.</summary>
+    /// <returns>False if it is a file or a link, or has one in it.</returns>
+    public static bool TryRemoveEmptyTree(string folder)
+    {
+        Nesting.EnsureStack();
+        try
+        {
+            if (new DirectoryInfo(folder) is not { Exists: true, LinkTarget: null }) return false;
+            if (!Directory.EnumerateFileSystemEntries(folder).All(TryRemoveEmptyTree)) return false;
+            Directory.Delete(folder);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
         }
     }
 

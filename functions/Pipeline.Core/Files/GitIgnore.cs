@@ -32,7 +32,7 @@ internal static class GitIgnore
         try
         {
             folder.Create();
-            var lines = File.Exists(path) ? File.ReadAllLines(path) : [];
+            var lines = File.Exists(path) ? PortableFile.ReadAllLines(path) : [];
             var missing = patterns.Except(lines).ToList();
             if (missing.Count > 0) File.AppendAllText(path, $"{(lines.Length > 0 ? "\n" : "")}{Heading}\n{string.Join('\n', missing)}\n");
         }

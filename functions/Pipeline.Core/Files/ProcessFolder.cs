@@ -28,7 +28,7 @@ internal sealed class ProcessFolder(string parent, TimeProvider? time = null) : 
     {
         try
         {
-            Directory.Delete(folder, recursive: true);
+            PortableFile.DeleteFolder(folder);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -69,9 +69,7 @@ internal sealed class ProcessFolder(string parent, TimeProvider? time = null) : 
         for (var attempt = 1; ; attempt++)
         {
             var path = Path.Combine(parent, Prefix + Guid.NewGuid().ToString("N"));
-            // Nobody else may look into it.
-            if (OperatingSystem.IsWindows()) Directory.CreateDirectory(path);
-            else Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            OwnerOnly.CreateFolder(path);
             try
             {
                 return (path, Hold(path, FileMode.CreateNew));
@@ -92,7 +90,10 @@ internal sealed class ProcessFolder(string parent, TimeProvider? time = null) : 
             {
                 if (now - Directory.GetLastWriteTimeUtc(folder) < s_grace && !File.Exists(Path.Combine(folder, LockFile))) continue;
                 // Fails while its process lives.
-                using (Hold(folder, FileMode.OpenOrCreate)) Directory.Delete(folder, recursive: true);
+                using var inUse = Hold(folder, FileMode.OpenOrCreate);
+                // Windows cannot delete a folder with an open file in it.
+                if (OperatingSystem.IsWindows()) inUse.Dispose();
+                PortableFile.DeleteFolder(folder);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {

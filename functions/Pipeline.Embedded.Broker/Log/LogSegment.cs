@@ -177,7 +177,7 @@ internal sealed class LogSegment : IDisposable
     /// <summary>Deletes the file; those who read it get an <see cref="ObjectDisposedException"/>.</summary>
     public void Delete()
     {
-        File.Delete(Path);
+        PortableFile.Delete(Path);
         Dispose();
     }
 

@@ -78,7 +78,7 @@ internal static class HostConfiguration
             && settings.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
     }
 
-    private static bool IsCopy(string path, string of) => File.Exists(of) && File.ReadAllBytes(path).AsSpan().SequenceEqual(File.ReadAllBytes(of));
+    private static bool IsCopy(string path, string of) => File.Exists(of) && PortableFile.ReadAllBytes(path).AsSpan().SequenceEqual(PortableFile.ReadAllBytes(of));
 
     // Programs that use Pipeline as a package have no such file unless they make one.
     private static void AddOwnHostJson(IConfigurationManager configuration)
@@ -145,7 +145,7 @@ internal static class HostConfiguration
         JsonDocument document;
         try
         {
-            document = JsonDocument.Parse(File.ReadAllText(path), s_json);
+            document = JsonDocument.Parse(PortableFile.ReadAllText(path), s_json);
         }
         catch (JsonException e)
         {

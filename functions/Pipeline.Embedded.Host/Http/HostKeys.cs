@@ -76,7 +76,7 @@ internal sealed record HostKeys(string Master, string Function, string Durable, 
         var advice = $"Delete {path}; the next start creates new keys.";
         try
         {
-            var keys = JsonSerializer.Deserialize<HostKeys>(File.ReadAllText(path), Json);
+            var keys = JsonSerializer.Deserialize<HostKeys>(PortableFile.ReadAllText(path), Json);
             return new[] { keys?.Master, keys?.Function, keys?.Durable }.All(key => key?.Length >= 20)
                 && new[] { keys!.Submitter, keys.Reader, keys.Analyst }.All(key => key is null or { Length: >= 20 })
                 ? keys!

@@ -72,7 +72,7 @@ internal sealed class ServerCertificate
     {
         try
         {
-            var chain = File.ReadAllText(_path) is var text && text.Contains("-----BEGIN", StringComparison.Ordinal)
+            var chain = PortableFile.ReadAllText(_path) is var text && text.Contains("-----BEGIN", StringComparison.Ordinal)
                 ? LoadPem(text)
                 : X509CertificateLoader.LoadPkcs12CollectionFromFile(_path, _password);
             var leaf = chain.FirstOrDefault(c => c.HasPrivateKey) ?? throw new CryptographicException("It has no private key.");
@@ -93,7 +93,7 @@ internal sealed class ServerCertificate
 
     private X509Certificate2Collection LoadPem(string text)
     {
-        var key = _keyPath is null ? text : File.ReadAllText(_keyPath);
+        var key = _keyPath is null ? text : PortableFile.ReadAllText(_keyPath);
         using var leaf = key.Contains("BEGIN ENCRYPTED PRIVATE KEY", StringComparison.Ordinal)
             ? X509Certificate2.CreateFromEncryptedPem(text, key, _password)
             : X509Certificate2.CreateFromPem(text, key);

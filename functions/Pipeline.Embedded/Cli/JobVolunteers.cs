@@ -58,7 +58,7 @@ internal sealed class JobVolunteers(CliContext context, AppConnection app, int c
             await leave.CancelAsync();
             await Task.WhenAll(volunteers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (Directory.Exists(root))
-                Directory.Delete(root, recursive: true);
+                PortableFile.DeleteFolder(root);
         }
     }
 

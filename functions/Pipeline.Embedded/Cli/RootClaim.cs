@@ -96,12 +96,12 @@ internal sealed class RootClaim : IDisposable
         // Moved into place, so that nobody reads half of it.
         var temporary = _holderPath + ".tmp";
         File.WriteAllText(temporary, JsonSerializer.Serialize(new Holder(Environment.ProcessId, url, eventHubsPort), CliJson.Default.Holder));
-        File.Move(temporary, _holderPath, overwrite: true);
+        PortableFile.Replace(temporary, _holderPath);
     }
 
     public void Dispose()
     {
-        File.Delete(_holderPath);
+        PortableFile.Delete(_holderPath);
         _lock.Dispose();
     }
 
@@ -114,7 +114,7 @@ internal sealed class RootClaim : IDisposable
     {
         try
         {
-            return JsonSerializer.Deserialize(File.ReadAllText(path), CliJson.Default.Holder);
+            return JsonSerializer.Deserialize(PortableFile.ReadAllText(path), CliJson.Default.Holder);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {

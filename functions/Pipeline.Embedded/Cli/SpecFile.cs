@@ -205,7 +205,7 @@ internal sealed record SpecFile(ReadOnlyMemory<byte> Json, JsonElement Document,
     internal static FileStream Open(string argument, string path)
     {
         if (File.Exists(path))
-            return new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1, FileOptions.Asynchronous);
+            return PortableFile.OpenRead(path, 1, FileOptions.Asynchronous);
         if (Directory.Exists(path))
             throw new CliException(CliFault.NotFound($"{argument} is a folder, not a spec.", MissingFile.Hint("", path, "*.json")));
         throw MissingFile.Of($"There is no file {argument}.", path, "*.json", $"Try: new batch {argument}");

@@ -117,7 +117,7 @@ internal sealed class CatalogEngine(QueryApi api, SessionSettings settings, Name
         }
         catch
         {
-            File.Delete(path);
+            PortableFile.Delete(path);
             throw;
         }
     }

@@ -12,7 +12,7 @@ internal static class TemporaryFile
         var file = new FileStream(
             path, FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 0,
             OperatingSystem.IsWindows() ? FileOptions.DeleteOnClose : FileOptions.None);
-        if (!OperatingSystem.IsWindows()) File.Delete(path);
+        if (!OperatingSystem.IsWindows()) PortableFile.Delete(path);
         return file;
     }
 }

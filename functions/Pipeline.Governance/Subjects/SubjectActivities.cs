@@ -153,7 +153,7 @@ public sealed class SubjectActivities
         await using (var lines = new StreamWriter(local, append: false, new UTF8Encoding(false)) { NewLine = "\n" })
             rows = await keeper.FindAsync(plan.Places[place].Name, subject, lines, ct);
         if (rows == 0) return 0;
-        await using var content = File.OpenRead(local);
+        await using var content = PortableFile.OpenRead(local);
         await _store.WriteAsync(JobFiles.Container, SubjectWork.Rows(run, place), content, WriteCondition.None, ct);
         return rows;
     }

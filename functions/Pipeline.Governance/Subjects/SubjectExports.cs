@@ -23,7 +23,7 @@ internal sealed class SubjectExports(IObjectStore store) : ISubjectKeeper
         await using (var from = await store.OpenReadAsync(JobFiles.Results, SubjectWork.Archive(name), cancellationToken))
         await using (var to = File.Create(local))
             await from.CopyToAsync(to, cancellationToken);
-        await using var archive = await ZipFile.OpenReadAsync(local, cancellationToken);
+        await using var archive = new ZipArchive(PortableFile.OpenRead(local));
         foreach (var entry in archive.Entries)
         {
             using var lines = new StreamReader(await entry.OpenAsync(cancellationToken));

@@ -135,7 +135,7 @@ public sealed class SubjectReports
             await JsonSerializer.SerializeAsync(index, report, StoredJson.Options, cancellationToken);
         }
 
-        await using var content = File.OpenRead(local);
+        await using var content = PortableFile.OpenRead(local);
         await _store.WriteAsync(JobFiles.Results, SubjectWork.Archive(run.JobId), content, WriteCondition.None, cancellationToken);
     }
 
@@ -147,7 +147,7 @@ public sealed class SubjectReports
         var local = folder.File("report.parquet");
         using (var session = DuckDbSession.Rent())
             await session.WriteResultAsync(rows.Count == 0 ? SqlText.EmptySelect(s_columns) : string.Join(" UNION ALL ", rows), s_columns, local, "zstd", [], cancellationToken);
-        await using var content = File.OpenRead(local);
+        await using var content = PortableFile.OpenRead(local);
         await _store.WriteAsync(JobFiles.Results, SubjectWork.Table(jobId), content, WriteCondition.None, cancellationToken);
     }
 }

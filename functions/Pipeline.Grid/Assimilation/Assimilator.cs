@@ -45,7 +45,7 @@ internal sealed class Assimilator(IObjectStore store, UnitPages parts, ResultFil
         ResultFile? file = null;
         long rows = 0;
         IReadOnlyList<ResultColumn> columns = [];
-        await using (var content = new FileStream(local, FileMode.CreateNew, FileAccess.ReadWrite))
+        await using (var content = new FileStream(local, FileMode.CreateNew, FileAccess.ReadWrite, PortableFile.WithAll))
         {
             try
             {
@@ -67,7 +67,7 @@ internal sealed class Assimilator(IObjectStore store, UnitPages parts, ResultFil
                     await file.DisposeAsync();
             }
         }
-        await using var whole = File.OpenRead(local);
+        await using var whole = PortableFile.OpenRead(local);
         var stored = await store.WriteAsync(JobFiles.Results, path, whole, WriteCondition.None, cancellationToken);
         return new PartReport(path, rows, stored.Length, columns);
     }

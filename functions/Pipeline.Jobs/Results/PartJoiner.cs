@@ -27,7 +27,7 @@ internal static class PartJoiner
         await foreach (var part in parts.WithCancellation(ct))
         {
             var footer = await FooterReader.ReadAsync(part.Name, "the export", ct);
-            await using var file = File.OpenRead(part.Name);
+            await using var file = PortableFile.OpenRead(part.Name);
             var length = file.Length - footer.Length - magic.Length;
             file.Position = magic.Length;
             await foreach (var chunk in ChunksAsync(file, length, ct)) yield return chunk;
@@ -47,7 +47,7 @@ internal static class PartJoiner
         {
             await foreach (var part in parts.WithCancellation(ct))
             {
-                using var reader = new ArrowFileReader(File.OpenRead(part.Name));
+                using var reader = new ArrowFileReader(PortableFile.OpenRead(part.Name));
                 while (await reader.ReadNextRecordBatchAsync(ct) is { } batch)
                 {
                     writer ??= new ArrowFileWriter(buffer, reader.Schema, leaveOpen: true);

@@ -7,7 +7,7 @@ internal sealed class ResultStream : FileStream
     private readonly IDisposable? _owner;
 
     public ResultStream(string path, int start, IDisposable owner)
-        : base(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.Asynchronous | FileOptions.SequentialScan)
+        : base(path, FileMode.Open, FileAccess.Read, PortableFile.WithAll, 1, FileOptions.Asynchronous | FileOptions.SequentialScan)
     {
         Seek(start, SeekOrigin.Begin);
         Remaining = Length - start;

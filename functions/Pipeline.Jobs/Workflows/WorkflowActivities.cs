@@ -95,7 +95,7 @@ public sealed class WorkflowActivities(JobService jobs, JobSpecs specs, JobPlans
             var columns = string.Join(", ", s_columns.Select((column, i) => $"col{i}::{column.Type}"));
             var count = await session.WriteResultAsync(
                 $"SELECT {columns} FROM (VALUES ({string.Join("), (", rows)}))", s_columns, file, "zstd", [], token);
-            await using var content = File.OpenRead(file);
+            await using var content = PortableFile.OpenRead(file);
             var path = $"{JobFiles.Result(end.Run.JobId)}{end.Run.Run}/part-00000.parquet";
             var written = await store.WriteAsync(JobFiles.Results, path, content, WriteCondition.None, token);
             return new WorkflowOutcome(new JobOutput(

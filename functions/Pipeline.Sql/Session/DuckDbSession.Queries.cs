@@ -87,21 +87,52 @@ public sealed partial class DuckDbSession
     /// <param name="partitionBy">Columns that become folders named <c>key=value</c>.</param>
     /// <param name="cancellationToken">Interrupts the query; what was written is then incomplete.</param>
     /// <returns>The number of rows.</returns>
+    /// <exception cref="SqlExecutionException">The query fails, or the file system takes two values' folders for one.</exception>
     public async Task<long> WriteResultAsync(
-        string sql, IReadOnlyList<ColumnSchema> columns, string path, string compression, IReadOnlyList<string> partitionBy, CancellationToken cancellationToken) =>
-        (await WriteAsync(sql, ParquetCarrier.StoredColumns(columns), path, compression, partitionBy, cancellationToken)).Sum(f => f.Rows);
+        string sql, IReadOnlyList<ColumnSchema> columns, string path, string compression, IReadOnlyList<string> partitionBy,
+        CancellationToken cancellationToken)
+    {
+        var stored = ParquetCarrier.StoredColumns(columns);
+        var options = ParquetOptions(compression, favorsSpeed: false, partitionBy);
+        var written = await CopyAsync(sql, stored, stored.Select(c => c.Type), path, options, cancellationToken);
+        if (partitionBy.Count > 0) CheckFoldersAreDistinct(path, written);
+        return written.Sum(file => file.Rows);
+    }
 
     /// <summary>Runs a query into Parquet files with given columns.</summary>
     /// <param name="sql">A query without a semicolon at its end.</param>
     /// <param name="stored">The columns of the files: as many as the result has, in its order, to whose types its values are cast.</param>
     /// <param name="path">The file, or the folder when there are <paramref name="partitionBy"/> columns.</param>
     /// <param name="compression"><c>zstd</c>, <c>snappy</c>, <c>gzip</c> or <c>uncompressed</c>.</param>
-    /// <param name="partitionBy">Columns that are left out of the files: each file has the rows of one value of them.</param>
+    /// <param name="partitionBy">
+    /// Columns that are left out of the files: each file has the rows of one value of them. The query may then run more than once.
+    /// </param>
     /// <param name="cancellationToken">Interrupts the query; what was written is then incomplete.</param>
     /// <param name="favorsSpeed">Whether zstd uses its fastest level.</param>
-    internal Task<IReadOnlyList<WrittenFile>> WriteAsync(
+    internal async Task<IReadOnlyList<WrittenFile>> WriteAsync(
         string sql, IReadOnlyList<ColumnSchema> stored, string path, string compression, IReadOnlyList<string> partitionBy,
         CancellationToken cancellationToken, bool favorsSpeed = false)
+    {
+        var rows = TypedSql(sql, stored, stored.Select(c => c.Type));
+        if (partitionBy.Count == 0)
+            return await CopyAsync(rows, stored.Count, path, ParquetOptions(compression, favorsSpeed, []), cancellationToken);
+        var columns = partitionBy.Select(name => stored.First(column => NameScope.Same(column.Name, name)));
+        var keys = await PartitionKeys.ReadAsync(this, rows, columns, cancellationToken);
+        var options = ParquetOptions(compression, favorsSpeed, [.. keys.Names]);
+        return [.. (await CopyAsync(keys.Apply(rows), stored.Count, path, options, cancellationToken)).Select(keys.Resolve)];
+    }
+
+    private static void CheckFoldersAreDistinct(string folder, IReadOnlyList<WrittenFile> written)
+    {
+        var paths = written.Select(file => Path.GetFullPath(file.Path)).ToList();
+        if (paths.GroupBy(path => path, StringComparer.OrdinalIgnoreCase).FirstOrDefault(same => same.Count() > 1) is not { } twins) return;
+        var listed = Directory.EnumerateFiles(Path.GetFullPath(folder), "*", SearchOption.AllDirectories);
+        if (!twins.Except(listed).Any()) return;
+        var message = $"This file system takes {string.Join(" and ", twins)} for one file. Partition by values that differ in more than case.";
+        throw new SqlExecutionException(message, "Invalid Input", new IOException(message));
+    }
+
+    private static string ParquetOptions(string compression, bool favorsSpeed, IReadOnlyList<string> partitionBy)
     {
         if (compression is not ("zstd" or "snappy" or "gzip" or "uncompressed"))
         {
@@ -109,8 +140,8 @@ public sealed partial class DuckDbSession
         }
 
         var options = $"COMPRESSION {compression}{(favorsSpeed && compression == "zstd" ? ", COMPRESSION_LEVEL 1" : "")}";
-        options += partitionBy.Count == 0 ? ", USE_TMP_FILE false" : $", PARTITION_BY ({string.Join(", ", partitionBy.Select(SqlText.Name))}), OVERWRITE_OR_IGNORE true";
-        return CopyAsync(sql, stored, stored.Select(c => c.Type), path, options, cancellationToken);
+        return partitionBy.Count == 0 ? $"{options}, USE_TMP_FILE false"
+            : $"{options}, PARTITION_BY ({string.Join(", ", partitionBy.Select(SqlText.Name))}), OVERWRITE_OR_IGNORE true";
     }
 
     /// <summary>
@@ -126,22 +157,27 @@ public sealed partial class DuckDbSession
 
     /// <summary>Plans <see cref="WriteExactAsync"/> once, for running it often over one file.</summary>
     internal PreparedSql PrepareExact(string sql, IReadOnlyList<ColumnSchema> columns, string path) =>
-        Prepare(CopySql(sql, columns, columns.Select(c => ParquetCarrier.Exact(c.Type)!), path, SmallFiles));
+        Prepare(CopySql(TypedSql(sql, columns, columns.Select(c => ParquetCarrier.Exact(c.Type)!)), columns.Count, path, SmallFiles));
 
     /// <summary>Plans <see cref="WriteResultAsync"/> once, for running it often over one file.</summary>
     internal PreparedSql PrepareResult(string sql, IReadOnlyList<ColumnSchema> columns, string path)
     {
         var stored = ParquetCarrier.StoredColumns(columns);
-        return Prepare(CopySql(sql, stored, stored.Select(c => c.Type), path, SmallFiles));
+        return Prepare(CopySql(TypedSql(sql, stored, stored.Select(c => c.Type)), stored.Count, path, SmallFiles));
     }
 
-    private async Task<IReadOnlyList<WrittenFile>> CopyAsync(
+    private Task<IReadOnlyList<WrittenFile>> CopyAsync(
         string sql, IReadOnlyList<ColumnSchema> columns, IEnumerable<string> types, string path, string options,
-        CancellationToken cancellationToken, long maxGroupRows = DefaultRowGroupRows)
+        CancellationToken cancellationToken, long maxGroupRows = DefaultRowGroupRows) =>
+        CopyAsync(TypedSql(sql, columns, types), columns.Count, path, options, cancellationToken, maxGroupRows);
+
+    private async Task<IReadOnlyList<WrittenFile>> CopyAsync(
+        string rows, int columnCount, string path, string options, CancellationToken cancellationToken,
+        long maxGroupRows = DefaultRowGroupRows)
     {
         Connect();
         var staged = Stage(path);
-        var statement = CopySql(sql, columns, types, staged ?? path, "RETURN_STATS, " + options, maxGroupRows);
+        var statement = CopySql(rows, columnCount, staged ?? path, "RETURN_STATS, " + options, maxGroupRows);
         var written = await RunAsync(statement, reader =>
         {
             var files = new List<WrittenFile>();
@@ -158,15 +194,18 @@ public sealed partial class DuckDbSession
         return written.ConvertAll(file => file with { Path = Path.TrimEndingDirectorySeparator(path) + file.Path[staged.Length..] });
     }
 
-    private static string CopySql(
-        string sql, IReadOnlyList<ColumnSchema> columns, IEnumerable<string> types, string path, string options,
-        long maxGroupRows = DefaultRowGroupRows)
+    private static string TypedSql(string sql, IReadOnlyList<ColumnSchema> columns, IEnumerable<string> types)
     {
         var names = columns.Select((_, i) => $"c{i}").ToList();
         var select = columns.Zip(types, names).Select(x => $"CAST({x.Third} AS {x.Second}) AS {SqlText.Name(x.First.Name)}");
-        var groupRows = Math.Max(1, Math.Min(maxGroupRows, MaxRowGroupCells / Math.Max(1, columns.Count)) / VectorRows) * VectorRows;
+        return $"SELECT {string.Join(", ", select)} FROM (\n{sql}\n) AS r({string.Join(", ", names)})";
+    }
+
+    private static string CopySql(string rows, int columnCount, string path, string options, long maxGroupRows = DefaultRowGroupRows)
+    {
+        var groupRows = Math.Max(1, Math.Min(maxGroupRows, MaxRowGroupCells / Math.Max(1, columnCount)) / VectorRows) * VectorRows;
         if (groupRows < DefaultRowGroupRows) options += $", ROW_GROUP_SIZE {SqlText.Number(groupRows)}";
-        return $"COPY (SELECT {string.Join(", ", select)} FROM (\n{sql}\n) AS r({string.Join(", ", names)})) TO {SqlText.Literal(Path.TrimEndingDirectorySeparator(path))} (FORMAT parquet, {options})";
+        return $"COPY ({rows}) TO {SqlText.Literal(Path.TrimEndingDirectorySeparator(path))} (FORMAT parquet, {options})";
     }
 
     /// <summary>Runs one statement on a pool thread; cancelling, and running out of time, interrupt DuckDB. A statement that does not hear

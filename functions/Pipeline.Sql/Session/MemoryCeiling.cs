@@ -75,7 +75,7 @@ internal static class MemoryCeiling
 
     private static long Kilobytes(string file, string name)
     {
-        foreach (var line in File.ReadLines(file))
+        foreach (var line in PortableFile.ReadLines(file))
         {
             if (line.StartsWith(name, StringComparison.Ordinal))
                 return long.Parse(line.AsSpan(name.Length).Trim().TrimEnd(" kB"), CultureInfo.InvariantCulture);

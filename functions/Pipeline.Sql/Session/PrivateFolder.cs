@@ -39,7 +39,7 @@ internal sealed class PrivateFolder : IDisposable
         HasPartitions |= folder != Root;
         if (folder != Root) Directory.CreateDirectory(folder);
         var link = Path.Combine(folder, Convert.ToHexStringLower(SHA256.HashData(version).AsSpan(0, 16)));
-        if (!_originals.TryAdd(link, path)) File.Delete(link);
+        if (!_originals.TryAdd(link, path)) PortableFile.Delete(link);
         if (target is null && DurableFolder.TryLink(path, link)) return link;
 
         _copiedBytes += file.Length;
@@ -62,11 +62,11 @@ internal sealed class PrivateFolder : IDisposable
         var target = _originals[staged];
         if (File.Exists(staged))
         {
-            File.Move(staged, target, overwrite: true);
+            PortableFile.Replace(staged, target);
         }
         else if (!Directory.Exists(target) && target.StartsWith(Path.GetDirectoryName(Root)!, StringComparison.Ordinal))
         {
-            Directory.Move(staged, target);
+            PortableFile.MoveFolder(staged, target);
         }
         else
         {
@@ -74,7 +74,7 @@ internal sealed class PrivateFolder : IDisposable
             {
                 var moved = target + file[staged.Length..];
                 Directory.CreateDirectory(Path.GetDirectoryName(moved)!);
-                File.Move(file, moved, overwrite: true);
+                PortableFile.Replace(file, moved);
             }
         }
     }
@@ -94,8 +94,8 @@ internal sealed class PrivateFolder : IDisposable
             foreach (var entry in new DirectoryInfo(Root).GetFileSystemInfos())
             {
                 if (entry.FullName == SpillPath) return false;
-                if (entry is DirectoryInfo folder) folder.Delete(recursive: true);
-                else entry.Delete();
+                if (entry is DirectoryInfo) PortableFile.DeleteFolder(entry.FullName);
+                else PortableFile.Delete(entry.FullName);
             }
 
             return true;

@@ -35,7 +35,7 @@ internal sealed class RestoredFiles(string root)
     {
         var file = System.IO.Path.Combine(root, Path);
         return _etags = File.Exists(file)
-            ? File.ReadLines(file).Select(line => line.Split(' ', 2)).Where(parts => parts.Length == 2).ToDictionary(p => p[0], p => p[1])
+            ? PortableFile.ReadLines(file).Select(line => line.Split(' ', 2)).Where(parts => parts.Length == 2).ToDictionary(p => p[0], p => p[1])
             : [];
     }
 }

@@ -162,8 +162,8 @@ internal sealed class ChangeWriter(
 
     private async Task<DeltaAdd> AddAsync(string local, Dictionary<string, string?> partition, CancellationToken ct)
     {
-        var path = $"{table.Dataset}/{DeltaPartition.FolderOf(partition)}{nameOf(_added.Count)}";
-        await using var content = File.OpenRead(local);
+        var path = $"{table.Dataset}/{PartitionFolders.Of(store, table.Dataset, partition)}{nameOf(_added.Count)}";
+        await using var content = PortableFile.OpenRead(local);
         var file = await store.CommitAsync(DatasetFolders.Container, path, content, ct);
         var add = TableCommitter.Describe(table.Dataset, file, await footers.ReadAsync(file, ct), partition.Select(p => (p.Key, p.Value)));
         return add with { Footer = null };

@@ -140,7 +140,7 @@ internal sealed class Compaction(
         }
 
         foreach (var (slice, fetched) in slices) await fetcher.EnsureUnchangedAsync(slice, fetched, ct);
-        await using var content = File.OpenRead(local);
+        await using var content = PortableFile.OpenRead(local);
         return await Store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, ct);
     }
 

@@ -11,7 +11,7 @@ internal enum SortScope
 }
 
 /// <summary>Names the files of a compaction, in the partition of a file that they are made of.</summary>
-internal sealed class CompactionNames(DeltaSnapshot table, string id)
+internal sealed class CompactionNames(IObjectStore store, DeltaSnapshot table, string id)
 {
     private int _next;
 
@@ -20,11 +20,15 @@ internal sealed class CompactionNames(DeltaSnapshot table, string id)
     public string Run(DeltaAdd beside) => Next(beside, "sorting");
 
     /// <summary>The folder of a file's partition, with its slash.</summary>
-    public static string FolderOf(DeltaSnapshot table, DeltaAdd file) => string.Concat(table.Metadata.PartitionColumns
-        .Select(column => DeltaPath.Folder(column, file.PartitionValues.GetValueOrDefault(column))).Prepend($"{table.Dataset}/"));
+    public string FolderOf(DeltaAdd file)
+    {
+        var values = table.Metadata.PartitionColumns
+            .Select(column => KeyValuePair.Create(column, file.PartitionValues.GetValueOrDefault(column)));
+        return $"{table.Dataset}/{PartitionFolders.Of(store, table.Dataset, values)}";
+    }
 
     private string Next(DeltaAdd beside, string kind) =>
-        $"{FolderOf(table, beside)}{kind}~{id}-{SqlText.Number(_next++)}{DatasetFolders.Extension}";
+        $"{FolderOf(beside)}{kind}~{id}-{SqlText.Number(_next++)}{DatasetFolders.Extension}";
 }
 
 /// <summary>Chooses the files of a compaction: the small ones, or those of a clustered table that are not sorted yet.</summary>
@@ -35,9 +39,9 @@ internal static class CompactionPlanner
         DatasetCatalog catalog, DeltaSnapshot? table, string id, CompactionOptions options, SortScope scope, CancellationToken ct)
     {
         if (table?.Metadata.Configuration.ContainsKey(TableRules.OfPipeline) != true) return new CompactionPlan([]);
-        var names = new CompactionNames(table, id);
+        var names = new CompactionNames(catalog.Store, table, id);
         var groups = table.Files.Values.Where(file => !DatasetFolders.IsOfOldStream(DeltaPath.ToObject(table.Dataset, file.Path)))
-            .Where(file => !MustStayInFolder(table, file))
+            .Where(file => !MustStayInFolder(table, file, names))
             .OrderBy(file => file.ModificationTime).ThenBy(file => file.Path, StringComparer.Ordinal)
             .GroupBy(file => (PartitionOf(file), UploadOrigin.StreamOf(file)));
         if (scope == SortScope.None || Clustering.Of(table).Count == 0)
@@ -64,11 +68,11 @@ internal static class CompactionPlanner
     }
 
     // Spark overwrites a folder by deleting it. Rows that were moved to another one would stay, beside their replacements.
-    private static bool MustStayInFolder(DeltaSnapshot table, DeltaAdd file)
+    private static bool MustStayInFolder(DeltaSnapshot table, DeltaAdd file, CompactionNames names)
     {
         var path = DeltaPath.ToObject(table.Dataset, file.Path);
         return CommitManifests.IsOfSpark(path) && !DatasetUploads.IsRenamed(path)
-            && CommitManifests.FolderOf(path) != CompactionNames.FolderOf(table, file);
+            && CommitManifests.FolderOf(path) != names.FolderOf(file);
     }
 
     private static IEnumerable<List<DeltaAdd>> Pack(IEnumerable<DeltaAdd> files, CompactionOptions options)

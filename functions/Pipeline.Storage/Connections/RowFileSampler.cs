@@ -157,7 +157,7 @@ internal sealed class RowFileSampler(
         var isCut = file.Length > maxBytes && !Packed.Is(file.Path, out _);
         await RowFiles.DownloadAsync(store, file.Path, file.ETag, isCut ? maxBytes : file.Length, local, ct);
         if (!isCut) return (local, false);
-        var bytes = await File.ReadAllBytesAsync(local, ct);
+        var bytes = await PortableFile.ReadAllBytesAsync(local, ct);
         await File.WriteAllBytesAsync(local, bytes.AsMemory(0, EndOfLastRow(bytes)), ct);
         return (local, true);
     }

@@ -44,12 +44,16 @@ public static partial class DatasetFolders
         return path.Contains('/', StringComparison.Ordinal) && !IsTableFile(path) && path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase) && !IsHiddenFile(path);
     }
 
-    /// <summary>Whether a file or one of its folders is hidden, and not a partition.</summary>
+    /// <summary>Whether a file or one of its folders is hidden, and not a partition. So is the lock file of an open workbook.</summary>
     internal static bool IsHiddenFile(string path)
     {
         var segments = path.Split('/');
-        return IsHidden(segments[^1]) || segments[1..^1].Any(folder => IsHidden(folder) && !HivePartition.IsPartition(folder));
+        return IsHidden(segments[^1]) || IsExcelLock(segments[^1])
+            || segments[1..^1].Any(folder => IsHidden(folder) && !HivePartition.IsPartition(folder));
     }
+
+    private static bool IsExcelLock(string name) => name.StartsWith("~$", StringComparison.Ordinal)
+        && Path.GetExtension(name).StartsWith(".xls", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>The folder of a dataset for files that come in parts.</summary>
     internal const string Parts = "_parts";

@@ -78,7 +78,7 @@ public sealed class DatasetWriter(
             parquet = await _pseudonyms.ReplaceAsync(parquet ?? received.Name, target, hidden, folder, ct);
         }
 
-        await using var file = parquet is null ? received : File.OpenRead(parquet);
+        await using var file = parquet is null ? received : PortableFile.OpenRead(parquet);
         target = DatasetFolders.DataName(target);
         var footer = await FooterReader.ReadAsync(file.Name, name: target, ct);
         await ReportColumnsAsync(dataset, target, footer, options, ct);
@@ -381,7 +381,7 @@ public sealed class DatasetWriter(
         {
             Mode = FileMode.CreateNew,
             Access = FileAccess.ReadWrite,
-            Share = FileShare.Read,
+            Share = PortableFile.WithAll,
             Options = FileOptions.Asynchronous,
             BufferSize = 0,
         });

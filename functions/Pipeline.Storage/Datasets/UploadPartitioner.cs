@@ -49,7 +49,7 @@ internal sealed class UploadPartitioner(IObjectStore store, DatasetCatalog catal
         {
             return await session.WriteAsync(sql, DeltaTypes.StoredColumns(columns), target, "zstd", _partitionBy, ct);
         }
-        catch (SqlExecutionException e) when (e.Message.Contains("create directory", StringComparison.Ordinal))
+        catch (SqlExecutionException e) when (e.DuckDbType == PartitionKeys.ValueTooLong)
         {
             throw Unfit("is too long for a folder name");
         }
@@ -62,8 +62,8 @@ internal sealed class UploadPartitioner(IObjectStore store, DatasetCatalog catal
         // Each attempt writes files of its own: the order of rows may differ, and a committed file is never overwritten.
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(part.Path)))[..12];
         var name = DatasetUploads.RewrittenName(Path.GetFileName(DeltaPath.ToObject(table.Dataset, source.Path)), hash);
-        await using var content = File.OpenRead(part.Path);
-        var path = $"{table.Dataset}/{DeltaPartition.FolderOf(values)}{name}";
+        await using var content = PortableFile.OpenRead(part.Path);
+        var path = $"{table.Dataset}/{PartitionFolders.Of(store, table.Dataset, values)}{name}";
         var stored = await store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, ct);
         var footer = await FooterReader.ReadAsync(part.Path, path, ct);
         var added = TableCommitter.Describe(table.Dataset, stored, footer, values.Select(value => (value.Key, value.Value)));

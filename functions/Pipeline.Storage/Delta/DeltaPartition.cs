@@ -10,8 +10,4 @@ internal static class DeltaPartition
             p => partition.FirstOrDefault(v => string.Equals(v.Key, p, StringComparison.OrdinalIgnoreCase)).Value is { } value
                 ? value.Length > 19 && value[10] == ' ' && value.EndsWith("+00", StringComparison.Ordinal) ? value[..^3] : value
                 : null);
-
-    /// <summary>The folders of a partition.</summary>
-    public static string FolderOf(Dictionary<string, string?> values) =>
-        string.Concat(values.Select(v => DeltaPath.Folder(v.Key, v.Value)));
 }

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Pipeline.Storage;
@@ -50,14 +48,6 @@ internal static partial class DeltaPath
         var inside = Uri.UnescapeDataString(path);
         ForeignName.CheckBlob(inside);
         return $"{dataset}/{inside}";
-    }
-
-    /// <summary>The folder of a partition's files, with its slash. People and some programs look at it; the value itself is in the log.</summary>
-    public static string Folder(string column, string? value)
-    {
-        if (!ObjectName.IsSegment($"{column}=")) column = HivePartition.Format("", column)[1..];
-        var name = HivePartition.Format(column, value);
-        return (name.Length <= ObjectName.MaxSegmentBytes ? name : $"{column}={Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value!)))[..32]}") + '/';
     }
 
     /// <summary>The path by which the log names an object of the table.</summary>

@@ -95,7 +95,7 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
         var fetched = await _fetcher.FetchAsync(slice, folder, ct);
         var path = folder.File("local.parquet");
         var footer = ParquetAnnotations.WithLocalNanoseconds(await FooterReader.ReadAsync(fetched.Path, slice.Path, ct))!;
-        await using (var content = File.OpenRead(fetched.Path))
+        await using (var content = PortableFile.OpenRead(fetched.Path))
         await using (var copy = File.Create(path))
         {
             await content.CopyToAsync(copy, ct);
@@ -174,7 +174,7 @@ internal sealed class FileRewriter(IObjectStore store, FooterReader footers)
         if (await store.FindAsync(DatasetFolders.Container, path, ct) is not { } copy)
         {
             using var folder = TaskFolder.Create();
-            await using var local = File.OpenRead(await write(folder));
+            await using var local = PortableFile.OpenRead(await write(folder));
             try
             {
                 copy = await store.WriteAsync(DatasetFolders.Container, path, local, WriteCondition.IfAbsent, ct);

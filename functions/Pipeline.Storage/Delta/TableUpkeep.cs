@@ -137,7 +137,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
         var removed = known.ToList();
         await DeltaCheckpoint.WriteAsync(table, removed, local, folder, ct);
         var path = DeltaPath.Checkpoint(table.Dataset, table.Version);
-        await using (var content = File.OpenRead(local)) await store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, ct);
+        await using (var content = PortableFile.OpenRead(local)) await store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, ct);
         if (!await log.HasAsync(table, ct))
         {
             await store.DeleteAsync(DatasetFolders.Container, path, ct);

@@ -122,7 +122,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
     {
         var needed = rowGroups.SelectMany(g => footer.RowGroups[g].Chunks.Where((_, column) => columns.Contains(column))).SelectMany(c => c.Ranges);
         var ranges = RangePlanner.Plan(needed);
-        using var handle = File.OpenHandle(local, FileMode.CreateNew, FileAccess.Write, options: FileOptions.Asynchronous);
+        using var handle = PortableFile.CreateSparse(local);
         var footerAt = file.Length - footer.Length;
         var newFooter = FooterSlicer.Slice(footer.Bytes.Span, rowGroups, rowGroups.Sum(g => footer.RowGroups[g].Rows));
         await RandomAccess.WriteAsync(handle, "PAR1"u8.ToArray(), 0, ct);

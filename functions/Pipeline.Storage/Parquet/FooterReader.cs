@@ -41,7 +41,7 @@ public sealed class FooterReader : IDisposable
     /// <exception cref="CorruptParquetException">The file is no whole Parquet file, or uses what cannot be read.</exception>
     internal static async Task<ParquetFooter> ReadAsync(string localFile, string name, CancellationToken ct)
     {
-        using var handle = File.OpenHandle(localFile, share: FileShare.ReadWrite, options: FileOptions.Asynchronous);
+        using var handle = PortableFile.OpenReadHandle(localFile, FileOptions.Asynchronous);
         return await ReadAsync(name, RandomAccess.GetLength(handle), async (offset, buffer) =>
         {
             for (var done = 0; done < buffer.Length;)

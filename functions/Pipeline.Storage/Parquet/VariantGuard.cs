@@ -20,7 +20,7 @@ internal static class VariantGuard
     /// <summary>Checks a local file. One without VARIANT columns is not read.</summary>
     /// <exception cref="CorruptParquetException">A value is corrupt or nested too deeply.</exception>
     public static Task CheckAsync(string file, string name, ParquetFooter footer, CancellationToken ct) =>
-        CheckAsync(() => Task.FromResult<Stream>(File.OpenRead(file)), name, footer, ct);
+        CheckAsync(() => Task.FromResult<Stream>(PortableFile.OpenRead(file)), name, footer, ct);
 
     /// <summary>Checks a stored file. One without VARIANT columns is not read.</summary>
     /// <exception cref="CorruptParquetException">A value is corrupt or nested too deeply.</exception>

@@ -84,7 +84,7 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
         var local = await DownloadAsync(store, file.Container, file.Path, folder, ct);
         var known = (await FooterReader.ReadAsync(local, file.Path, ct)).Columns;
         var there = isStrict ? columns : [.. columns.Where(c => known.Any(k => Same(k.Name, c)))];
-        await using var replaced = File.OpenRead(await ReplaceAsync(local, file.Path, there, folder, ct));
+        await using var replaced = PortableFile.OpenRead(await ReplaceAsync(local, file.Path, there, folder, ct));
         return await store.WriteAsync(file.Container, target, replaced, WriteCondition.None, ct);
     }
 

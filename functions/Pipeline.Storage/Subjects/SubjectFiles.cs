@@ -37,7 +37,7 @@ internal sealed class SubjectFiles(IObjectStore store, FooterReader footers, Par
             $"SELECT {string.Join(", ", stored.Select(c => SqlText.Name(c.Name)))} FROM {Table} WHERE NOT {sql.Condition}",
             [.. stored.Select(c => new ColumnSchema(c.StoredName, c.Type))], local, "zstd", [], ct)).Sum(f => f.Rows), ct);
         if (rows == 0 && !evenEmpty) return 0;
-        await using var content = File.OpenRead(local);
+        await using var content = PortableFile.OpenRead(local);
         await store.WriteAsync(container, target, content, condition, ct);
         return rows;
     }

@@ -21,12 +21,13 @@ internal static partial class SubjectText
     public static IEnumerable<string> Spellings(string value)
     {
         var folder = HivePartition.Format("", value)[1..];
+        var escaped = PartitionFolders.Escaped(value);
         var sql = value.Replace("'", "''", StringComparison.Ordinal);
         var json = JavaScriptEncoder.Default.Encode(sql);
         return new[]
         {
             value, folder, Uri.EscapeDataString(value), Uri.EscapeDataString(folder), sql, PackedValues.Escape(value), json,
-            json.Replace(@"\", @"\\", StringComparison.Ordinal),
+            json.Replace(@"\", @"\\", StringComparison.Ordinal), escaped, Uri.EscapeDataString(escaped),
         }.Distinct();
     }
 

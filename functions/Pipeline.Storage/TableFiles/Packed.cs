@@ -25,7 +25,7 @@ internal static class Packed
     /// <exception cref="InvalidDataException">It is damaged.</exception>
     public static async Task<(string File, string Name)> OpenAsync(string file, string path, TaskFolder folder, CancellationToken ct)
     {
-        await using var content = File.OpenRead(file);
+        await using var content = PortableFile.OpenRead(file);
         var magic = new byte[4];
         _ = await content.ReadAtLeastAsync(magic, magic.Length, throwOnEndOfStream: false, ct);
         content.Position = 0;

@@ -63,7 +63,7 @@ internal sealed class TotalsOutput(PartitionSession session, StateStore states, 
         file = await session.Scorer.ScoreAsync(file, cancellationToken, areRetracted: true);
         var blob = await states.PutAsync(
             session.Place, $"{session.State.Commit + 1:D12}-former", file, states.HeldResults, cancellationToken);
-        File.Delete(file);
+        PortableFile.Delete(file);
         return new TotalsBase(blob, IsOutdated);
     }
 }

@@ -47,7 +47,7 @@ internal sealed class RowOutput : IRowTarget, IDisposable
     public void TakeBack((long Place, long Rows) mark)
     {
         var first = (int)mark.Place;
-        foreach (var file in _files[first..]) File.Delete(file);
+        foreach (var file in _files[first..]) PortableFile.Delete(file);
         _files.RemoveRange(first, _files.Count - first);
         _rows = mark.Rows;
     }
@@ -58,7 +58,7 @@ internal sealed class RowOutput : IRowTarget, IDisposable
         var rows = _rows;
         if (_files is [var only])
         {
-            File.Move(only, path, overwrite: true);
+            PortableFile.Replace(only, path);
             _files.Clear();
         }
         else if (rows > 0)
@@ -68,7 +68,7 @@ internal sealed class RowOutput : IRowTarget, IDisposable
 
         foreach (var file in _files)
         {
-            File.Delete(file);
+            PortableFile.Delete(file);
         }
 
         _files.Clear();
@@ -87,7 +87,7 @@ internal sealed class RowOutput : IRowTarget, IDisposable
         }
 
         var file = Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"rows-{++_number}.parquet"));
-        File.Move(_next, file, overwrite: true);
+        PortableFile.Replace(_next, file);
         _files.Add(file);
         _rows += rows;
     }

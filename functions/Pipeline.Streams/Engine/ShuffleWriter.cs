@@ -47,7 +47,7 @@ internal sealed class ShuffleWriter : IDisposable
         foreach (var partition in _targets.Read(cancellationToken).Select(row => (int)row[0]))
         {
             var rows = _write.Run(cancellationToken, partition);
-            parts.Add(new ShufflePart(partition, await File.ReadAllBytesAsync(_file, cancellationToken), rows));
+            parts.Add(new ShufflePart(partition, await PortableFile.ReadAllBytesAsync(_file, cancellationToken), rows));
         }
 
         _clear.Run(cancellationToken);

@@ -105,8 +105,8 @@ internal sealed partial class StateFiles(
     private long Keep(long rows, string path)
     {
         var deltaFile = context.FileOf("delta");
-        if (rows == 0) File.Delete(deltaFile);
-        else if (path != deltaFile) File.Move(deltaFile, path, overwrite: true);
+        if (rows == 0) PortableFile.Delete(deltaFile);
+        else if (path != deltaFile) PortableFile.Replace(deltaFile, path);
         return rows;
     }
 
@@ -148,7 +148,7 @@ internal sealed partial class StateFiles(
         var rows = copy.Run(cancellationToken);
         if (rows == 0)
         {
-            File.Delete(path);
+            PortableFile.Delete(path);
         }
 
         state?.Deliver();

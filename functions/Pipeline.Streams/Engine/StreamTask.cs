@@ -159,7 +159,7 @@ public sealed class StreamTask : IDisposable
     public async Task<long> ApplyPartialsAsync(ReadOnlyMemory<byte> parquet, int source, CancellationToken cancellationToken)
     {
         var file = _context.FileOf("partials");
-        await using (var stream = new FileStream(file, FileMode.Create, FileAccess.Write))
+        await using (var stream = new FileStream(file, FileMode.Create, FileAccess.Write, PortableFile.WithAll))
         {
             await stream.WriteAsync(parquet, cancellationToken);
         }

@@ -155,7 +155,7 @@ internal sealed partial class CheckpointWriter(StreamPlace place, StreamTask tas
     {
         var blob = await services.States.PutAsync(place, name, task.RowsFile, inlineLeft, cancellationToken);
         if (blob.Path is not null)
-            File.Delete(task.RowsFile); // A small one is written over.
+            PortableFile.Delete(task.RowsFile); // A small one is written over.
         return blob;
     }
 

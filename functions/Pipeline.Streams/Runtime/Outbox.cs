@@ -175,7 +175,7 @@ internal sealed class Outbox(
     {
         _unsent.Remove(entry);
         if (entry.Blob is { } blob && _files.Remove(blob, out var file))
-            File.Delete(file);
+            PortableFile.Delete(file);
     }
 
     // Name and content derive from the commit, so a repeated write changes nothing.

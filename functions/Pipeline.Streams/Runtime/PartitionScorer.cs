@@ -23,7 +23,7 @@ internal sealed class PartitionScorer(IRowScorer? scorer, TaskFolder folder, Rec
         var scored = folder.File($"scored-{Path.GetFileName(file)}");
         if (await scorer.ScoreAndCountAsync(file, scored, "snappy", ct) is { } counts && !areRetracted)
             Drift = Drift?.Add(counts) ?? new RecentDrift(DriftCounts.Empty, counts);
-        File.Delete(file);
+        PortableFile.Delete(file);
         return scored;
     }
 }

@@ -364,7 +364,7 @@ internal sealed class PartitionSession : IStreamFence, IDisposable
     {
         var files = await _services.States.CopyAsync(State.RowFiles(), Folder, cancellationToken);
         await Task.RestoreAsync(files, State.Position, cancellationToken);
-        files.ForEach(File.Delete);
+        files.ForEach(PortableFile.Delete);
         await RefreshReferencesAsync(cancellationToken);
         // The last session may have ended before it emitted what it had committed.
         if (_totals.IsOutdated || (_totals.IsEmitter && State.Keys > 0))

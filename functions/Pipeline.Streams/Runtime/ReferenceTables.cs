@@ -34,7 +34,7 @@ internal sealed class ReferenceTables(IObjectStore store, DatasetListing listing
             {
                 var file = await LoadAsync(table, dataset, cancellationToken);
                 if (entry.Former is { } former)
-                    File.Delete(former);
+                    PortableFile.Delete(former);
                 (entry.Former, entry.File, entry.Version) = (entry.File, file, version);
             }
             entry.LookedAt = time.GetTimestamp();

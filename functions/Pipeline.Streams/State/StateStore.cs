@@ -58,7 +58,7 @@ internal sealed class StateStore(IObjectStore store, TimeProvider time)
     /// <param name="cancellationToken">Gives up.</param>
     public async Task<StateBlob> PutAsync(StreamPlace place, string name, string localFile, int inlineLeft, CancellationToken cancellationToken)
     {
-        await using var content = new FileStream(localFile, FileMode.Open, FileAccess.Read, FileShare.Read, 1, FileOptions.Asynchronous);
+        await using var content = PortableFile.OpenRead(localFile, 1, FileOptions.Asynchronous);
         return await PutAsync(place, name, System.IO.Path.GetExtension(localFile), content, inlineLeft, cancellationToken);
     }
 

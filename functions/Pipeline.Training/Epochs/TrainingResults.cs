@@ -58,7 +58,7 @@ public sealed class TrainingResults(JobPlans plans, EpochRunner epochs, IObjectS
                 $"SELECT * FROM (VALUES {string.Join(", ", rows.Select(r => $"({string.Join(", ", r)})"))}) AS {name}({string.Join(", ", columns.Select(c => SqlText.Name(c.Name)))})", columns, local, "zstd", [], cancellationToken);
         }
         var path = $"{JobFiles.Result(job.Run.JobId)}{job.Run.Whole.Run}-{name}.parquet";
-        await using var content = File.OpenRead(local);
+        await using var content = PortableFile.OpenRead(local);
         var written = await store.WriteAsync(JobFiles.Results, path, content, WriteCondition.None, cancellationToken);
         return (columns, path, rows.Count, written.Length);
     }

@@ -143,7 +143,7 @@ internal sealed class EvaluationCommitter(
             await session.WriteResultAsync(sql, columns, local, "zstd", [], ct);
         }
         var path = $"{JobFiles.Result(run.JobId)}{run.Run}-evaluation.parquet";
-        await using var content = File.OpenRead(local);
+        await using var content = PortableFile.OpenRead(local);
         var written = await store.WriteAsync(JobFiles.Results, path, content, WriteCondition.None, ct);
         var shown = columns.ConvertAll(column => new ResultColumn(column.Name, column.Type));
         return new JobOutput(shown, JobFiles.Results, [path], 1, rows.Count, written.Length, statistics);

@@ -62,8 +62,8 @@ internal sealed class ScoringSession : IDisposable
         await PredictAsync(file, () => table.Create(_session), batch => table.Append(_said, batch, ct), ct);
         var sql = $"SELECT * FROM {Rows} POSITIONAL JOIN {PredictionTable.Name}";
         await _session.WriteResultAsync(sql, [.. Columns, .. table.Columns], _scored, compression, [], ct);
-        File.Move(_scored, target, overwrite: true);
-        File.Delete(_rows);
+        PortableFile.Replace(_scored, target);
+        PortableFile.Delete(_rows);
     }
 
     /// <summary>Predicts the rows of a file.</summary>

@@ -119,20 +119,20 @@ internal static class TorchLibrary
     {
         var (name, patched) = Weakened(library, refused);
         var copy = Path.Combine(cache, name);
-        if (File.Exists(copy) && File.ReadAllBytes(copy).AsSpan().SequenceEqual(patched))
+        if (File.Exists(copy) && PortableFile.ReadAllBytes(copy).AsSpan().SequenceEqual(patched))
             return copy;
         Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
         // Another process may do the same at this moment: whoever is last puts the same bytes there.
         var temporary = $"{copy}.{Guid.NewGuid():n}";
         File.WriteAllBytes(temporary, patched);
-        File.Move(temporary, copy, overwrite: true);
+        PortableFile.Replace(temporary, copy);
         return copy;
     }
 
     /// <summary>The copy's path within a cache, and its bytes.</summary>
     private static (string Name, byte[] Image) Weakened(string library, DllNotFoundException refused)
     {
-        var image = File.ReadAllBytes(library);
+        var image = PortableFile.ReadAllBytes(library);
         var elf = new ElfVersions(image);
         var missing = elf.Needs().Where(n => !n.IsWeak && refused.Message.Contains($"`{n.Version}' not found", StringComparison.Ordinal)).ToList();
         // Without its version, a symbol that is called would end the process at that moment. Better not to start.
@@ -174,10 +174,7 @@ internal static class TorchLibrary
         {
             try
             {
-                if (OperatingSystem.IsWindows())
-                    Directory.CreateDirectory(folder);
-                else
-                    Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+                OwnerOnly.CreateFolder(folder);
                 return folder;
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -179,7 +179,7 @@ public sealed class ImportActivities(
 
     private async Task<long> WriteAsync(string parquet, string target, CancellationToken ct)
     {
-        await using var content = File.OpenRead(parquet);
+        await using var content = PortableFile.OpenRead(parquet);
         return (await footers.ReadAsync(await store.WriteAsync(DatasetFolders.Container, target, content, WriteCondition.None, ct), ct)).Rows;
     }
 }

@@ -62,7 +62,7 @@ internal sealed partial class Machine(TimeProvider time, string root, Func<strin
     {
         try
         {
-            return File.ReadAllText(Path.Combine(folder, name)).Trim();
+            return PortableFile.ReadAllText(Path.Combine(folder, name)).Trim();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -144,7 +144,8 @@ internal sealed class ModuleDisk : IDisposable
         node.Opened++;
         if (node.HostPath is { } path)
         {
-            node.Handle ??= node.IsReadOnly ? File.OpenHandle(path) : File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite);
+            node.Handle ??= node.IsReadOnly ? PortableFile.OpenReadHandle(path)
+            : File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, PortableFile.WithAll);
         }
     }
 
@@ -213,7 +214,7 @@ internal sealed class ModuleDisk : IDisposable
     private void Clear()
     {
         if (Directory.Exists(_folder))
-            Directory.Delete(_folder, recursive: true);
+            PortableFile.DeleteFolder(_folder);
     }
 
     private Node Add(Node folder, string name, Node node)
@@ -232,7 +233,7 @@ internal sealed class ModuleDisk : IDisposable
         node.Handle = null;
         if (node.Parent is not null || node.IsReadOnly || !_nodes.Remove(node) || node.HostPath is null)
             return;
-        File.Delete(node.HostPath);
+        PortableFile.Delete(node.HostPath);
         _used -= node.Length;
     }
 

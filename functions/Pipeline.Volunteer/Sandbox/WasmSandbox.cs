@@ -42,7 +42,7 @@ internal sealed class WasmSandbox : IModuleSandbox
         {
             var known = s_compiled.Find(compiled => compiled.Path == path);
             if (known.Module is null)
-                known = (path, Module.FromBytes(s_engine.Value, "module", File.ReadAllBytes(path)));
+                known = (path, Module.FromBytes(s_engine.Value, "module", PortableFile.ReadAllBytes(path)));
             else
                 s_compiled.Remove(known);
             if (s_compiled.Count == MostCompiled)

@@ -23,8 +23,12 @@ internal sealed record CliRun(int ExitCode, string Out, string Error)
             WorkingFolder = Environment.CurrentDirectory,
         });
         var exitCode = await CommandLine.RunAsync(args, environment);
-        return new CliRun(exitCode, output.ToString(), error.ToString());
+        // CSV has CRLF on every system.
+        return new CliRun(exitCode, args.Contains("csv") ? output.ToString() : WithLineFeeds(output), WithLineFeeds(error));
     }
+
+    // Spectre ends its lines as the system does, whatever the writer says.
+    private static string WithLineFeeds(StringWriter text) => text.ToString().Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
 
     public static MemoryStream Text(string text) => new(Encoding.UTF8.GetBytes(text));
 }

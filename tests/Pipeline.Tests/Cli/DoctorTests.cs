@@ -6,6 +6,7 @@ using Pipeline.Embedded.Cli.Doctor;
 using Pipeline.Embedded.Durable;
 using Pipeline.Embedded.Http;
 using Pipeline.Tests.Infra;
+using Pipeline.Tests.Platforms;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Cli;
@@ -167,15 +168,27 @@ public sealed class DoctorTests : IDisposable
         Assert.Contains(cure, finding.Cure, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Doctor_KeysThatOthersMayRead_IsAFault()
     {
-        Skip.If(OperatingSystem.IsWindows(), "Windows has no such modes.");
-#pragma warning disable CA1416 // Skipped on Windows.
         HostKeys.LoadOrCreate(_folder[".pipeline", "keys.json"]);
-        File.SetUnixFileMode(_folder[".pipeline", "keys.json"], UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead);
-#pragma warning restore CA1416
-        Assert.StartsWith("chmod 600 ", Single((await FindAsync()).Findings, "keys", "keys.json", FindingLevel.Fault).Cure, StringComparison.Ordinal);
+        Single((await FindAsync()).Findings, "keys", "keys.json", FindingLevel.Ok);
+        FileAccessRights.OpenToAll(_folder[".pipeline", "keys.json"]);
+        var cure = Single((await FindAsync()).Findings, "keys", "keys.json", FindingLevel.Fault).Cure;
+        Assert.StartsWith(OperatingSystem.IsWindows() ? "Start the app" : "chmod 600 ", cure, StringComparison.Ordinal);
+    }
+
+    [SkippableTheory]
+    [InlineData("city=paris", "'datasets/t/city=paris' differs from 'city=Paris' only by case")]
+    [InlineData("at=12:00", "Windows rejects the name of 'datasets/t/at=12:00'")]
+    public async Task Doctor_NamesThatOnlyLinuxCanStore_IsAWarning(string name, string detail)
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "Only Linux can store these names.");
+        Directory.CreateDirectory(_folder[".pipeline", "store", "datasets", "t", "city=Paris"]);
+        Single((await FindAsync()).Findings, "storage", "names", FindingLevel.Ok);
+        Directory.CreateDirectory(_folder[".pipeline", "store", "datasets", "t", name]);
+        var finding = Single((await FindAsync()).Findings, "storage", "names", FindingLevel.Warning);
+        Assert.EndsWith(detail, finding.Detail, StringComparison.Ordinal);
     }
 
     [Theory]

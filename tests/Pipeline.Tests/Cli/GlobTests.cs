@@ -30,6 +30,17 @@ public sealed class GlobTests : IDisposable
     }
 
     [Theory]
+    [InlineData("books/*.xlsx")]
+    [InlineData("books")]
+    public void Read_WhileAWorkbookIsOpenInExcel_LeavesOutItsLockFile(string path)
+    {
+        Write("books/sales.xlsx", "");
+        Write("books/~$sales.xlsx", "");
+
+        Assert.Equal(["sales.xlsx"], LocalDataset.ReadTable(path, _folder.Path).Files.Select(file => file.Path));
+    }
+
+    [Theory]
     [InlineData("days/*.tsv", "No file matches days/*.tsv.")]
     [InlineData("day/*.csv", "there is no folder day/")]
     [InlineData("days/[z-a].csv", "is not a valid glob")]

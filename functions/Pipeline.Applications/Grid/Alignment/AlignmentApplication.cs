@@ -94,7 +94,7 @@ public sealed class AlignmentApplication : IGridApplication
         var file = new FileInfo(path);
         if (file.Length > FastaParser.MaxBytes)
             throw new InvalidDataException($"The reference '{unit.Reference}' is {ByteSize.Format(file.Length)}; the limit is {ByteSize.Format(FastaParser.MaxBytes)}.");
-        var reference = FastaParser.Parse(File.ReadAllBytes(path), unit.Scoring.ToScoring().Alphabet, unit.Reference);
+        var reference = FastaParser.Parse(PortableFile.ReadAllBytes(path), unit.Scoring.ToScoring().Alphabet, unit.Reference);
         return new AlignmentComputation(unit, payload.Input.Span, reference, checkpoint.Span, width, step);
     }
 

@@ -72,7 +72,7 @@ public sealed class SignalApplication : IGridApplication
         {
             if (!payload.SharedFilePaths.TryGetValue(unit.File, out var path))
                 throw new InvalidDataException($"The work unit '{payload.UnitName}' is missing its recording '{unit.File}'.");
-            using var stream = File.OpenRead(path);
+            using var stream = PortableFile.OpenRead(path);
             var head = new byte[(int)Math.Min(stream.Length, WavFile.HeadBytes)];
             stream.ReadExactly(head);
             var wav = WavFile.Parse(head, stream.Length, unit.File);

@@ -70,7 +70,7 @@ internal sealed class AccountMirror(AppAccounts accounts, string folder, bool ps
     {
         foreach (var blob in _files.Keys.Where(blob => !listed.Contains(blob) && !s_unsynchronized.Contains(blob.Container)))
         {
-            if (_files.TryRemove(blob, out var file)) File.Delete(file);
+            if (_files.TryRemove(blob, out var file)) PortableFile.Delete(file);
         }
 
         return DownloadAsync(listed, ct);

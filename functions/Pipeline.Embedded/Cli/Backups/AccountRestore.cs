@@ -36,7 +36,7 @@ internal sealed class AccountRestore(AppAccounts accounts, BackupManifest manife
                 await using var content = await store.OpenReadAsync(file.Container, file.Path, token);
                 await accounts.Of(file.Container).RestoreAsync(file, content, token);
             });
-        Directory.Delete(store.Root, recursive: true);
+        PortableFile.DeleteFolder(store.Root);
 
         List<InstanceRow>? jobs = null;
         if (accounts.Instances is { } table)
@@ -45,7 +45,7 @@ internal sealed class AccountRestore(AppAccounts accounts, BackupManifest manife
             jobs = JobList.Of(InstanceFile.Read(hub, null), manifest.CreatedAt);
             await table.WriteAsync(jobs, ct);
             foreach (var file in Directory.GetFiles(folder, "taskhub-*").Concat(Directory.GetFiles(folder, TriggerState.FileName)))
-                File.Delete(file);
+                PortableFile.Delete(file);
         }
 
         await accounts.Cluster.DeleteAsync(RestoreMarker.Path, ct);

@@ -95,7 +95,7 @@ internal sealed class AccountSnapshot(AppAccounts accounts, string root, TimePro
     {
         var id = Path.Combine(root, FolderSnapshot.EventHubs, "id");
         if (await accounts.Cluster.ReadAsync<EventHubsLocation>(EventHubsLocation.Path, ct) is not { } hubs
-            || (File.Exists(id) && await File.ReadAllTextAsync(id, ct) == hubs.Id))
+            || (File.Exists(id) && PortableFile.ReadAllText(id) == hubs.Id))
             return true;
         if ((await new DefinitionStore(accounts.Of(DefinitionStore.Container)).ListAsync(ct)).Count == 0) return false;
         throw new CliException(CliFault.Usage(

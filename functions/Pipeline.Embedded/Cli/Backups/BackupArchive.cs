@@ -31,7 +31,7 @@ internal static class BackupArchive
         foreach (var file in snapshot.Entries)
         {
             var isCompressed = file.Path.EndsWith(DatasetFolders.Extension, StringComparison.Ordinal);
-            using var from = new FileStream(file.Source, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            using var from = PortableFile.OpenRead(file.Source);
             using var to = zip.CreateEntry(file.Path, isCompressed ? CompressionLevel.NoCompression : CompressionLevel.Fastest).Open();
             var checksum = Copy(from, to, file.Length, ct) ?? throw new IOException($"{file.Path} was truncated during the backup.");
             files.Add(new BackupFile(file.Path, file.Length, file.ModifiedAt, checksum));

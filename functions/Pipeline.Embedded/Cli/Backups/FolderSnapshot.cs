@@ -71,7 +71,7 @@ internal sealed class FolderSnapshot : IDisposable
     /// <summary>Removes what was added.</summary>
     public void Clear()
     {
-        _entries.ForEach(entry => File.Delete(entry.Source));
+        _entries.ForEach(entry => PortableFile.Delete(entry.Source));
         _entries.Clear();
     }
 
@@ -126,7 +126,7 @@ internal sealed class FolderSnapshot : IDisposable
 
     private static void DeleteStaging(string root)
     {
-        foreach (var staging in StagingsOf(root)) Directory.Delete(staging, recursive: true);
+        foreach (var staging in StagingsOf(root)) PortableFile.DeleteFolder(staging);
     }
 
     private static FileStream? TryLock(string root)

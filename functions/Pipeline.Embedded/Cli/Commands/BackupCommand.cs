@@ -68,7 +68,8 @@ internal sealed class BackupCommand : Verb
                 target.Flush(flushToDisk: true);
             }
 
-            File.Move(partial, file, overwrite: parsed.GetValue(_force));
+            if (parsed.GetValue(_force)) PortableFile.Replace(partial, file);
+            else PortableFile.Move(partial, file);
             DurableFolder.Flush(Path.GetDirectoryName(file)!);
         }
         catch (Exception e) when (AppAccounts.Explain(e, $"back up {source}") is { } explained)
@@ -82,7 +83,7 @@ internal sealed class BackupCommand : Verb
         }
         finally
         {
-            if (File.Exists(partial)) File.Delete(partial);
+            if (File.Exists(partial)) PortableFile.Delete(partial);
         }
 
         var summary = manifest.Summarize(file, root);

@@ -66,7 +66,7 @@ internal sealed class ModelImportCommand : Verb
             throw new CliException(CliFault.InvalidInput($"{file} exceeds the limit of {ByteSize.Format(ModelImport.MaxBytes)}."));
         try
         {
-            return await File.ReadAllBytesAsync(path, context.Interrupted);
+            return await PortableFile.ReadAllBytesAsync(path, context.Interrupted);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -32,7 +32,8 @@ internal sealed class RestoreCommand : Verb
         List<string> paused = [];
         try
         {
-            await using var zip = await ZipFile.OpenReadAsync(file, ct);
+            await using var content = PortableFile.OpenRead(file);
+            await using var zip = new ZipArchive(content);
             manifest = BackupArchive.ReadManifest(zip);
             AccountRestore? account = null;
             if (AppAccounts.AreIn(settings) && new AppAccounts(settings) is var accounts)
@@ -94,7 +95,7 @@ internal sealed class RestoreCommand : Verb
         using var claim = RootClaim.TryTake(root) ?? throw InUse(root);
         EnsureEmpty(root);
         var staging = new DirectoryInfo(Path.Combine(root, Staging));
-        if (staging.Exists) staging.Delete(recursive: true);
+        if (staging.Exists) PortableFile.DeleteFolder(staging.FullName);
         staging.Create();
         OwnerOnly.Restrict(staging.FullName);
         try
@@ -103,12 +104,12 @@ internal sealed class RestoreCommand : Verb
         }
         catch
         {
-            staging.Delete(recursive: true);
+            PortableFile.DeleteFolder(staging.FullName);
             throw;
         }
 
         GitIgnore.EnsureForApp(root);
-        foreach (var entry in staging.GetFileSystemInfos()) Directory.Move(entry.FullName, Path.Combine(root, entry.Name));
+        foreach (var entry in staging.GetFileSystemInfos()) PortableFile.MoveFolder(entry.FullName, Path.Combine(root, entry.Name));
         staging.Delete();
         DurableFolder.Flush(root);
     }

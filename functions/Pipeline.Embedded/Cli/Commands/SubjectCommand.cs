@@ -75,7 +75,7 @@ internal sealed class SubjectVerifyCommand : Verb
         byte[] report;
         try
         {
-            report = await File.ReadAllBytesAsync(Path.GetFullPath(file, context.Environment.WorkingFolder), context.Interrupted);
+            report = await PortableFile.ReadAllBytesAsync(Path.GetFullPath(file, context.Environment.WorkingFolder), context.Interrupted);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -48,9 +48,9 @@ internal static class KeyChecks
 
     private static Finding Secret(string name, string path)
     {
-        const UnixFileMode Others = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
-        if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & Others) != 0)
-            return Finding.Fault(Area, name, $"other users of this machine can read or change {path}", $"chmod 600 {path}; if others use this machine, delete it instead, so that the next start creates new keys.");
-        return Finding.Ok(Area, name, $"{path} is well-formed and accessible only to its owner");
+        if (OwnerOnly.IsPrivate(path)) return Finding.Ok(Area, name, $"{path} is well-formed and accessible only to its owner");
+        var restrict = OperatingSystem.IsWindows() ? "Start the app on an NTFS drive, which restricts it" : $"chmod 600 {path}";
+        return Finding.Fault(Area, name, $"other users of this machine can read or change {path}",
+            $"{restrict}; if others use this machine, delete it instead, so that the next start creates new keys.");
     }
 }

@@ -56,7 +56,7 @@ internal static class Physician
     {
         try
         {
-            using var document = JsonDocument.Parse(File.ReadAllText(path), new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true });
+            using var document = JsonDocument.Parse(PortableFile.ReadAllText(path), new JsonDocumentOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true });
             return document.RootElement.GetProperty("Values") is { ValueKind: JsonValueKind.Object } values
                 ? [.. values.EnumerateObject().Select(value => (value.Name, "local.settings.json"))] : [];
         }

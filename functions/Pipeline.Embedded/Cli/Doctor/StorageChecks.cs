@@ -1,3 +1,4 @@
+using Pipeline.Embedded.Cli.Backups;
 using Pipeline.Storage;
 
 namespace Pipeline.Embedded.Cli.Doctor;
@@ -18,6 +19,8 @@ internal static class StorageChecks
         if (accounts.Count == 0 && patient.Configuration[ObjectStoreFactory.StoreRootKey] is { Length: > 0 } store)
             findings.Add(
                 FolderChecks.Look(Area, "objects", Path.GetFullPath(store), patient.Machine, "choose another with Pipeline__StoreRoot"));
+        var directory = patient.Configuration[ObjectStoreFactory.StoreRootKey] ?? Path.Combine(patient.Root, FolderSnapshot.Store);
+        if (accounts.Count == 0 && Directory.Exists(directory)) findings.Add(NameChecks.Inspect(Area, directory, cancellationToken));
         return findings;
     }
 }

@@ -49,7 +49,7 @@ internal static class TaskHubChecks
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            PortableFile.DeleteFolder(folder);
         }
     }
 

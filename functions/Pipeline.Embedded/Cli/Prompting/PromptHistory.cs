@@ -20,7 +20,7 @@ internal static class PromptHistory
         var subject = new DataSubject([.. match.Select(m => m.Split('=', 2)).Select(m => new SubjectKey(m[0].Trim(), m[^1].Trim()))]);
         try
         {
-            var lines = File.ReadAllLines(path);
+            var lines = PortableFile.ReadAllLines(path);
             var rest = lines.Where(line => !SubjectText.Names(Decode(line), subject)).ToList();
             if (rest.Count == lines.Length) return;
             AtomicFile.Write(path, Encoding.UTF8.GetBytes(string.Concat(rest.Select(line => line + Environment.NewLine))));

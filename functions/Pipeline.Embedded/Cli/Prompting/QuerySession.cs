@@ -150,9 +150,7 @@ internal sealed class QuerySession(CliContext context, PipelineClient client, Fu
         if (PromptHistory.PathOf(context.Environment) is not { } path) return null;
         try
         {
-            var options = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.ReadWrite };
-            if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            using var file = new FileStream(path, options);
+            using var file = OwnerOnly.CreateFile(path, FileMode.OpenOrCreate, FileShare.ReadWrite);
             return path;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

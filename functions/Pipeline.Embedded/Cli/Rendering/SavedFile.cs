@@ -18,17 +18,18 @@ internal static class SavedFile
                     return false;
             }
 
-            File.Move(temporary, path, overwrite: true);
+            PortableFile.Replace(temporary, path);
             context.Note($"Saved to {file}");
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(CliFault.InvalidInput($"Cannot write {file}: {e.Message}"), e);
+            var remedy = SharingRetry.IsTransient(e) ? "If it is open in another program, such as Excel, close it there." : null;
+            throw new CliException(CliFault.InvalidInput($"Cannot write {file}: {e.Message}", remedy), e);
         }
         finally
         {
-            if (File.Exists(temporary)) File.Delete(temporary);
+            if (File.Exists(temporary)) PortableFile.Delete(temporary);
         }
     }
 }

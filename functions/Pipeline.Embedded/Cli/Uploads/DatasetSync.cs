@@ -170,7 +170,7 @@ internal sealed class DatasetSync(CliContext context, PipelineClient client, str
     {
         try
         {
-            await using var content = new FileStream(file.FullPath, FileMode.Open, FileAccess.Read, FileShare.Read, 1 << 20);
+            await using var content = PortableFile.OpenRead(file.FullPath, 1 << 20);
             _checksums[KeyOf(file)] = Convert.ToHexStringLower(await SHA256.HashDataAsync(content, token));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

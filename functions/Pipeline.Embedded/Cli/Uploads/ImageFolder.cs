@@ -67,7 +67,7 @@ internal static class ImageFolder
         {
             var (group, bytes) = (new List<byte[]>(), 0L);
             for (; first + group.Count < images.Count && (group.Count == 0 || bytes + images[first + group.Count].Length <= GroupBytes); bytes += group[^1].Length)
-                group.Add(await File.ReadAllBytesAsync(images[first + group.Count].FullPath));
+                group.Add(await PortableFile.ReadAllBytesAsync(images[first + group.Count].FullPath));
             using var rows = writer.CreateRowGroup();
             var paths = images.Skip(first).Take(group.Count).Select(i => i.Path).ToList();
             await rows.WriteAsync(s_image, group);

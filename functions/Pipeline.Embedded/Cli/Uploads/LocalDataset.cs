@@ -216,7 +216,7 @@ internal sealed partial record LocalDataset(string Source, IReadOnlyList<LocalDa
         if (path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase)) return true;
         try
         {
-            using var file = File.OpenRead(path);
+            using var file = PortableFile.OpenRead(path);
             var magic = new byte[4];
             return file.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false) == magic.Length && magic.AsSpan().SequenceEqual("PAR1"u8);
         }

@@ -48,7 +48,7 @@ internal static class QueryCopies
             foreach (var (dataset, _) in spec.LocalTables)
             {
                 var path = Path.Combine(folder, dataset);
-                if (!spec.IsQuery && File.Exists(path)) File.Delete(path);
+                if (!spec.IsQuery && File.Exists(path)) PortableFile.Delete(path);
                 if (!spec.IsQuery || (exists(dataset) && !File.Exists(path))) continue;
                 Directory.CreateDirectory(folder);
                 using var mark = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
@@ -74,12 +74,12 @@ internal static class QueryCopies
                 if ((await client.ListDatasetsAsync(context.Interrupted)).Any(dataset => dataset.Name == mark.Name))
                     await client.DeleteDatasetAsync(mark.Name, null, context.Interrupted);
                 new UploadReceipts(context).Delete(mark.Name, "");
-                mark.Delete();
+                PortableFile.Delete(mark.FullName);
             }
             catch (CliException e) when (e.Fault.Status == 403)
             {
                 context.Note($"The copy '{mark.Name}' is no longer used. An operator can delete it: pipeline datasets delete {mark.Name}");
-                mark.Delete();
+                PortableFile.Delete(mark.FullName);
             }
             catch (Exception e) when (e is CliException or IOException or UnauthorizedAccessException)
             {

@@ -49,7 +49,7 @@ internal sealed class UploadReceipts(CliContext context)
 
     public void Delete(string dataset, string source)
     {
-        if (PathOf(dataset, source) is { } path && File.Exists(path)) File.Delete(path);
+        if (PathOf(dataset, source) is { } path && File.Exists(path)) PortableFile.Delete(path);
     }
 
     private string? PathOf(string target, string source) =>
@@ -59,7 +59,7 @@ internal sealed class UploadReceipts(CliContext context)
     {
         try
         {
-            return PathOf(target, source) is { } path && File.Exists(path) ? File.ReadAllText(path) : null;
+            return PathOf(target, source) is { } path && File.Exists(path) ? PortableFile.ReadAllText(path) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -76,7 +76,7 @@ internal sealed class UploadReceipts(CliContext context)
             var temporary = $"{path}.{Guid.NewGuid():n}";
             Directory.CreateDirectory(_folder!);
             File.WriteAllText(temporary, text);
-            File.Move(temporary, path, overwrite: true);
+            PortableFile.Replace(temporary, path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

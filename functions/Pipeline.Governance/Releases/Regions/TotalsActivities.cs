@@ -53,7 +53,7 @@ public sealed class TotalsActivities(IObjectStore store, JobSpecs specs, JobPlan
         using var session = DuckDbSession.Open(new DuckDbSessionOptions { TempDirectory = folder.Path });
         var types = SqlText.Struct(columns.Select((column, index) => ($"c{index}", column.Type)));
         var rows = await session.WriteResultAsync($"SELECT * FROM read_json({SqlText.File(lines)}, format = 'newline_delimited', columns = {types})", columns, parquet, "zstd", [], cancellationToken);
-        await using var content = File.OpenRead(parquet);
+        await using var content = PortableFile.OpenRead(parquet);
         var path = $"{JobFiles.Result(merge.Run.JobId)}{merge.Run.Run}/part-00000.parquet";
         var written = await store.WriteAsync(JobFiles.Results, path, content, WriteCondition.None, cancellationToken);
         return new TotalsOutcome([.. columns.Select(c => new ResultColumn(c.Name, c.Type))], path, rows, written.Length);

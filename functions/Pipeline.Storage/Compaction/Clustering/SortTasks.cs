@@ -116,7 +116,7 @@ internal sealed class SortTasks(DatasetCatalog catalog, ParquetFetcher fetcher, 
 
     private async Task<ObjectInfo> CommitAsync(string path, string local, CancellationToken ct)
     {
-        await using var content = File.OpenRead(local);
+        await using var content = PortableFile.OpenRead(local);
         return await catalog.Store.CommitAsync(DatasetFolders.Container, path, content, ct);
     }
 }

@@ -32,6 +32,6 @@ internal static class CellConverter
 
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         await CellCast.WriteAsync(session, path, casts, target, ct, hasLines: true);
-        File.Delete(path);
+        PortableFile.Delete(path);
     }
 }

@@ -28,7 +28,7 @@ internal static class ArrowTable
         var target = folder.File("table.parquet");
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         await CellCast.WriteAsync(session, cells, casts, target, ct);
-        File.Delete(cells);
+        PortableFile.Delete(cells);
         return target;
     }
 
@@ -40,7 +40,7 @@ internal static class ArrowTable
 
     private static async Task<List<ColumnCast>> WriteCellsAsync(string file, string target, ReadReport report, CancellationToken ct)
     {
-        await using var content = File.OpenRead(file);
+        await using var content = PortableFile.OpenRead(file);
         var isFile = content.ReadByte() == 'A';
         ArrowSchemaGuard.Check(content, isFile);
         var codecs = new CompressionCodecFactory();

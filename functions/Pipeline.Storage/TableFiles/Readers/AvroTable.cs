@@ -29,13 +29,13 @@ internal static class AvroTable
         var target = folder.File("table.parquet");
         using var session = DuckDbSession.Rent(new DuckDbSessionOptions { TempDirectory = folder.Path });
         await CellCast.WriteAsync(session, cells, casts, target, ct);
-        File.Delete(cells);
+        PortableFile.Delete(cells);
         return target;
     }
 
     private static async Task<List<ColumnCast>> WriteCellsAsync(string file, string target, ReadReport report, CancellationToken ct)
     {
-        await using var content = File.OpenRead(file);
+        await using var content = PortableFile.OpenRead(file);
         var container = new AvroContainer(content);
         var fields = FieldsOf(ParseSchema(container.Schema));
         var types = new AvroCells(report);

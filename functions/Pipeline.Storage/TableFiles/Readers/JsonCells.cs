@@ -23,7 +23,7 @@ internal sealed class JsonCells : ICellReader
     /// <param name="member">The position of the rows among the members of the file's only object; null if the rows are not wrapped.</param>
     public JsonCells(string file, int? member)
     {
-        _cursor = new JsonCursor(File.OpenRead(file));
+        _cursor = new JsonCursor(PortableFile.OpenRead(file));
         _byName = new Dictionary<string, int>(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
         _isWrapped = member is not null;
         if (!_isWrapped || _cursor.Peek() is null) return;

@@ -40,7 +40,7 @@ internal static class JsonTable
     /// <exception cref="FormatException">It is nested too deeply.</exception>
     public static async Task CheckDepthAsync(string file, CancellationToken ct)
     {
-        await using var content = File.OpenRead(file);
+        await using var content = PortableFile.OpenRead(file);
         if (await JsonDepthScanner.FindAsync(content, ct) is { } offset)
             throw new FormatException($"It is {Nesting.TooDeep} at byte {offset + 1}. Flatten the data, or check for unclosed brackets.");
     }
@@ -76,7 +76,7 @@ internal static class JsonTable
     // The position of the only array of objects in a file that is one object; null for any other file.
     private static int? FindWrappedRows(string file, ReadContext context)
     {
-        using var cursor = new JsonCursor(File.OpenRead(file));
+        using var cursor = new JsonCursor(PortableFile.OpenRead(file));
         if (cursor.Peek() != '{') return null;
         cursor.Take();
         var names = new List<string>();
@@ -125,7 +125,7 @@ internal static class JsonTable
     private static async Task<string> ToUtf8Async(string file, ReadContext context, TaskFolder folder, CancellationToken ct)
     {
         var encoding = await TextEncodings.ChooseAsync(file, context, ct);
-        await using (var content = File.OpenRead(file))
+        await using (var content = PortableFile.OpenRead(file))
         {
             if (encoding is UTF8Encoding && content.ReadByte() != 0xEF) return file;
         }

@@ -25,7 +25,7 @@ internal static class PlainText
     public static async Task<TextLayout?> TryConvertAsync(
         string file, string target, TaskFolder folder, ReadContext context, CancellationToken ct)
     {
-        await using var content = File.OpenRead(file);
+        await using var content = PortableFile.OpenRead(file);
         var layout = await GuessAsync(async (offset, buffer) =>
         {
             content.Position = offset;
@@ -56,7 +56,7 @@ internal static class PlainText
             start = found;
             if (start >= length) return (start, start, 0);
             var own = folder.File("rows.csv");
-            await using (var from = File.OpenRead(part))
+            await using (var from = PortableFile.OpenRead(part))
             await using (var to = File.Create(own))
             {
                 from.Position = start;
@@ -116,7 +116,7 @@ internal static class PlainText
     // A line end may stand in a value: the first row is one that many follow.
     private static async Task<long?> FirstRowAsync(string part, TextLayout layout, CancellationToken ct)
     {
-        await using var content = File.OpenRead(part);
+        await using var content = PortableFile.OpenRead(part);
         var head = new byte[Block];
         var length = await content.ReadAtLeastAsync(head, head.Length, throwOnEndOfStream: false, ct);
         return Find();
@@ -210,7 +210,7 @@ internal static class PlainText
     // where the last one ends.
     private static (long? Rows, long End) CountPlain(string path, TextLayout layout, int skip, long length, CancellationToken ct)
     {
-        using var file = File.OpenHandle(path, options: FileOptions.SequentialScan);
+        using var file = PortableFile.OpenReadHandle(path, FileOptions.SequentialScan);
         var (separator, forms) = ((byte)layout.Dialect.Separator, layout.Columns.Select(c => c.Form.Type).ToArray());
         var ends = SearchValues.Create([separator, (byte)'\n']);
         var buffer = new byte[Block * 2];

@@ -25,7 +25,7 @@ internal sealed class SheetBlanks
         var blanks = new SheetBlanks();
         try
         {
-            using var archive = ZipFile.OpenRead(file);
+            using var archive = new ZipArchive(PortableFile.OpenRead(file));
             if (PartOf(archive, sheet) is not { } part) return blanks;
             using var xml = Open(part);
             blanks.Scan(xml);

@@ -56,7 +56,7 @@ internal static class TextEncodings
     /// <summary>Opens a file.</summary>
     public static StreamReader Read(string file, Encoding encoding) => new(Open(file), encoding, detectEncodingFromByteOrderMarks: true, bufferSize: 1 << 16);
 
-    private static FileStream Open(string file) => new(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1 << 16, FileOptions.SequentialScan);
+    private static FileStream Open(string file) => PortableFile.OpenRead(file, 1 << 16, FileOptions.SequentialScan);
 
     private static async Task<bool> IsUtf8Async(ReadOnlyMemory<byte> start, Stream rest, CancellationToken ct)
     {

@@ -33,7 +33,7 @@ internal static class TextTable
     {
         var (file, sheet, durations) = await Workbook.ToTextAsync(workbook, context.Options.Sheet, context.Report, folder);
         context = context with { Options = context.Options with { Separator = Workbook.Separator }, DurationColumns = durations };
-        using var start = File.OpenText(file);
+        using var start = PortableFile.OpenText(file);
         var dialect = TextDialect.Read(start, context, mayLackQuotes: false) with { QuotesStrings = true };
         var target = folder.File("table.parquet");
         var layout = await ConvertAsync(file, Encoding.UTF8, dialect, context, target, folder, ct);

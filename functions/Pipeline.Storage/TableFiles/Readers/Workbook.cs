@@ -29,7 +29,7 @@ internal static class Workbook
         string file, string? sheet, ReadReport report, TaskFolder folder)
     {
         Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
-        await using var content = File.OpenRead(file);
+        await using var content = PortableFile.OpenRead(file);
         using var reader = Open(content);
         var wanted = Choose(reader, sheet);
         reader.Reset();

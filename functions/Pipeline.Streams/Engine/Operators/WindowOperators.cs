@@ -21,7 +21,7 @@ internal class WindowOperator : ResultOperator
     public override long WriteClosed(string path, long firstRow, long count, CancellationToken cancellationToken)
     {
         var rows = _writeClosed.Run(cancellationToken, firstRow, firstRow + count);
-        File.Move(Context.FileOf("closed"), path, overwrite: true);
+        PortableFile.Replace(Context.FileOf("closed"), path);
         return rows;
     }
 

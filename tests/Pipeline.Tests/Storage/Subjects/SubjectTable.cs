@@ -90,7 +90,7 @@ internal sealed class SubjectTable : IDisposable
         _last += rows;
         var local = Bed.Folder[$"{++_files}.tmp"];
         _duck.Write($"SELECT {(_isPartitioned ? "* EXCLUDE (who)" : "*")} FROM ({sql}) ORDER BY n", local, "ROW_GROUP_SIZE 2048");
-        var folder = _isPartitioned ? DeltaPath.Folder("who", _kind.Value(one)) : "";
+        var folder = _isPartitioned ? $"{HivePartition.Format("who", _kind.Value(one))}/" : "";
         await using (var content = File.OpenRead(local))
             await Bed.Store.WriteAsync("datasets", $"{Dataset}/{folder}w~{_files:x12}-0.parquet", content, WriteCondition.None, default);
         File.Delete(local);
