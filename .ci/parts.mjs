@@ -14,6 +14,7 @@ const parts = {
     ],
     needs: 'python clients postgres spark',
   },
+  platforms: { classes: [/\.Platforms\./], needs: 'wine ntfs clients' },
   packages: { classes: [/\.(Install|Worker|Infra)\./], needs: 'release' },
   manual: { classes: [/\.(Documentation|Samples)\./], needs: 'shells python programs clients postgres science' },
   dashboard: { classes: [/EndToEnd\.Dashboard\./], needs: 'chromium' },

@@ -28,11 +28,12 @@ internal sealed class Newcomer : IAsyncDisposable
     private string Tools => Path.Combine(_root, "tools");
 
     /// <summary>Clones, and puts the tools first on the path.</summary>
-    public void Prepare()
+    /// <param name="program">The words that start <c>pipeline</c>; by default, the program that was built with these tests.</param>
+    public void Prepare(IEnumerable<string>? program = null)
     {
         Copy(new DirectoryInfo(Repository.Root), Folder);
         Directory.CreateDirectory(Tools);
-        var program = Path.Combine(AppContext.BaseDirectory, "Pipeline.Embedded.dll");
+        program ??= ["dotnet", "exec", Path.Combine(AppContext.BaseDirectory, "Pipeline.Embedded.dll")];
         Write("pipeline", $"""
             # A free port, as another program may have the usual one.
             case "$1:$*" in
@@ -40,7 +41,7 @@ internal sealed class Newcomer : IAsyncDisposable
               serve:*) set -- "$@" --port 0 ;;
             esac
             PATH=$PIPELINE_TEST_PATH
-            exec dotnet exec '{program}' "$@"
+            exec {string.Join(' ', program.Select(word => $"'{word}'"))} "$@"
             """);
         Write("dotnet", """
             [ "$1" = run ] || { echo "dotnet $1 is not expected in a command that is executed" >&2; exit 99; }
@@ -79,10 +80,10 @@ internal sealed class Newcomer : IAsyncDisposable
     }
 
     /// <summary>Runs a command to its end.</summary>
-    public async Task<PipelineCommand.Outcome> RunAsync(string command)
+    public async Task<PipelineCommand.Outcome> RunAsync(string command, TimeSpan? timeout = null)
     {
         await using var process = Begin(command, replace: false);
-        return await process.EndAsync();
+        return await process.EndAsync(timeout);
     }
 
     /// <summary>Starts <c>serve</c> and waits until it answers; it stays up, in the place of one that is up already.</summary>

@@ -15,6 +15,11 @@ public sealed class TutorialTests
         Requires.That(!OperatingSystem.IsWindows(), "The commands are for a Unix shell.");
         await using var newcomer = new Newcomer();
         newcomer.Prepare();
+        await FollowAsync(newcomer);
+    }
+
+    internal static async Task FollowAsync(Newcomer newcomer)
+    {
         var (printed, address) = ("", "");
         foreach (var block in Documents.Blocks.Where(block => block.File == Page))
         {

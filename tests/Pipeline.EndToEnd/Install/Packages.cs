@@ -16,6 +16,7 @@ public sealed class Packages : IAsyncLifetime
     private readonly string _root = Directory.CreateTempSubdirectory("pipeline-packages-").FullName;
     private readonly AzurePublisher _azure = new(Repository.Root);
     private Task? _packed;
+    private Task<string>? _forWindows;
 
     /// <summary>The options that make a package of what these tests were built with: compiling it ahead of time takes minutes.</summary>
     public static string[] AsBuilt =>
@@ -51,8 +52,19 @@ public sealed class Packages : IAsyncLifetime
     /// <summary>Packs the solution into <see cref="Source"/> at the first call.</summary>
     public Task EnsurePackedAsync() => _packed ??= PackAsync();
 
+    /// <summary>Publishes the command for Windows at the first call, and returns its folder.</summary>
+    public Task<string> EnsurePublishedForWindowsAsync() => _forWindows ??= PublishForWindowsAsync();
+
     /// <inheritdoc/>
     public Task InitializeAsync() => Task.CompletedTask;
+
+    private async Task<string> PublishForWindowsAsync()
+    {
+        var folder = Folder("windows");
+        string[] publish = ["publish", "functions/Pipeline.Embedded", "--runtime", "win-x64", "--output", folder];
+        await RunAsync("dotnet", Repository.Root, [.. publish, "-p:RunAnalyzers=false", .. AsBuilt]);
+        return folder;
+    }
 
     private Task<PipelineCommand.Outcome> PackAsync() =>
         RunAsync("dotnet", Repository.Root, ["pack", "Pipeline.sln", "--output", Source, "-p:RunAnalyzers=false", .. AsBuilt]);

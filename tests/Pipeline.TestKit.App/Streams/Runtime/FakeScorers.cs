@@ -49,7 +49,9 @@ internal sealed class FakeScorers : IRowScorers
         {
             Interlocked.Increment(ref models._calls);
             using var duck = new DuckDb();
-            duck.Write(string.Create(CultureInfo.InvariantCulture, $"SELECT *, (price * {10 * version})::DOUBLE AS {SqlText.Name(name)} FROM read_parquet('{file}')"), target);
+            duck.Write(string.Create(CultureInfo.InvariantCulture, $"SELECT *, (price * {10 * version})::DOUBLE AS {SqlText.Name(name)} FROM read_parquet('{file}')"), $"{target}.new");
+            // The target may be the file, which DuckDB cannot replace on Windows while it reads it.
+            PortableFile.Replace($"{target}.new", target);
             return Task.CompletedTask;
         }
     }
