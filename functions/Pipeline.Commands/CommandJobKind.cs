@@ -9,7 +9,7 @@ namespace Pipeline.Commands;
 /// <summary>Command jobs: native programs, as an array of tasks or as a gang of ranks.</summary>
 internal sealed class CommandJobKind(
     ProgramPolicy policy, CommandPlanner planner, DatasetOutput dataset, IModelFiles models, TaskPlacement placement, Topology topology,
-    IConfiguration configuration) : IJobKind, IResumableJobKind
+    AppPlatform platform, IConfiguration configuration) : IJobKind, IResumableJobKind
 {
     public string Kind => CommandSpec.Kind;
 
@@ -100,7 +100,9 @@ internal sealed class CommandJobKind(
             await dataset.CheckAsync(command.Output, ct);
         if (command is { SendFolder: true, Snapshot: null })
             throw new SpecException("/sendFolder", "Only the command line can send a folder. Submit the spec with it.");
-        return await planner.PlanAsync(command, ct, awaitsFiles: spec.Find<PendingFiles>() is not null);
+        var plan = await planner.PlanAsync(command, ct, awaitsFiles: spec.Find<PendingFiles>() is not null);
+        WorkspacePaths.CheckInputs(plan, platform);
+        return plan;
     }
 
     private async Task CheckAsync(GangSpec gang, IReadOnlyList<string> labels, CancellationToken ct)

@@ -8,6 +8,7 @@ internal static class CommandServices
 {
     public static IServiceCollection AddCommands(this IServiceCollection services) => services
         .AddSingleton<IJobKind, CommandJobKind>()
+        .AddSingleton(AppPlatform.Current)
         .AddSingleton<ProgramPolicy>()
         .AddSingleton<ProgramAdmission>()
         .AddSingleton<InPlaceAccess>()

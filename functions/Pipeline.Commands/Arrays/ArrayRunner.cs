@@ -6,7 +6,7 @@ namespace Pipeline.Commands;
 /// <summary>Runs a range of an array job's tasks, one after the other.</summary>
 internal sealed class ArrayRunner(
     IObjectStore store, JobPlans plans, ProgramPolicy policy, WorkspacePool workspaces, DatasetOutput dataset, InPlaceAccess inPlace,
-    TimeProvider time)
+    AppPlatform platform, TimeProvider time)
 {
     private static readonly TimeSpan s_maxBackoff = TimeSpan.FromSeconds(30);
 
@@ -31,7 +31,7 @@ internal sealed class ArrayRunner(
         CommandPlan plan, TaskRange range, ProgramSession session, TaskLog log, CancellationToken ct)
     {
         var context = await inPlace.AuthorizeAsync(plan.Spec, ct);
-        using var scope = new ProcessScope(plan.Spec.Env) { BaseEnvironment = context?.Environment };
+        using var scope = new ProcessScope(plan.Spec.Env) { BaseEnvironment = context?.Environment, Platform = platform };
         scope.SetThreads(plan.Spec);
         var allowed = policy.Authorize(plan.Spec);
         var program = plan.Spec.ProgramFile is { } file ? $"./{file}" : scope.Find(allowed);
@@ -94,8 +94,10 @@ internal sealed class ArrayRunner(
             var stdout = plan.Spec.Stdout is { } template ? plan.Fill(template, task) : null;
             if (stdout is not null && FileGlob.Fault(stdout) is { } fault)
                 return Result(new ProgramExit(null, fault));
+            if (stdout is not null && WindowsNames.IsInvalidHere(stdout))
+                return Result(new ProgramExit(null, WindowsNames.FindError(stdout)));
             stdout = stdout is null ? null : FileGlob.Normalize(stdout);
-            if (stdout is not null && (Directory.Exists(folder.File(stdout)) || IsNamedInput(stdout, task)))
+            if (stdout is not null && WouldOverwrite(stdout, task, folder))
                 return Result(new ProgramExit(null, $"Standard output would overwrite '{stdout}'. Choose another name for 'stdout'."));
             var exit = ProgramSession.Stopped;
             try
@@ -118,6 +120,10 @@ internal sealed class ArrayRunner(
                 LackedInput = streams.LacksInput,
             };
         }
+
+        // In place, the path may be another spelling of a file of the user, or of another task's output.
+        private bool WouldOverwrite(string path, int task, WorkingFolder folder) => Directory.Exists(folder.File(path))
+            || IsNamedInput(path, task) || (File.Exists(folder.File(path)) && !FileGlob.IsSpelledAsOnDisk(folder.Path, path));
 
         private bool IsNamedInput(string path, int task) =>
             plan.Shared.Concat(plan.Tasks[task].Files).Any(file => !file.IsImplicit && file.Path == path);

@@ -37,7 +37,7 @@ internal sealed class InputStager(IObjectStore store, FooterReader footers, Parq
                 File.SetUnixFileMode(target, File.GetUnixFileMode(target) | UnixFileMode.UserExecute);
         });
         if (files.Any(file => file.IsExecutable || file.Mode?.HasFlag(UnixFileMode.UserExecute) == true))
-            ProcessScope.WaitForStarts();
+            LinuxSupervisor.WaitForStarts();
     }
 
     private async Task CopyChunksAsync(InputFile file, string area, string target, CancellationToken ct)

@@ -6,6 +6,15 @@ internal static class LocalFiles
     /// <summary>The bits of a mode that travel: no setuid, setgid or sticky bit.</summary>
     public const UnixFileMode Permissions = (UnixFileMode)0b111_111_111;
 
+    // Windows has no modes, and any of its files may be a program.
+    private const UnixFileMode WindowsMode = (UnixFileMode)0b111_101_101;
+    private const int ReadAccess = 4;
+
+    public static UnixFileMode ModeOf(FileInfo file) => OperatingSystem.IsWindows() ? WindowsMode : file.UnixFileMode & Permissions;
+
+    /// <summary>Whether this user may read a file or a folder. On Windows, only an attempt shows that.</summary>
+    public static bool IsReadable(string path) => OperatingSystem.IsWindows() || Posix.Access(path, ReadAccess) == 0;
+
     /// <summary>Opens a file. A pipe or a device counts as empty, as reading it may never end.</summary>
     public static Stream OpenRead(string path) =>
         Resolve(path).Length == 0 ? new MemoryStream() : File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
@@ -42,7 +51,7 @@ internal static class LocalFiles
 
     /// <summary>A file's size and modification time; empty if there is none.</summary>
     public static string VersionOf(string path) =>
-        FileStatus.Read(Posix.RealPath(path) ?? path) is { IsFile: true } file ? $"{file.Length}@{file.Modified}" : "";
+        FileStatus.Read(RealPath.Of(path) ?? path) is { IsFile: true } file ? $"{file.Length}@{file.Modified}" : "";
 
     /// <summary>The folders that a relative path lies in.</summary>
     public static IEnumerable<string> Ancestors(string path) => path.Index().Where(c => c.Item == '/').Select(c => path[..c.Index]);

@@ -15,8 +15,8 @@ internal sealed record ReadSet(IReadOnlyList<string>? Paths, string Key)
     private static readonly DateTime s_longAgo = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
     private static readonly Lazy<bool> s_hasAccessTimes = new(ProbeAccessTimes, LazyThreadSafetyMode.PublicationOnly);
 
-    /// <summary>Whether the file system of working folders records reads.</summary>
-    public static bool IsTracked => s_hasAccessTimes.Value;
+    /// <summary>Whether the file system of working folders records reads. Windows and macOS may do so late, or not for all.</summary>
+    public static bool IsTracked => OperatingSystem.IsLinux() && s_hasAccessTimes.Value;
 
     /// <summary>Sets an access time that the next read updates, also under <c>relatime</c>.</summary>
     public static void MarkUnread(string file) => File.SetLastAccessTimeUtc(file, s_longAgo);

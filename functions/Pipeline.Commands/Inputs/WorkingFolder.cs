@@ -39,8 +39,8 @@ internal sealed class WorkingFolder(string root, IReadOnlyDictionary<string, Fil
     public List<string> FindOutputs(string glob)
     {
         var files = FindWritten(glob);
-        var inside = files.Count == 0 ? "" : $"{Posix.RealPath(root)}/";
-        return files.Find(path => Posix.RealPath(File(path))?.StartsWith(inside, StringComparison.Ordinal) != true) is { } link
+        var inside = files.Count == 0 ? root : RealPath.Of(root) ?? root;
+        return files.Find(path => RealPath.Of(File(path)) is not { } real || !RealPath.IsWithin(real, inside)) is { } link
             ? throw new InvalidDataException($"The output '{link}' is a link that leads out of the working folder.")
             : files;
     }

@@ -12,6 +12,8 @@ internal sealed class Workspace(CommandPlan plan, InputStager stager) : IDisposa
     private TaskFolder? _folder;
     private WorkingFolder? _last;
 
+    private WorkspacePaths Paths => field ??= new WorkspacePaths(plan, new NameProbe(_root.File("names")));
+
     /// <summary>Prepares the working folder of an attempt, with its inputs and the folders of its outputs.</summary>
     /// <param name="task">The task.</param>
     /// <param name="context">Has the folder if the job runs in place. That is left as it is.</param>
@@ -20,6 +22,8 @@ internal sealed class Workspace(CommandPlan plan, InputStager stager) : IDisposa
     {
         if (context is not null)
             return WorkingFolder.InPlace(context.Folder, plan.Spec.NamedOutputs.Select(glob => plan.Fill(glob, task)));
+        var outputFolders = OutputFoldersOf(task);
+        Paths.Check(task, outputFolders.Concat(StdoutOf(task)));
         var intact = _last is null ? null : TryReset(_last);
         _last = null;
         if (intact is null || _folder is null)
@@ -30,9 +34,7 @@ internal sealed class Workspace(CommandPlan plan, InputStager stager) : IDisposa
         var own = plan.Tasks[task].Files.Where(file => !_shared.Contains(file.Path));
         await stager.StageAsync(plan, [.. plan.Shared.Where(file => intact?.Contains(file.Path) != true), .. own], _folder.Path, ct);
 
-        var outputs = plan.Spec.Artifacts.Append(plan.Spec.Output?.Files).OfType<string>().Select(glob => plan.Fill(glob, task))
-            .Where(glob => FileGlob.Fault(glob) is null).Select(glob => new FileGlob(glob).Folder);
-        foreach (var path in outputs.Concat(plan.Columns.Keys.Select(table => $"tables/{table}")))
+        foreach (var path in outputFolders)
             Directory.CreateDirectory(_folder.File(path));
         return _last = new WorkingFolder(_folder.Path, FileStatus.Scan(_folder.Path));
     }
@@ -42,6 +44,18 @@ internal sealed class Workspace(CommandPlan plan, InputStager stager) : IDisposa
         _folder?.Dispose();
         _root.Dispose();
     }
+
+    private List<string> OutputFoldersOf(int task)
+    {
+        var outputs = plan.Spec.Artifacts.Append(plan.Spec.Output?.Files).OfType<string>().Select(glob => plan.Fill(glob, task))
+            .Where(glob => FileGlob.Fault(glob) is null).Select(glob => new FileGlob(glob).Folder);
+        return [.. outputs, .. plan.Columns.Keys.Select(table => $"tables/{table}")];
+    }
+
+    private string[] StdoutOf(int task) =>
+        plan.Spec.Stdout is { } template && plan.Fill(template, task) is var path && FileGlob.Fault(path) is null
+            ? [FileGlob.Normalize(path)]
+            : [];
 
     // Returns the shared paths that are as they were staged; null if it takes a new folder.
     private HashSet<string>? TryReset(WorkingFolder last)

@@ -6,8 +6,6 @@ namespace Pipeline.Commands;
 /// <summary>Stores the outputs of the tasks of one activity.</summary>
 internal sealed class OutputCollector(IObjectStore store, DatasetOutput dataset, JobRun run, CommandPlan plan) : IAsyncDisposable
 {
-    private const int Readable = 4;
-
     private readonly string _id = Guid.NewGuid().ToString("n")[..12];
     private readonly TaskArchive _returned = new(store, run);
     private readonly TaskArchive _fallback = new(store, run);
@@ -78,8 +76,9 @@ internal sealed class OutputCollector(IObjectStore store, DatasetOutput dataset,
 
     private static bool CanTravel(WorkingFolder folder, string path) => folder.After[path] switch
     {
+        { IsLink: true } when OperatingSystem.IsWindows() => false,
         { IsLink: true } => new FileInfo(folder.File(path)).LinkTarget is { } target && LocalFiles.IsInnerLink(path, target),
-        { IsFile: true } => Posix.Access(folder.File(path), Readable) == 0,
+        { IsFile: true } => LocalFiles.IsReadable(folder.File(path)),
         var other => other.IsFolder,
     };
 

@@ -84,7 +84,7 @@ internal sealed class TaskArchive(IObjectStore store, JobRun run) : IAsyncDispos
             ? new GnuTarEntry(TarEntryType.RegularFile, name)
             : new PaxTarEntry(TarEntryType.RegularFile, name);
         entry.DataStream = content;
-        entry.Mode = file.UnixFileMode & LocalFiles.Permissions;
+        entry.Mode = LocalFiles.ModeOf(file);
         entry.ModificationTime = file.LastWriteTimeUtc > DateTime.UnixEpoch ? file.LastWriteTimeUtc : DateTime.UnixEpoch;
         return entry;
     }

@@ -31,7 +31,6 @@ internal sealed class ProgramRunner(ProcessScope scope, TimeSpan timeout, TimePr
         using var limit = new CancellationTokenSource(timeout, time);
         using var drain = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
         using var ended = new CancellationTokenSource();
-        var id = process.Id;
         var copying = Task.WhenAll(
             KillOnFailureAsync(stdout is null ? log.CopyAsync(process.StandardOutput, TaskLog.Stdout, Streams, drain.Token)
                 : process.StandardOutput.CopyToAsync(stdout, drain.Token)),
@@ -41,7 +40,7 @@ internal sealed class ProgramRunner(ProcessScope scope, TimeSpan timeout, TimePr
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
         var hasTimedOut = await scope.WaitAsync(process, stop.Token);
         await ended.CancelAsync();
-        Posix.KillGroup(id);
+        scope.KillLeftovers(process);
         if (process.ExitCode == 0)
             await copying.WaitAsync(s_lingering, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (process.ExitCode != 0 || !copying.IsCompleted)
@@ -52,7 +51,7 @@ internal sealed class ProgramRunner(ProcessScope scope, TimeSpan timeout, TimePr
         if (process.ExitCode == 0 && !hasTimedOut)
             return new ProgramExit(0, null);
         var reason = hasTimedOut ? $"The program exceeded its timeout of {Duration.Format(timeout)}."
-            : $"The program exited with code {process.ExitCode}{(process.ExitCode == 137 ? ": it was killed, or ran out of memory" : "")}.";
+            : $"The program exited with code {Describe(process.ExitCode)}.";
         return new ProgramExit(hasTimedOut ? null : process.ExitCode, $"{reason}\n{log.Tail}".TrimEnd());
 
         // The program would block on a full pipe.
@@ -73,4 +72,12 @@ internal sealed class ProgramRunner(ProcessScope scope, TimeSpan timeout, TimePr
             }
         }
     }
+
+    private static string Describe(int exitCode) => exitCode switch
+    {
+        137 when !OperatingSystem.IsWindows() => "137: it was killed, or ran out of memory",
+        // Windows documents the codes of crashes in hexadecimal.
+        < 0 => $"{exitCode} (0x{exitCode:X8})",
+        _ => $"{exitCode}",
+    };
 }

@@ -3,13 +3,13 @@ namespace Pipeline.Commands;
 /// <summary>What a standard stream of a program is connected to.</summary>
 internal abstract record Stdio
 {
-    /// <summary>A pipe, whose other end the <see cref="ChildProcess"/> has.</summary>
+    /// <summary>A pipe, whose other end the <see cref="IChildProcess"/> has.</summary>
     public static Stdio Pipe { get; } = new Piped();
 
     /// <summary>The same stream of this process.</summary>
     public static Stdio Inherit { get; } = new Inherited();
 
-    public static Stdio Null { get; } = File("/dev/null");
+    public static Stdio Null { get; } = File(OperatingSystem.IsWindows() ? "NUL" : "/dev/null");
 
     /// <summary>A file to read, or to create or truncate.</summary>
     public static Stdio File(string path) => new Redirected(path);

@@ -6,8 +6,12 @@ namespace Pipeline.Commands;
 internal static partial class OwnStreams
 {
     private const short PollError = 8;
+    private const int CharacterDevice = 2;
 
-    public static bool IsInputNull() => OperatingSystem.IsLinux() && new FileInfo("/proc/self/fd/0").LinkTarget == "/dev/null";
+    /// <summary>Whether standard input, which is no terminal, is the null device.</summary>
+    public static bool IsInputNull() => OperatingSystem.IsWindows()
+        ? Kernel32.GetFileType(Kernel32.GetStdHandle(Kernel32.StandardInputHandle)) == CharacterDevice
+        : OperatingSystem.IsLinux() && new FileInfo("/proc/self/fd/0").LinkTarget == "/dev/null";
 
     /// <summary>Whether standard output is a pipe that nobody reads any more. The console's stream ignores that.</summary>
     public static bool IsOutputClosed()

@@ -27,7 +27,7 @@ internal sealed class InPlaceAccess(IConfiguration configuration, ProgramPolicy 
     }
 
     private static string? Resolve(string folder) =>
-        Path.IsPathRooted(folder) && Directory.Exists(folder) && Posix.RealPath(folder) is { } real ? $"{real.TrimEnd('/')}/" : null;
+        Path.IsPathRooted(folder) && Directory.Exists(folder) && RealPath.Of(folder) is { } real ? RealPath.WithSeparator(real) : null;
 
     private string AuthorizeShared(string folder)
     {
@@ -37,7 +37,7 @@ internal sealed class InPlaceAccess(IConfiguration configuration, ProgramPolicy 
                 $"Running in place takes the role that the setting {ProgramPolicy.RoleSetting} names.", ProblemTypes.Forbidden);
         }
         var shared = (configuration[FoldersSetting] ?? "").Split(',', StringSplitOptions.TrimEntries).Select(Resolve).OfType<string>();
-        return Resolve(folder) is { } real && shared.Any(root => real.StartsWith(root, StringComparison.Ordinal))
+        return Resolve(folder) is { } real && shared.Any(root => RealPath.IsWithin(real, root))
             ? real
             : throw new SpecException("/inPlace", $"'{folder}' is not on a shared file system of the app. The operator can name one in "
                 + $"the setting {FoldersSetting}. Without --in-place, the files are sent instead.", ProblemTypes.Forbidden);

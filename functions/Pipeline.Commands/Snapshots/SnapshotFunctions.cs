@@ -20,9 +20,10 @@ public sealed class SnapshotFunctions(IServiceProvider services)
     [Answers(200, typeof(SnapshotSettings))]
     public Task<IActionResult> GetAsync([HttpTrigger(AuthorizationLevel.Function, "get", Route = Route)] HttpRequest request)
     {
-        var acceptsPasses = OperatingSystem.IsLinux() && services.GetRequiredService<InPlaceAccess>().PassFolder is not null;
+        var acceptsPasses = services.GetRequiredService<InPlaceAccess>().PassFolder is not null;
+        var platform = services.GetRequiredService<AppPlatform>().Name;
         return Task.FromResult<IActionResult>(
-            Responses.Ok(new SnapshotSettings(Caller.Current?.Name, SnapshotStore.PrivateArea, acceptsPasses)));
+            Responses.Ok(new SnapshotSettings(Caller.Current?.Name, SnapshotStore.PrivateArea, acceptsPasses, platform)));
     }
 
     /// <summary>Stores the list of a command job's local files, and returns which of their chunks the app lacks.</summary>
@@ -69,7 +70,8 @@ public sealed class SnapshotFunctions(IServiceProvider services)
 /// <param name="User">The caller's name.</param>
 /// <param name="PrivateArea">The name of the caller's own area. Reserving it as a copy makes the jobs that use it private.</param>
 /// <param name="AcceptsPasses">Whether the app runs jobs in place for a user who can write to its folder.</param>
-internal sealed record SnapshotSettings(string? User, string PrivateArea, bool AcceptsPasses);
+/// <param name="Platform">Linux, macOS or Windows. An app that does not report it runs programs only on Linux.</param>
+internal sealed record SnapshotSettings(string? User, string PrivateArea, bool AcceptsPasses, string? Platform = null);
 
 /// <summary>A stored list of files.</summary>
 /// <param name="Snapshot">Its name, for a spec.</param>

@@ -77,7 +77,7 @@ internal sealed record CommandSpec(IReadOnlyList<string> Command)
     [JsonIgnore]
     public IEnumerable<string> SharedFiles => ProgramFile is { } program && !InPlace ? Files.Append(program) : Files;
 
-    public static bool IsProgramFile(string program) => program.Contains('/', StringComparison.Ordinal) && program[0] != '/';
+    public static bool IsProgramFile(string program) => program.Contains('/', StringComparison.Ordinal) && !Path.IsPathRooted(program);
 }
 
 /// <summary>What the tasks of an array job differ in. There is one task for each combination.</summary>

@@ -30,6 +30,22 @@ internal sealed class FileGlob(string pattern)
     /// <summary>A path without <c>./</c> and repeated slashes.</summary>
     public static string Normalize(string path) => string.Join('/', Split(path));
 
+    /// <summary>False if a file system that ignores case would find a relative path under another spelling.</summary>
+    public static bool IsSpelledAsOnDisk(string root, string path)
+    {
+        var folder = root;
+        foreach (var name in Split(path))
+        {
+            // Listing a folder is costly, and needed only if another case finds something too.
+            var otherCase = name.Any(char.IsLower) ? name.ToUpperInvariant() : name.ToLowerInvariant();
+            if (otherCase != name && Path.Exists(Path.Combine(folder, otherCase))
+                && !Directory.EnumerateFileSystemEntries(folder).Any(entry => Path.GetFileName(entry) == name))
+                return false;
+            folder = Path.Combine(folder, name);
+        }
+        return true;
+    }
+
     public bool IsMatch(string path) => Split(path).Aggregate(Expand([0]), Step).Contains(_segments.Length);
 
     /// <summary>The files that match below a folder, as relative paths in ordinal order.</summary>
@@ -38,6 +54,8 @@ internal sealed class FileGlob(string pattern)
     {
         var found = new List<string>();
         var start = string.Join('/', Prefix);
+        if (WindowsNames.IsInvalidHere(start) || !IsSpelledAsOnDisk(root, start))
+            return found;
         if (Directory.Exists(Path.Combine(root, start)))
             Walk(start.Length == 0 ? "" : $"{start}/", Expand([Prefix.Count]), 0);
         else if (Prefix.Count == _segments.Length && File.Exists(Path.Combine(root, start)))

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Configuration;
 namespace Pipeline.Commands;
 
 /// <summary>Which native programs may run. They are not sandboxed, so the default is none.</summary>
-internal sealed class ProgramPolicy(IConfiguration configuration)
+internal sealed class ProgramPolicy(IConfiguration configuration, AppPlatform platform)
 {
     /// <summary>The setting with the programs that every submitter may run: names on the PATH or full paths, separated by commas.</summary>
     public const string ProgramsSetting = "PipelineCommandPrograms";
@@ -33,14 +33,14 @@ internal sealed class ProgramPolicy(IConfiguration configuration)
     /// <exception cref="SpecException">It may not run.</exception>
     public string Authorize(CommandSpec spec)
     {
-        if (!OperatingSystem.IsLinux())
-            throw new SpecException("/kind", "Command jobs need an app on Linux.");
+        if (platform.FindSpecError(spec) is { } error)
+            throw new SpecException([error]);
         // mpiexec would start what follows as another program.
         if (spec.Gang?.Launcher == GangSpec.Mpi && spec.Command.Any(argument => CommandPlan.Fill(argument, spec) == ":"))
             throw new SpecException("/command", "An argument of an MPI program cannot be ':'.");
         var program = spec.Command[0];
         var allowed = spec.ProgramFile is null
-            ? Array.Find(Allowed, entry => entry == program || Path.GetFileName(entry) == program)
+            ? Array.Find(Allowed, entry => IsEntryFor(entry, program))
             : null;
         // Variables such as LD_PRELOAD make any program run the submitter's code.
         if ((allowed is not null && spec.Env.Count == 0) || AllowsAnyProgram)
@@ -48,6 +48,15 @@ internal sealed class ProgramPolicy(IConfiguration configuration)
         throw Forbidden((allowed is null ? $"The program '{program}' is not allowed" : "Setting 'env' is not allowed")
             + $"{(Privileged is null ? "" : " without the operator role")}: native programs are not sandboxed. "
             + $"The operator can list programs in the setting {ProgramsSetting}, or name a role that may run any in {RoleSetting}.");
+    }
+
+    // On Windows, python stands for python.exe.
+    private static bool IsEntryFor(string entry, string program)
+    {
+        if (!OperatingSystem.IsWindows())
+            return entry == program || Path.GetFileName(entry) == program;
+        string[] names = [entry, Path.GetFileName(entry), Path.GetFileNameWithoutExtension(entry)];
+        return names.Contains(program, StringComparer.OrdinalIgnoreCase);
     }
 
     private static SpecException Forbidden(string message) => new("/command", message, ProblemTypes.Forbidden);

@@ -13,6 +13,7 @@ public sealed class RealProgramTests
     [InlineData("samtools", "samtools.sh")]
     public async Task Exec_FromTheFirstNaturalCommand_GivesWhatTheProgramGivesDirectly(string program, string script)
     {
+        Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Debian's packages.");
         Requires.That(File.Exists($"/usr/bin/{program}"), "Install Debian's packages lammps, gromacs and samtools.");
         var folder = Directory.CreateTempSubdirectory("pipeline-programs-");
         var path = Path.Combine(Repository.Root, "tests/Pipeline.EndToEnd/Commands", script);

@@ -14,7 +14,7 @@ public sealed partial class ArrayJobTests : IClassFixture<CommandApp>, IDisposab
 
     public ArrayJobTests(CommandApp app)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+        Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
         _bed = new CommandBed(app.App);
     }
 

@@ -35,7 +35,7 @@ public sealed class ArrayPropertyTests : IDisposable
     [MemberData(nameof(Seeds))]
     public async Task Outputs_AfterRandomFailuresAndRepeats_AreThoseOfOneAttemptOfEachTask(int seed)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+        Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
         _random = new Random(seed);
         var store = new DirectoryObjectStore(_folder["store"]);
         var faulty = new FaultyStore(store) { Before = FailSometimes, After = FailSometimes };

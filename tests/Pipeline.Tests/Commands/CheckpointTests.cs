@@ -15,7 +15,7 @@ public sealed class CheckpointTests : IDisposable
 
     public CheckpointTests()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+        Skip.IfNot(OperatingSystem.IsLinux(), "Gangs need Linux.");
         _store = new DirectoryObjectStore(_folder["store"]);
     }
 

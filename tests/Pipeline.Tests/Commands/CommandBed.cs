@@ -1,4 +1,5 @@
 using Pipeline.Commands;
+using Pipeline.Embedded.Hosting;
 using Pipeline.Tests.Api;
 using Pipeline.Tests.Cli;
 using Pipeline.Tests.Storage;
@@ -21,11 +22,16 @@ public sealed class CommandApp : IAsyncLifetime, IDisposable
 }
 
 /// <summary>A user's folder and command line, connected to an app.</summary>
-internal sealed class CommandBed(WholeApp app) : IDisposable
+internal sealed class CommandBed(EmbeddedHost host) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
-    public string Key { get; set; } = app.Host.FunctionKey;
+    public CommandBed(WholeApp app)
+        : this(app.Host)
+    {
+    }
+
+    public string Key { get; set; } = host.FunctionKey;
 
     public CancellationToken Interrupted { get; set; }
 
@@ -44,7 +50,7 @@ internal sealed class CommandBed(WholeApp app) : IDisposable
 
     public Task<CliRun> TryAsync(params string[] args) => CliRun.OfAsync(
         environment => environment with { WorkingFolder = _folder.Path, Interrupted = Interrupted },
-        [args[0], "--url", app.Host.BaseAddress.ToString(), "--key", Key, .. args[1..]]);
+        [args[0], "--url", host.BaseAddress.ToString(), "--key", Key, .. args[1..]]);
 
     public async Task<CliRun> RunAsync(params string[] args)
     {

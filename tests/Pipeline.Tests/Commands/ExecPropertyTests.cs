@@ -29,7 +29,7 @@ public sealed class ExecPropertyTests(ServedApp app) : IClassFixture<ServedApp>
     [MemberData(nameof(Seeds))]
     public async Task Exec_OfARandomProgram_EqualsItsDirectRun(int seed)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+        Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
         var random = new Random(TestTier.Seed(0) + seed);
         var steps = random.GetItems(s_steps, 12).Select(step => step.Replace("X", Pick(), StringComparison.Ordinal)
             .Replace("Y", Pick(), StringComparison.Ordinal));

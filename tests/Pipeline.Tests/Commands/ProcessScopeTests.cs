@@ -9,7 +9,7 @@ public sealed class ProcessScopeTests : IDisposable
 
     private readonly TemporaryFolder _folder = new();
 
-    public ProcessScopeTests() => Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+    public ProcessScopeTests() => Skip.IfNot(OperatingSystem.IsLinux(), "They test how Linux supervises programs.");
 
     public void Dispose() => _folder.Dispose();
 

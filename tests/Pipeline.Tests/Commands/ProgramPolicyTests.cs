@@ -17,9 +17,7 @@ public sealed class ProgramPolicyTests
 {
     private const string Own = """ "kind": "command", "name": "own", "command": ["sh", "-c", "true"] """;
 
-    public ProgramPolicyTests() => Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
-
-    [SkippableFact]
+    [Fact]
     public async Task Submit_WithoutSettings_IsForbiddenEvenForOperators()
     {
         using var app = new WholeApp();
@@ -36,6 +34,7 @@ public sealed class ProgramPolicyTests
     [SkippableFact]
     public async Task Submit_WithoutTheRole_RunsListedProgramsOnly()
     {
+        Skip.IfNot(OperatingSystem.IsLinux(), "The programs are Linux's shell and tools.");
         var settings = new Dictionary<string, string?>
         {
             [ProgramPolicy.ProgramsSetting] = "echo, /usr/bin/true",
@@ -73,7 +72,7 @@ public sealed class ProgramPolicyTests
         await app.DisposeAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Prepare_ABundleThatWasReplaced_IsRefused()
     {
         using var folder = new TemporaryFolder();
@@ -98,6 +97,7 @@ public sealed class ProgramPolicyTests
     [SkippableFact]
     public async Task Plan_AGangOnAzure_IsRefusedWithTheReason()
     {
+        Skip.IfNot(OperatingSystem.IsLinux(), "Gangs need Linux.");
         using var folder = new TemporaryFolder();
         await using var services = Services(folder);
         var spec = Encoding.UTF8.GetBytes($$"""{ {{Own}}, "gang": { "launcher": "mpi", "ranks": 2 } }""");

@@ -14,21 +14,16 @@ using Pipeline.Tests.Storage;
 namespace Pipeline.Tests.Commands;
 
 /// <summary>Who gets at a user's folder and environment, and how long the app keeps them.</summary>
-public sealed class SnapshotTests : IClassFixture<ServedApp>
+public sealed class SnapshotTests(ServedApp app) : IClassFixture<ServedApp>
 {
     private const string Secret = "swordfish";
 
-    private readonly AppFolder _app;
-
-    public SnapshotTests(ServedApp app)
-    {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
-        _app = app.Folder;
-    }
+    private readonly AppFolder _app = app.Folder;
 
     [SkippableFact]
     public async Task Exec_OnTheUsersMachine_RunsInPlace_AndStoresNoVariable()
     {
+        Skip.If(OperatingSystem.IsWindows(), "The program is a Unix shell.");
         var run = await RunAsync("own", ["--root", _app.Root], "exec", "--", "/bin/sh", "-c", "printf $WORD > ../seen");
 
         Assert.True(run.ExitCode == 0, run.Error);
@@ -45,6 +40,7 @@ public sealed class SnapshotTests : IClassFixture<ServedApp>
     [SkippableFact]
     public async Task InPlace_FromElsewhere_NeedsASharedFolder()
     {
+        Skip.If(OperatingSystem.IsWindows(), "The program is a Unix shell.");
         var user = await AddUserAsync("remote");
         Directory.CreateSymbolicLink(_app["shared/link"], Directory.CreateDirectory(_app["shared-not"]).FullName);
         string[] exec = ["exec", "--in-place", "--count", "2", "--", "/bin/sh", "-c", "printf $WORD > ../{task}"];
@@ -59,6 +55,7 @@ public sealed class SnapshotTests : IClassFixture<ServedApp>
     [SkippableFact]
     public async Task Folder_ThatTravels_IsItsUsersAlone()
     {
+        Skip.If(OperatingSystem.IsWindows(), "The program is a Unix shell.");
         string[] anna = await AddUserAsync("anna"), ben = await AddUserAsync("ben");
         Directory.CreateDirectory(_app["anna"]);
         _app.Write("anna/.env", Secret);
@@ -75,7 +72,7 @@ public sealed class SnapshotTests : IClassFixture<ServedApp>
             Assert.Contains("Only its owner", (await RunAsync("ben", ben, command)).Error, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("""{ "files": [null] }""")]
     [InlineData("""{ "files": null }""")]
     [InlineData("""{ "folders": ["../up/"] }""")]
@@ -86,7 +83,7 @@ public sealed class SnapshotTests : IClassFixture<ServedApp>
     public void Manifest_ThatLeadsOutOfItsFolder_OrIsIncomplete_IsRejected(string json) =>
         Assert.Throws<SpecException>(() => Manifest.Parse(Encoding.UTF8.GetBytes(json)));
 
-    [SkippableTheory]
+    [Theory]
     [InlineData(6, "running scheduled unused")]
     [InlineData(8, "running scheduled")]
     public async Task Sweep_AfterAWeek_KeepsWhatWillStillRun(int days, string kept)

@@ -53,6 +53,7 @@ internal sealed class ExecCommand : Verb
         // The folder's app may be a member of a cluster.
         if (!settings.AcceptsPasses)
             document = _options.Read(parsed, folder, isLocal: false);
+        new PlatformCheck(settings).CheckJobs(SnapshotUploader.Read(SpecOf(document, folder)));
         if (parsed.GetValue(_resume))
             await ResumeAsync(context, app.Client, document, settings.User);
         var id = JobId.New(context.Time.GetUtcNow());
@@ -77,6 +78,12 @@ internal sealed class ExecCommand : Verb
         if (attached.Failure is { } failure)
             throw new CliException(parsed.GetValue(_exitCode) ? await WithProgramCodeAsync(app.Client, job, failure) : failure);
         Report(context, job);
+    }
+
+    private static SpecFile SpecOf(JsonObject document, string folder)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(document, StoredJson.Options);
+        return new SpecFile(json, SpecJson.Parse(json), folder);
     }
 
     private static async Task ResumeAsync(CliContext context, PipelineClient client, JsonObject document, string? user)
@@ -108,8 +115,7 @@ internal sealed class ExecCommand : Verb
 
     private static async Task SubmitAsync(CliContext context, PipelineClient client, JsonObject document, SnapshotUploader uploader)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(document, StoredJson.Options);
-        var spec = new SpecFile(json, SpecJson.Parse(json), context.Environment.WorkingFolder);
+        var spec = SpecOf(document, context.Environment.WorkingFolder);
         try
         {
             await NearbyData.UploadDataAsync(context, client, spec);
@@ -145,8 +151,12 @@ internal sealed class ExecCommand : Verb
     private static async Task<CliFault> WithProgramCodeAsync(PipelineClient client, JobView job, CliFault failure)
     {
         var tasks = job.Status == JobStatus.Failed ? (await client.ListArchivesAsync(job.Id, CancellationToken.None)).Tasks : [];
-        return failure with { ExitCode = tasks.FirstOrDefault(task => task.ExitCode > 0)?.ExitCode ?? failure.ExitCode };
+        return failure with { ExitCode = tasks.Select(task => task.ExitCode).FirstOrDefault(IsFailureCode) ?? failure.ExitCode };
     }
+
+    // Unix keeps only the low byte of a code, so the 256 of a program on Windows would mean success.
+    private static bool IsFailureCode(int? code) =>
+        OperatingSystem.IsWindows() ? code is not (null or 0) : code is > 0 and <= byte.MaxValue;
 
     private static void Report(CliContext context, JobView job)
     {

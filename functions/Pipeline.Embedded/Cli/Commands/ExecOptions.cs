@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Pipeline.Commands;
+using Pipeline.Embedded.Cli.Programs;
 using static Pipeline.Commands.CommandFields;
 
 namespace Pipeline.Embedded.Cli.Commands;
@@ -71,9 +72,10 @@ internal sealed class ExecOptions
         // Otherwise a mistyped option, or the rest of an unquoted glob, would be taken for the program.
         if (parsed.Tokens.SkipWhile(token => token.Value != "--").Count() != command.Length + 1)
             throw Usage($"'{command[0]}' is not expected here. Write -- before the program, and put globs in quotes.");
+        command = [LocalPaths.OfProgram(command[0], folder), .. command[1..]];
         var tables = All(_tables).Append(parsed.GetValue(_partition)).OfType<string>().Distinct();
         var name = string.Concat(Path.GetFileName(command[0]).Where(c => !char.IsControl(c)).Take(100));
-        var namesFiles = All(_files).Concat(All(_artifacts)).Any(glob => !IsWholeFolder(glob)) || parsed.GetValue(_into) is not null;
+        var namesFiles = Paths(_files).Concat(Paths(_artifacts)).Any(glob => !IsWholeFolder(glob)) || parsed.GetValue(_into) is not null;
         var inPlace = RunsInPlace(parsed, isLocal);
         var isAutomatic = !inPlace && !namesFiles;
         return Object(
@@ -81,18 +83,18 @@ internal sealed class ExecOptions
             ("name", name.Length > 0 ? name : "exec"),
             ("command", Array(command)),
             ("each", Object(
-                ("file", parsed.GetValue(_each)), ("partition", parsed.GetValue(_partition)), ("count", parsed.GetValue(_count)),
+                ("file", PathOf(parsed, _each)), ("partition", parsed.GetValue(_partition)), ("count", parsed.GetValue(_count)),
                 ("values", Object([.. Pairs(_values).Select(pair => (pair.Name, (JsonNode?)Array(pair.Value.Split(','))))])))),
             ("inPlace", Flag(inPlace)),
-            ("sendFolder", Flag(isAutomatic || All(_files).Any(IsWholeFolder))),
-            ("returnChanges", Flag(isAutomatic || All(_artifacts).Any(IsWholeFolder))),
-            ("files", Array(All(_files).Where(glob => !IsWholeFolder(glob)).Union(NamedFiles(parsed, command, folder)))),
+            ("sendFolder", Flag(isAutomatic || Paths(_files).Any(IsWholeFolder))),
+            ("returnChanges", Flag(isAutomatic || Paths(_artifacts).Any(IsWholeFolder))),
+            ("files", Array(Paths(_files).Where(glob => !IsWholeFolder(glob)).Union(NamedFiles(parsed, command, folder)))),
             ("tables", Object([.. tables.Select(table => (table, (JsonNode?)table))])),
             ("model", parsed.GetValue(_model)),
             ("env", Object([.. Pairs(_env).Select(pair => (pair.Name, (JsonNode?)pair.Value))])),
-            ("stdout", parsed.GetValue(_stdout)),
-            ("artifacts", Array(All(_artifacts).Where(glob => !IsWholeFolder(glob)))),
-            ("requiredArtifacts", Array(All(_required))),
+            ("stdout", PathOf(parsed, _stdout)),
+            ("artifacts", Array(Paths(_artifacts).Where(glob => !IsWholeFolder(glob)))),
+            ("requiredArtifacts", Array(Paths(_required))),
             ("output", ReadOutput(parsed)),
             ("timeout", parsed.GetValue(_timeout)),
             ("retries", parsed.GetValue(_retries)),
@@ -108,6 +110,8 @@ internal sealed class ExecOptions
 
         string[] All(Option<string[]> option) => parsed.GetValue(option) ?? [];
 
+        IEnumerable<string> Paths(Option<string[]> option) => All(option).Select(LocalPaths.WithSlashes);
+
         IEnumerable<(string Name, string Value)> Pairs(Option<string[]> option) => All(option).Select(text =>
             text.Split('=', 2) is [[_, ..] key, var value]
                 ? (key, value)
@@ -117,6 +121,9 @@ internal sealed class ExecOptions
     private static Option<string?> Text(string name, string value, string about) => new(name) { Description = about, HelpName = value };
 
     private static Option<string[]> List(string name, string value, string about) => new(name) { Description = about, HelpName = value };
+
+    private static string? PathOf(ParseResult parsed, Option<string?> option) =>
+        parsed.GetValue(option) is { } path ? LocalPaths.WithSlashes(path) : null;
 
     private static JsonArray? Array(IEnumerable<string> values) => values.Any() ? [.. values.Select(value => (JsonNode?)value)] : null;
 
@@ -149,15 +156,15 @@ internal sealed class ExecOptions
     // Arguments such as params.nml or --config=a.toml, but not the rows of an earlier run. A checkpoint is sent as such.
     private IEnumerable<string> NamedFiles(ParseResult parsed, string[] command, string folder)
     {
-        var outputs = new[] { parsed.GetValue(_rows), parsed.GetValue(_checkpoint) }.OfType<string>().Select(g => new FileGlob(g)).ToList();
+        var outputs = new[] { PathOf(parsed, _rows), PathOf(parsed, _checkpoint) }.OfType<string>().Select(g => new FileGlob(g)).ToList();
         return command.Skip(1).SelectMany(argument => new[] { argument, argument[(argument.IndexOf('=', StringComparison.Ordinal) + 1)..] })
-            .Where(path => FileGlob.Fault(path) is null && File.Exists(Path.Combine(folder, path)) && !outputs.Exists(o => o.IsMatch(path)))
+            .Select(LocalPaths.WithSlashes).Where(path => LocalPaths.IsFileIn(folder, path) && !outputs.Exists(o => o.IsMatch(path)))
             .Select(FileGlob.Normalize);
     }
 
     private JsonObject? ReadOutput(ParseResult parsed)
     {
-        var (rows, onnx, into) = (parsed.GetValue(_rows), parsed.GetValue(_onnx), parsed.GetValue(_into));
+        var (rows, onnx, into) = (PathOf(parsed, _rows), PathOf(parsed, _onnx), parsed.GetValue(_into));
         var output = Object(
             ("files", rows ?? onnx), (onnx is null ? "dataset" : "model", into), ("mode", parsed.GetValue(_mode)),
             ("features", Array(parsed.GetValue(_features)?.Split(',', StringSplitOptions.TrimEntries) ?? [])));
@@ -170,7 +177,7 @@ internal sealed class ExecOptions
         var (mpi, torch) = (parsed.GetValue(_mpi), parsed.GetValue(_torch));
         var gang = Object(
             ("launcher", mpi ? GangSpec.Mpi : torch ? GangSpec.Torch : null), ("ranks", parsed.GetValue(_ranks)),
-            ("hosts", parsed.GetValue(_hosts)), ("checkpoint", parsed.GetValue(_checkpoint)),
+            ("hosts", parsed.GetValue(_hosts)), ("checkpoint", PathOf(parsed, _checkpoint)),
             ("checkpointIsFile", Flag(parsed.GetValue(_checkpointIsFile))));
         return gang is null || (mpi != torch && gang["ranks"] is not null)
             ? gang

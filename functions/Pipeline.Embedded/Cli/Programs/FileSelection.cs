@@ -11,8 +11,6 @@ internal sealed class FileSelection(string root)
     /// <inheritdoc cref="MaxBytes"/>
     public const int MaxEntries = 10_000;
 
-    private const int Readable = 4;
-
     public string Root => root;
 
     public SortedSet<string> Files { get; } = new(StringComparer.Ordinal);
@@ -51,12 +49,12 @@ internal sealed class FileSelection(string root)
                     if (!parents.Contains(path))
                         found.Links[path] = target;
                 }
-                else if (entry is DirectoryInfo { LinkTarget: null } && IsReadable(entry))
+                else if (entry is DirectoryInfo { LinkTarget: null } && LocalFiles.IsReadable(entry.FullName))
                 {
                     found.Folders.Add($"{path}/");
                     open.Push($"{path}/");
                 }
-                else if (IsRegularFile(entry) && IsReadable(entry))
+                else if (IsRegularFile(entry) && LocalFiles.IsReadable(entry.FullName))
                 {
                     found.Files.Add(path);
                     bytes += LocalFiles.Resolve(entry.FullName).Length;
@@ -93,11 +91,7 @@ internal sealed class FileSelection(string root)
         return globs.Take(CommandFields.MaxTasks).Select(text => Placeholders.Fill(CommandPlan.Fill(text, spec), Placeholders.WildcardOf));
     }
 
-    private static bool IsReadable(FileSystemInfo entry) => !OperatingSystem.IsLinux() || Posix.Access(entry.FullName, Readable) == 0;
-
-    private static bool IsRegularFile(FileSystemInfo entry) => OperatingSystem.IsLinux()
-        ? Posix.RealPath(entry.FullName) is { } real && FileStatus.Read(real).IsFile
-        : entry is FileInfo && LocalFiles.Resolve(entry.FullName).Exists;
+    private static bool IsRegularFile(FileSystemInfo entry) => RealPath.Of(entry.FullName) is { } real && FileStatus.Read(real).IsFile;
 
     // It has the app's keys and data.
     private static bool IsAppFolder(FileSystemInfo entry) =>

@@ -51,13 +51,15 @@ internal sealed class ReturnedFiles(CliContext context, PipelineClient client, s
         {
             var changes = await FetchAsync(await client.GetJobAsync(id, context.Interrupted));
             var update = new FolderUpdate(Directory.CreateDirectory(_root).FullName, Sent, keepsUnseen: AreAllChanges);
-            update.Apply(changes);
+            var rejected = Apply(changes, update);
             if (update.Saved.Count == 0 && ExpectsFiles)
                 context.Note("The job returned no files.");
             Report($"Saved {Shown.Count(update.Saved.Count, "file")} to {folder}", update.Saved);
             Report("Deleted", update.Deleted);
             Report("Deleted by the program, but kept here", update.NotDeleted);
             Report(AreAllChanges ? "Warning: the program has not seen these local files, now renamed" : "Replaced", update.Displaced);
+            if (rejected.Count > 0)
+                throw new CliException(NotSaved(rejected));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
@@ -71,11 +73,28 @@ internal sealed class ReturnedFiles(CliContext context, PipelineClient client, s
     }
 
     private static string Checked(string path) =>
-        FileGlob.Fault(path) is not null || (OperatingSystem.IsWindows() && path.AsSpan().ContainsAny('\\', ':'))
+        FileGlob.Fault(path) is not null
             ? throw new InvalidDataException($"'{Shown.Text(path)}' is no path within the folder.")
             : FileGlob.Normalize(path) + (path.EndsWith('/') ? "/" : "");
 
     private static Change Below(string parent, Change change) => change with { Path = Checked($"{parent}/{change.Path}") };
+
+    // On the same disk, so that files are moved into place.
+    private string CreateScratch() => _scratch ??= Directory.CreateDirectory(Path.Combine(_root, $".pipeline-{Guid.NewGuid():n}")).FullName;
+
+    // Returns why some changes were not applied.
+    private List<string> Apply(List<Change> changes, FolderUpdate update)
+    {
+        if (changes.Count == 0)
+            return [];
+        var filter = new ChangeFilter(new NameProbe(Path.Combine(CreateScratch(), "names")).KeyOf, AppPlatform.Current);
+        update.Apply(filter.Filter(changes, Sent));
+        return filter.Errors;
+    }
+
+    private CliFault NotSaved(List<string> errors) => CliFault.InvalidInput(
+        $"Cannot save {Shown.Count(errors.Count, "path")}. {Shown.Text(string.Join(' ', errors.Take(NameList.MaxNames)))}",
+        $"Let the program choose other names, or save the files on Linux: result {id} --files FOLDER");
 
     private void Report(string what, List<string> paths)
     {
@@ -155,10 +174,12 @@ internal sealed class ReturnedFiles(CliContext context, PipelineClient client, s
     private List<Change> TakeChanges()
     {
         var names = OperatingSystem.IsLinux() ? StringComparer.Ordinal : StringComparer.OrdinalIgnoreCase;
-        var made = _changes.Select(entry => entry.Change).Where(change => change is not Change.Deleted).ToList();
-        var parents = made.SelectMany(change => LocalFiles.Ancestors(change.Path)).ToHashSet(names);
-        var shared = made.Where(change => change is not Change.NewFolder).CountBy(change => change.Path, names)
-            .Where(path => path.Value > 1 || parents.Contains(path.Key)).Select(path => path.Key).ToHashSet(names);
+        var made = _changes.FindAll(entry => entry.Change is not Change.Deleted);
+        var parents = made.SelectMany(entry => LocalFiles.Ancestors(entry.Change.Path)).ToHashSet(names);
+        var writers = made.Where(entry => entry.Change is not Change.NewFolder)
+            .GroupBy(entry => entry.Change.Path, entry => entry.Task, names);
+        var shared = writers.Where(tasks => tasks.Distinct().Count() > 1 || parents.Contains(tasks.Key))
+            .Select(tasks => tasks.Key).ToHashSet(names);
         Report("Each task gets a folder, as several wrote the same path", [.. shared]);
         var changes = _changes.ConvertAll(entry => Moves(entry.Change) ? Below(entry.Task, entry.Change) : entry.Change);
         _changes.Clear();
@@ -229,9 +250,7 @@ internal sealed class ReturnedFiles(CliContext context, PipelineClient client, s
 
     private async Task<Change.Written> DownloadAsync(string path, Stream content)
     {
-        // On the same disk, so that files are moved into place.
-        _scratch ??= Directory.CreateDirectory(Path.Combine(_root, $".pipeline-{Guid.NewGuid():n}")).FullName;
-        var file = new Change.Written(Checked(path), Path.Combine(_scratch, $"{_downloads++}"));
+        var file = new Change.Written(Checked(path), Path.Combine(CreateScratch(), $"{_downloads++}"));
         await using var target = File.Create(file.Download);
         await content.CopyToAsync(target, context.Interrupted);
         return file;

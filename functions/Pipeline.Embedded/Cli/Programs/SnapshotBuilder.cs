@@ -13,7 +13,6 @@ internal sealed class SnapshotBuilder : IDisposable
 {
     private const int SmallBytes = 64 << 10;
     private const int FilesPerPack = 32;
-    private const UnixFileMode WindowsMode = (UnixFileMode)0b111_101_101;
 
     private readonly TaskFolder _scratch = TaskFolder.Create();
     private readonly Dictionary<string, (string File, long Offset, int Length)> _chunks = [];
@@ -27,8 +26,7 @@ internal sealed class SnapshotBuilder : IDisposable
         {
             ct.ThrowIfCancellationRequested();
             var info = LocalFiles.Resolve(Path.Combine(selection.Root, path));
-            var mode = OperatingSystem.IsWindows() ? WindowsMode : info.UnixFileMode & LocalFiles.Permissions;
-            var file = new ManifestFile(path, info.Length, info.LastWriteTimeUtc, mode, "", [], 0);
+            var file = new ManifestFile(path, info.Length, info.LastWriteTimeUtc, LocalFiles.ModeOf(info), "", [], 0);
             if (file.Length is > 0 and <= SmallBytes)
                 AddToPack(file, info.FullName);
             else

@@ -20,6 +20,19 @@ internal sealed class SnapshotUploader(CliContext context, PipelineClient client
     public static string OriginOf(string folder) =>
         CommandPlan.Hash(new[] { Environment.MachineName, Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)) });
 
+    /// <summary>The spec of a command job; none if it has errors, which the app reports.</summary>
+    public static CommandSpec[] Read(SpecFile job)
+    {
+        try
+        {
+            return [CommandSpecReader.Read(JobSpec.Parse(job.Json, null))];
+        }
+        catch (SpecException)
+        {
+            return [];
+        }
+    }
+
     /// <returns>The spec, with the snapshot in each command job that has no files yet.</returns>
     public async Task<SpecFile> UploadAsync(SpecFile spec)
     {
@@ -41,6 +54,9 @@ internal sealed class SnapshotUploader(CliContext context, PipelineClient client
                     $"Command steps take files from both {selection.Root} and {others[0].Root}.", "Move their specs into one folder."));
             }
             var settings = await client.GetSnapshotSettingsAsync(context.Interrupted);
+            var platform = new PlatformCheck(settings);
+            platform.CheckJobs(jobs.Select(job => job.Spec));
+            platform.CheckFiles(selection);
             var isPrivate = jobs.Exists(job => job.Spec.InPlace || job.Spec.SendFolder);
             if (isPrivate)
                 await client.ReserveCopyAsync(settings.PrivateArea, context.Interrupted);
@@ -62,19 +78,6 @@ internal sealed class SnapshotUploader(CliContext context, PipelineClient client
 
     private static bool NeedsSnapshot(JsonObject job) =>
         JobNode.TextOf(job["kind"]) == CommandSpec.Kind && job["bundles"] is null && job["snapshot"] is null;
-
-    // The app reports the errors.
-    private static CommandSpec[] Read(SpecFile job)
-    {
-        try
-        {
-            return [CommandSpecReader.Read(JobSpec.Parse(job.Json, null))];
-        }
-        catch (SpecException)
-        {
-            return [];
-        }
-    }
 
     private static SpecFile WithSnapshot(SpecFile spec, string snapshot, string origin)
     {
@@ -114,15 +117,20 @@ internal sealed class SnapshotUploader(CliContext context, PipelineClient client
 
     private bool HoldsKeys(string folder)
     {
-        var home = context.Environment.Variable("HOME") ?? context.Environment.Variable("USERPROFILE");
-        var toHome = string.IsNullOrEmpty(home) ? ".." : Path.GetRelativePath(folder, home);
-        var containsHome = !toHome.StartsWith("..", StringComparison.Ordinal) && !Path.IsPathRooted(toHome);
-        return containsHome || File.Exists(Path.Combine(folder, "app.lock"));
+        return Contains("HOME") || Contains("USERPROFILE") || File.Exists(Path.Combine(folder, "app.lock"));
+
+        bool Contains(string variable)
+        {
+            var home = context.Environment.Variable(variable);
+            var toHome = string.IsNullOrEmpty(home) ? ".." : Path.GetRelativePath(folder, home);
+            return !toHome.StartsWith("..", StringComparison.Ordinal) && !Path.IsPathRooted(toHome);
+        }
     }
 
     private async Task<string> SendContextAsync(string folder, SnapshotSettings settings)
     {
-        var variables = context.Environment.VariableNames().ToDictionary(name => name, name => context.Environment.Variable(name) ?? "");
+        var variables = ProgramEnvironment.Merge(
+            context.Environment.VariableNames().Select(name => KeyValuePair.Create(name, context.Environment.Variable(name) ?? "")));
         var user = new UserContext(folder, variables);
         if (context.Settings.Url is null && settings.AcceptsPasses)
         {

@@ -3,7 +3,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Pipeline.Commands;
 
-/// <summary>The system calls that .NET lacks.</summary>
+/// <summary>
+/// The system calls that .NET lacks. <c>open</c> and <c>syscall</c> are variadic, which has another calling convention on Apple's
+/// processors, so only Linux calls them.
+/// </summary>
 internal static partial class Posix
 {
     public const string Shell = "/bin/sh";
@@ -42,24 +45,25 @@ internal static partial class Posix
                 return null;
         }
         var signal = status & 0x7f;
-        var seconds = usage[0] + usage[2] + ((usage[1] + usage[3]) / 1e6);
+        // On macOS, microseconds have 32 bits, and padding follows them.
+        var seconds = usage[0] + usage[2] + (unchecked((int)usage[1] + (int)usage[3]) / 1e6);
         // A child inherits this process's peak, so only a clearly higher one is its own: the kernel's counters are approximate.
-        long? peak = GetUsage(0, own) == 0 && usage[4] > 1.1 * own[4] ? 1_024L * usage[4] : null;
+        long? peak = OperatingSystem.IsLinux() && GetUsage(0, own) == 0 && usage[4] > 1.1 * own[4] ? 1_024L * usage[4] : null;
         return (signal == 0 ? (status >> 8) & 0xff : 128 + signal, new ResourceUsage(seconds, peak));
     }
 
-    /// <summary>Blocks for a while, and says whether a child has exited. Always false before Linux 5.3.</summary>
+    /// <summary>Blocks for a while, and says whether a child has exited. Always false on macOS, and before Linux 5.3.</summary>
     public static bool ExitsWithin(int process, int milliseconds)
     {
-        var descriptor = SystemCall(PidfdOpen, process, 0);
+        var descriptor = OperatingSystem.IsLinux() ? SystemCall(PidfdOpen, process, 0) : -1;
         if (descriptor < 0)
             return false;
         using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
         return (Poll(handle, milliseconds) & Readable) != 0;
     }
 
-    /// <summary>Whether a pipe is empty, and all its writers have closed it.</summary>
-    public static bool IsDrained(SafeHandle pipe) => Poll(pipe, 0) == HungUp;
+    /// <summary>Whether a pipe is empty, and all its writers have closed it. Always false on macOS.</summary>
+    public static bool IsDrained(SafeHandle pipe) => OperatingSystem.IsLinux() && Poll(pipe, 0) == HungUp;
 
     /// <summary>A path with all links resolved; null if it does not exist.</summary>
     public static string? RealPath(string path) => RealPath(path, 0);
@@ -76,6 +80,10 @@ internal static partial class Posix
     [LibraryImport("libc", EntryPoint = "getpgid")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     public static partial int GroupOf(int process);
+
+    [LibraryImport("libc", EntryPoint = "getsid")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    public static partial int SessionOf(int process);
 
     [LibraryImport("libc", EntryPoint = "wait4", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

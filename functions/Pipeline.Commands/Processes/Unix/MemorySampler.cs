@@ -9,7 +9,7 @@ internal static class MemorySampler
     private const int MaxPauseMilliseconds = 1_000;
 
     /// <returns>Bytes, when the process has exited; null if that was before the first sample.</returns>
-    public static async Task<long?> WatchAsync(ChildProcess process)
+    public static async Task<long?> WatchAsync(IChildProcess process)
     {
         var exit = process.WaitForExitAsync();
         var peak = 0L;

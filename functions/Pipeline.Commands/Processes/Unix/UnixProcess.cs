@@ -3,8 +3,8 @@ using System.IO.Pipes;
 
 namespace Pipeline.Commands;
 
-/// <summary>A process that a <see cref="ProcessScope"/> has started.</summary>
-internal sealed class ChildProcess : IDisposable
+/// <summary>A child process on Linux or macOS, in a session of its own.</summary>
+internal sealed class UnixProcess : IChildProcess
 {
     private const int StatusDescriptor = 3;
     private const int Killed = 137;
@@ -13,24 +13,22 @@ internal sealed class ChildProcess : IDisposable
     private readonly AnonymousPipeServerStream?[] _pipes = new AnonymousPipeServerStream?[StatusDescriptor + 1];
     private readonly Task<(int Code, ResourceUsage Usage)> _exit;
 
-    /// <param name="command">The program's path, and its arguments.</param>
-    /// <param name="folder">Its working folder.</param>
-    /// <param name="environment">All its variables, as NAME=VALUE.</param>
-    /// <param name="streams">Standard input, output and error.</param>
+    /// <param name="start">The program.</param>
     /// <param name="reportsThroughShell">Whether a shell between this process and the program reports the exit code.</param>
-    public ChildProcess(string[] command, string folder, IEnumerable<string> environment, Stdio[] streams, bool reportsThroughShell)
+    public UnixProcess(ProgramStart start, bool reportsThroughShell)
     {
-        using var request = new SpawnRequest(folder);
+        using var request = new SpawnRequest(start.Folder);
+        var command = start.Command;
         try
         {
-            foreach (var (descriptor, stream) in streams.Index())
+            foreach (var (descriptor, stream) in start.Streams.Index())
                 Connect(request, descriptor, stream);
             if (reportsThroughShell)
             {
                 Connect(request, StatusDescriptor, Stdio.Pipe);
                 command = [Posix.Shell, "-c", StatusScript, "sh", .. command];
             }
-            Id = request.Start(command, environment);
+            Id = request.Start(command, start.Environment.Select(variable => $"{variable.Key}={variable.Value}"));
         }
         catch
         {
@@ -45,7 +43,6 @@ internal sealed class ChildProcess : IDisposable
         _exit = new(Reap, TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    /// <summary>Its id, which is also that of its session and process group.</summary>
     public int Id { get; }
 
     public Stream StandardInput => PipeOf(0);
@@ -56,14 +53,22 @@ internal sealed class ChildProcess : IDisposable
 
     public bool HasExited => _exit.IsCompleted;
 
-    /// <summary>As a shell reports it: 128 plus the number of the signal that killed it.</summary>
     public int ExitCode => Outcome.Code;
 
-    /// <summary>What the kernel has counted for it, and for the descendants that it waited for.</summary>
     public ResourceUsage Usage => Outcome.Usage;
 
     private (int Code, ResourceUsage Usage) Outcome =>
         HasExited ? _exit.GetAwaiter().GetResult() : throw new InvalidOperationException("The process has not exited.");
+
+    /// <summary>Starts a shell script whose input ends when this process does, even by SIGKILL.</summary>
+    public static UnixProcess StartWatchdog(string script, params string[] arguments)
+    {
+        string[] command = [Posix.Shell, "-c", script, "pipeline-watchdog", .. arguments];
+        var start = new ProgramStart(command, "/", ProgramEnvironment.Minimal(), [Stdio.Pipe, Stdio.Null, Stdio.Null]);
+        var watchdog = new UnixProcess(start, reportsThroughShell: false);
+        watchdog.Watch(inlineMilliseconds: 0);
+        return watchdog;
+    }
 
     /// <summary>
     /// Starts to wait for the exit, at first on this thread. For a short program, a thread of its own and the switches between threads

@@ -6,15 +6,16 @@ namespace Pipeline.Commands;
 /// <summary>A call of <c>posix_spawn</c> for a process in a session of its own, with all signals unblocked and at their defaults.</summary>
 internal sealed partial class SpawnRequest : IDisposable
 {
-    // The structures are opaque. The largest has 336 bytes in glibc and musl.
+    // The structures are opaque. The largest has 336 bytes in glibc and musl; on macOS, each is one pointer.
     private const int StructureSize = 1_024;
     private const int SignalSetSize = 128;
     private const short SetSignalDefaults = 0x04;
     private const short SetSignalMask = 0x08;
-    private const short SetSession = 0x80;
     private const int ReadOnly = 0;
-    private const int WriteCreateTruncate = 0x241;
     private const int ReadWriteForAll = 0b110_110_110;
+
+    private static readonly int s_setSession = OperatingSystem.IsMacOS() ? 0x400 : 0x80;
+    private static readonly int s_writeCreateTruncate = OperatingSystem.IsMacOS() ? 0x601 : 0x241;
 
     private readonly nint _actions = Marshal.AllocHGlobal(StructureSize);
     private readonly nint _attributes = Marshal.AllocHGlobal(StructureSize);
@@ -28,12 +29,12 @@ internal sealed partial class SpawnRequest : IDisposable
         Check(SetMask(_attributes, signals));
         signals.Fill(byte.MaxValue);
         Check(SetDefaults(_attributes, signals));
-        Check(SetFlags(_attributes, SetSignalDefaults | SetSignalMask | SetSession));
+        Check(SetFlags(_attributes, (short)(SetSignalDefaults | SetSignalMask | s_setSession)));
         Check(AddChangeDirectory(_actions, folder));
     }
 
     public void Open(int descriptor, string path) =>
-        Check(AddOpen(_actions, descriptor, path, descriptor == 0 ? ReadOnly : WriteCreateTruncate, ReadWriteForAll));
+        Check(AddOpen(_actions, descriptor, path, descriptor == 0 ? ReadOnly : s_writeCreateTruncate, ReadWriteForAll));
 
     public void Connect(int descriptor, SafeHandle handle) => Check(AddDuplicate(_actions, (int)handle.DangerousGetHandle(), descriptor));
 
