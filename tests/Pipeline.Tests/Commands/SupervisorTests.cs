@@ -85,7 +85,7 @@ public sealed class SupervisorTests : IDisposable
     public async Task Start_WithAPipeAsInput_PassesItOn()
     {
         using var scope = Scope(TimeSpan.Zero);
-        using var process = scope.Start(OperatingSystem.IsWindows() ? ["find", "two"] : ["grep", "two"], _folder.Path, Stdio.Pipe);
+        using var process = Start(scope, "grep two", "find \"two\"", Stdio.Pipe);
         using var output = new StreamReader(process.StandardOutput);
 
         await using (var input = process.StandardInput)
@@ -108,6 +108,6 @@ public sealed class SupervisorTests : IDisposable
         throw new InvalidOperationException("The program has ended before it was ready.");
     }
 
-    private IChildProcess Start(ProcessScope scope, string unix, string windows) =>
-        scope.Start(OperatingSystem.IsWindows() ? ["cmd", "/c", windows] : ["sh", "-c", unix], _folder.Path);
+    private IChildProcess Start(ProcessScope scope, string unix, string windows, Stdio? input = null) =>
+        scope.Start(OperatingSystem.IsWindows() ? ["cmd", "/c", windows] : ["sh", "-c", unix], _folder.Path, input);
 }
