@@ -85,7 +85,7 @@ internal sealed class CheckpointFolder(string path, bool createsFolder = true)
         {
             var names = await JsonSerializer.DeserializeAsync<string[]>(entry.DataStream!, cancellationToken: ct);
             foreach (var file in names!.Except(written).Select(FileOf).Where(File.Exists))
-                File.Delete(file);
+                PortableFile.Delete(file);
             return;
         }
         var name = entry.Name[Files.Length..];

@@ -79,7 +79,7 @@ internal sealed class CheckpointSaver(
         if (!await folder.TryPackAsync(listing, scratch.File("snapshot"), ct))
             return;
         var (before, confirmed) = (Own.Snapshot, Own.Confirmed?[host]);
-        await using (var content = File.OpenRead(scratch.File("snapshot")))
+        await using (var content = PortableFile.OpenRead(scratch.File("snapshot")))
             await store.WriteAsync(JobFiles.Container, attempt.SnapshotOf(host, before + 1), content, WriteCondition.None, ct);
         _saved = listing;
         board.Update(state => state with { Snapshot = before + 1, IsChanging = false });

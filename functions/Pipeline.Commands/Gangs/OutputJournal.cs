@@ -159,7 +159,7 @@ internal sealed class OutputJournal(IObjectStore store, GangTask task, WorkingFo
             return;
         var offset = long.Parse(position, CultureInfo.InvariantCulture);
         if (offset == 0)
-            File.Delete(target);
+            PortableFile.Delete(target);
         else
             LocalFiles.SetMetadata(target, UnixFileMode.UserWrite, entry.ModificationTime.UtcDateTime);
         if (entry.EntryType == TarEntryType.SymbolicLink)
@@ -167,7 +167,7 @@ internal sealed class OutputJournal(IObjectStore store, GangTask task, WorkingFo
             File.CreateSymbolicLink(target, entry.LinkName);
             return;
         }
-        await using (var file = new FileStream(target, FileMode.Append, FileAccess.Write))
+        await using (var file = new FileStream(target, FileMode.Append, FileAccess.Write, PortableFile.WithAll))
             await (entry.DataStream ?? Stream.Null).CopyToAsync(file, ct);
         LocalFiles.SetMetadata(target, entry.Mode, entry.ModificationTime.UtcDateTime);
     }

@@ -100,7 +100,7 @@ internal sealed class InputStager(IObjectStore store, FooterReader footers, Parq
         await session.WriteAsync("SELECT * FROM file", DeltaTypes.StoredColumns(columns), copy, "snappy", [], ct);
         await fetcher.EnsureUnchangedAsync(slice, local, ct);
         Directory.CreateDirectory(Path.GetDirectoryName(target)!);
-        File.Move(copy, target);
+        PortableFile.Move(copy, target);
         return true;
     }
 }

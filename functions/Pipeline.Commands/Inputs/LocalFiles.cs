@@ -17,7 +17,7 @@ internal static class LocalFiles
 
     /// <summary>Opens a file. A pipe or a device counts as empty, as reading it may never end.</summary>
     public static Stream OpenRead(string path) =>
-        Resolve(path).Length == 0 ? new MemoryStream() : File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        Resolve(path).Length == 0 ? new MemoryStream() : PortableFile.OpenRead(path);
 
     /// <summary>A file, or the one that it links to.</summary>
     public static FileInfo Resolve(string path)
@@ -37,7 +37,7 @@ internal static class LocalFiles
     public static void Delete(string path)
     {
         if (!path.EndsWith('/') && Path.Exists(path))
-            File.Delete(path);
+            PortableFile.Delete(path);
         else if (Directory.Exists(path) && !Directory.EnumerateFileSystemEntries(path).Any())
             Directory.Delete(path);
     }

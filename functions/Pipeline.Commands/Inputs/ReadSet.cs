@@ -44,7 +44,7 @@ internal sealed record ReadSet(IReadOnlyList<string>? Paths, string Key)
         var file = folder.File("probe");
         File.WriteAllText(file, "probe");
         MarkUnread(file);
-        _ = File.ReadAllText(file);
+        _ = PortableFile.ReadAllText(file);
         return File.GetLastAccessTimeUtc(file) != s_longAgo;
     }
 }

@@ -73,7 +73,7 @@ internal sealed class Workspace(CommandPlan plan, InputStager stager) : IDisposa
                 else if (status.IsFolder)
                     Directory.Delete(last.File(path));
                 else
-                    File.Delete(last.File(path));
+                    PortableFile.Delete(last.File(path));
             }
             foreach (var path in intact.Where(path => last.After[path].IsFile && last.WasAccessed(path)))
                 ReadSet.MarkUnread(last.File(path));

@@ -105,7 +105,7 @@ internal sealed class TaskArchive(IObjectStore store, JobRun run) : IAsyncDispos
         if (_tar is null)
             return;
         await _tar.DisposeAsync();
-        await using var content = File.OpenRead(_folder.Value.File(_name!));
+        await using var content = PortableFile.OpenRead(_folder.Value.File(_name!));
         await store.WriteAsync(JobFiles.Results, run.Archives() + _name, content, WriteCondition.None, ct);
     }
 

@@ -28,7 +28,7 @@ internal sealed class NameProbe
             return known;
         var file = Path.Combine(_folder, name);
         if (File.Exists(file))
-            return _keys[name] = File.ReadAllText(file);
+            return _keys[name] = PortableFile.ReadAllText(file);
         var key = _keys.Count.ToString(CultureInfo.InvariantCulture);
         File.WriteAllText(file, key);
         return _keys[name] = key;

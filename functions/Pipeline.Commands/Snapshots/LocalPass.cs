@@ -18,17 +18,8 @@ internal static class LocalPass
     public static string Write(string folder, UserContext context)
     {
         var name = RandomNumberGenerator.GetHexString(64, lowercase: true);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(folder);
-        }
-        else
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        }
-        using var file = new FileStream(Path.Combine(folder, name), options);
+        OwnerOnly.CreateFolder(folder);
+        using var file = OwnerOnly.CreateFile(Path.Combine(folder, name));
         JsonSerializer.Serialize(file, context, StoredJson.Options);
         return name;
     }
@@ -37,7 +28,7 @@ internal static class LocalPass
     {
         try
         {
-            return JsonSerializer.Deserialize<UserContext>(File.ReadAllBytes(Path.Combine(folder, name)), StoredJson.Options);
+            return JsonSerializer.Deserialize<UserContext>(PortableFile.ReadAllBytes(Path.Combine(folder, name)), StoredJson.Options);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
@@ -48,6 +39,6 @@ internal static class LocalPass
     public static void Delete(string folder, string name)
     {
         if (Directory.Exists(folder))
-            File.Delete(Path.Combine(folder, name));
+            PortableFile.Delete(Path.Combine(folder, name));
     }
 }

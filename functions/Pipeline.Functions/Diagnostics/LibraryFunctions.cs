@@ -12,10 +12,9 @@ public static class LibraryFunctions
     private static readonly NativeLibraryCheck s_commands = new("posix_spawn", () =>
     {
         using var scope = new ProcessScope(new Dictionary<string, string>());
-        if (!OperatingSystem.IsLinux())
-            throw new CommandException("Command jobs need Linux.");
-        using var process = scope.Start([Posix.Shell, "-c", ":"], "/");
-        return $"{Posix.Shell} starts";
+        string[] command = OperatingSystem.IsWindows() ? ["cmd", "/c", "exit"] : [Posix.Shell, "-c", ":"];
+        using var process = scope.Start(command, Path.GetPathRoot(AppContext.BaseDirectory)!);
+        return $"{command[0]} starts";
     }, "command jobs", IsOptional: true);
 
     /// <summary>Loads each native library on the instance that responds, and trains a tiny model. Stores nothing.</summary>

@@ -13,7 +13,7 @@ public sealed class ClusterSharingTests
     [SkippableFact]
     public async Task Jobs_BesideProgramsThatHoldAllSlots_RunOrSayWhyNot_AndEveryTaskRunsOnce()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+        Skip.IfNot(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
         await NodeTools.InstallAsync();
         using var folder = new TemporaryFolder();
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(10));

@@ -73,7 +73,7 @@ public sealed class FairShareTests(FairShareTests.Fixture fixture, ITestOutputHe
     [SkippableFact]
     public async Task Exec_InPlace_HasTheUsersFolderEnvironmentAndInput_OnlyInTheSharedFolder()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+        Skip.IfNot(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
         var http = await fixture.GetAsync();
         using var elsewhere = new TemporaryFolder();
         var variables = new Dictionary<string, string>

@@ -59,7 +59,7 @@ public sealed class ResidencyJobTests(RegionalApps apps) : IClassFixture<Regiona
     [SkippableFact]
     public async Task Command_WithAGovernedInput_RunsOnlyWhereItMay_AndItsOutputCarriesThePolicyOn()
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+        Skip.IfNot(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
         const string Copy = """
             { "kind": "command", "name": "copy", "command": ["cp", "-r", "tables/p/.", "out"], "tables": { "p": "patients" },
               "output": { "files": "out/*.parquet", "dataset": "copied" } }

@@ -40,12 +40,13 @@ public sealed class WindowsManualTests(Packages packages, Wine wine) : IClassFix
     }
 
     [SkippableFact]
-    public async Task TestsOfStorageAndPlatforms_Pass()
+    public async Task TestsOfStorageCommandsAndPlatforms_Pass()
     {
         _ = wine.Launcher;
         string[] arguments =
         [
-            ".ci/test-under-wine", "Pipeline.Tests", "-namespace", "Pipeline.Tests.Storage", "-namespace", "Pipeline.Tests.Platforms",
+            ".ci/test-under-wine", "Pipeline.Tests",
+            "-namespace", "Pipeline.Tests.Storage", "-namespace", "Pipeline.Tests.Commands", "-namespace", "Pipeline.Tests.Platforms",
         ];
 
         await using var tests = PipelineCommand.Start(new ProcessStartInfo("bash", arguments) { WorkingDirectory = Repository.Root });

@@ -48,6 +48,27 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
     }
 
     [SkippableFact]
+    public async Task Exec_AnArray_ReturnsEachTasksFile()
+    {
+        await wine.RunAsync(_folder.Path, "exec", "--count", "2", "--artifact", @"out\*", "--", "cmd", "/c", @"echo t{task}> out\{task}.txt");
+
+        Assert.Equal(["t0", "t1"], Directory.GetFiles(_folder["out"]).Select(file => File.ReadAllText(file).Trim()).Order());
+    }
+
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public async Task Exec_AGang_IsRejectedBeforeTheFolderIsSent()
+    {
+        await File.WriteAllTextAsync(_folder["deck"], "input");
+        await using var exec = wine.Start(_folder.Path, "exec", "--ranks", "2", "--mpi", "--", "cmd");
+
+        var error = (await exec.EndAsync()).Expect(3).Error;
+
+        Assert.Contains("A gang needs an app on Linux", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("Sent", error, StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
     [Trait("Tier", "Long")]
     public async Task StoreOfLinux_CopiedByWindows_ReadsTheSameAndTakesWrites()
     {

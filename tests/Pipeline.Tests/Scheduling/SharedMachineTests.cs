@@ -11,7 +11,7 @@ public sealed class SharedMachineTests : IClassFixture<CommandApp>, IDisposable
 
     public SharedMachineTests(CommandApp app)
     {
-        Skip.IfNot(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+        Skip.IfNot(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
         _bed = new CommandBed(app.App);
     }
 

@@ -115,7 +115,7 @@ internal sealed class LinuxSupervisor(string tag, bool reportsThroughShell) : IP
         {
             // Kernel threads have no program, and another user's cannot be read: either would cost an exception.
             if (int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var id) && Posix.Access($"{folder}/exe", 0) == 0
-                && Try(() => File.ReadAllBytes($"{folder}/environ").AsSpan().IndexOf(entry) >= 0))
+                && Try(() => PortableFile.ReadAllBytes($"{folder}/environ").AsSpan().IndexOf(entry) >= 0))
                 found.Add(id);
         }
         return found;

@@ -27,7 +27,7 @@ internal static class ProcessTree
     {
         try
         {
-            return File.ReadAllLines($"/proc/{id}/status");
+            return PortableFile.ReadAllLines($"/proc/{id}/status");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

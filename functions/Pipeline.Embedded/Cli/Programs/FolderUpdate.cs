@@ -46,14 +46,14 @@ internal sealed class FolderUpdate(string root, Manifest sent, bool keepsUnseen)
         {
             var target = MakeRoom(file.Path, local => HaveSameContent(local, file.Download));
             // A link that was sent as its content stays a link.
-            File.Move(file.Download, _files.ContainsKey(file.Path) ? LocalFiles.Resolve(target).FullName : target, overwrite: true);
+            PortableFile.Replace(file.Download, _files.ContainsKey(file.Path) ? LocalFiles.Resolve(target).FullName : target);
         }
         foreach (var link in changes.OfType<Change.Linked>())
         {
             if (!LocalFiles.IsInnerLink(link.Path, link.Target) || LocalFiles.Ancestors(link.Path).Any(path => LinkOf(path) is not null))
                 throw new InvalidDataException($"The link '{link.Path}' may lead out of the folder.");
             var target = MakeRoom(link.Path, _ => LinkOf(link.Path) == link.Target);
-            File.Delete(target);
+            PortableFile.Delete(target);
             File.CreateSymbolicLink(target, link.Target);
         }
     }
@@ -97,7 +97,7 @@ internal sealed class FolderUpdate(string root, Manifest sent, bool keepsUnseen)
         if (keepsUnseen)
         {
             suffix = Enumerable.Range(1, int.MaxValue).Select(number => $".~{number}~").First(end => !Path.Exists(target + end));
-            File.Move(target, target + suffix);
+            PortableFile.Move(target, target + suffix);
         }
         Displaced.Add(path + suffix);
         return target;

@@ -14,7 +14,7 @@ internal sealed class IgnoreFile(IEnumerable<string> lines)
         [.. lines.Select(line => line.Trim()).Where(line => line is not ("" or ['#', ..])).Prepend(".git").Select(Parse)];
 
     public static IgnoreFile Read(string folder) =>
-        new(File.Exists(Path.Combine(folder, Name)) ? File.ReadAllLines(Path.Combine(folder, Name)) : []);
+        new(File.Exists(Path.Combine(folder, Name)) ? PortableFile.ReadAllLines(Path.Combine(folder, Name)) : []);
 
     public bool Ignores(string path, bool isFolder) =>
         _rules.FindLast(rule => (isFolder || !rule.IsForFolders) && rule.Glob.IsMatch(path)) is { Includes: false };

@@ -68,7 +68,7 @@ internal sealed class ReturnedFiles(CliContext context, PipelineClient client, s
         finally
         {
             if (_scratch is not null)
-                Directory.Delete(_scratch, recursive: true);
+                PortableFile.DeleteFolder(_scratch);
         }
     }
 

@@ -62,7 +62,7 @@ public sealed class RecoveryTests(ITestOutputHelper output)
     [Trait("Tier", "Long")]
     public async Task Task_ThatKillsItsProcess_FailsItsJobBeforeTheLastMemberDies()
     {
-        Requires.That(OperatingSystem.IsLinux(), "Command jobs need Linux.");
+        Requires.That(OperatingSystem.IsLinux(), "Its programs are those of Linux.");
         await using var cluster = await EqualMembers.StartAsync();
 
         await cluster.Members[0].Http.EnsureSubmittedAsync(
