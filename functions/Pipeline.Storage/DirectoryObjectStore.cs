@@ -221,6 +221,8 @@ public sealed class DirectoryObjectStore : IObjectStore
         var reason = exception switch
         {
             null => "no longer exists. Reconnect its disk, or restart the app to start with an empty store.",
+            _ when SharingRetry.IsTransient(exception) =>
+                "denies access to it. Close the program that has the file open, or grant this user read and write permission.",
             UnauthorizedAccessException => "is not accessible. Grant this user read and write permission.",
             IOException e when DurableFolder.IsReadOnly(e) => "is read-only. Make it writable.",
             IOException e when DurableFolder.IsAway(e) => "is unavailable. Reconnect its disk.",

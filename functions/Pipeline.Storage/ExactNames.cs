@@ -103,8 +103,8 @@ internal sealed record NameConflict(string Entry, string? StoredName)
     {
         var name = Path.GetFileName(Entry);
         var reason = StoredName is null
-            ? $"has '{name}' in another Unicode spelling. Choose another name, such as one without accents."
-            : $"cannot tell '{name}' from '{StoredName}', which exists. Use that spelling, or choose another name.";
-        return new InvalidObjectNameException($"'{path}' cannot be stored in container '{container}': this file system {reason}");
+            ? $"this file system has '{name}' in another Unicode spelling. Choose another name, such as one without accents."
+            : $"'{StoredName}' exists, and this file system cannot tell '{name}' from it. Write '{StoredName}', or choose another name.";
+        return new InvalidObjectNameException($"'{path}' cannot be stored in container '{container}': {reason}");
     }
 }

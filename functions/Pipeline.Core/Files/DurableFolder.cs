@@ -38,7 +38,7 @@ internal static class DurableFolder
     {
         // Not File.Move on Unix: between file systems that copies, and readers would see half a file.
         if (OperatingSystem.IsWindows())
-            PortableFile.Replace(from, to);
+            Move(PortableFile.Replace, from, to);
         else if (rename(from, to) != 0)
             throw Failure(from, to, Marshal.GetLastPInvokeError());
     }
@@ -66,7 +66,7 @@ internal static class DurableFolder
         // Windows, or a file system without links.
         try
         {
-            PortableFile.Move(from, to);
+            Move(PortableFile.Move, from, to);
             return true;
         }
         catch (IOException) when (File.Exists(to))
@@ -138,6 +138,19 @@ internal static class DurableFolder
     public static bool IsAway(IOException exception) => OperatingSystem.IsWindows()
         ? (uint)exception.HResult is 0x80070015 or 0x80070035 or 0x80070037 or 0x80070040 or 0x8007045D
         : exception.HResult is 5 or 6 or 19 || exception.HResult is var code && (OperatingSystem.IsMacOS() ? code is 60 or 64 or 65 or 70 : code is 107 or 110 or 112 or 113 or 116);
+
+    // A folder that disappears during the move can be reported as a missing file.
+    private static void Move(Action<string, string> move, string from, string to)
+    {
+        try
+        {
+            move(from, to);
+        }
+        catch (FileNotFoundException) when (File.Exists(from))
+        {
+            throw Failure(from, to, NoEntry);
+        }
+    }
 
     private static IOException Failure(string from, string to, int error) => error switch
     {

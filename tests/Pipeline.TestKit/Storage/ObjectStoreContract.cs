@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Pipeline.Storage;
+using Pipeline.TestKit;
 
 namespace Pipeline.Tests.Storage;
 
@@ -99,6 +100,7 @@ public abstract class ObjectStoreContract
     [SkippableFact]
     public async Task OpenRead_ObjectReplacedWhileReading_GivesTheOldVersionOrAnErrorButNoMixture()
     {
+        Skip.If(TestPlatform.IsWine, "Wine cannot rename a file over one that is open.");
         var old = new string('o', 6_000_000);
         await WriteAsync("a", old);
         await using var stream = await Store.OpenReadAsync(_container, "a", s_ct);
@@ -294,7 +296,7 @@ public abstract class ObjectStoreContract
     [SkippableFact]
     public async Task List_ManyObjects_IsInOrdinalOrderOfTheWholePath()
     {
-        string[] paths = ["a/x", "a.txt", "a-b/x", "a0", "B", "_SUCCESS", "a/b/c", "b", "a b", "é", "a/x.txt"];
+        string[] paths = ["a/x", "a.txt", "a-b/x", "a0", "B", "_SUCCESS", "a/b/c", "c", "a b", "é", "a/x.txt"];
         foreach (var path in paths) await WriteAsync(path, path);
 
         Assert.Equal(paths.Order(StringComparer.Ordinal), await ListAsync(""));
@@ -352,7 +354,8 @@ public abstract class ObjectStoreContract
     public async Task Names_DifferingInCase_AreDifferentObjects()
     {
         await WriteAsync("A", "upper");
-        Skip.If(Store is DirectoryObjectStore && await Store.FindAsync(_container, "a", s_ct) is not null, "this file system ignores case");
+        Assert.Null(await Store.FindAsync(_container, "a", s_ct));
+        Skip.If(Store is DirectoryObjectStore store && File.Exists(Path.Combine(store.Root, _container, "a")), "This disk ignores case.");
         await WriteAsync("a", "lower");
 
         Assert.Equal("upper", await ReadAsync("A"));

@@ -18,7 +18,7 @@ public sealed class DoctorTests : IDisposable
     private readonly int _port = FreePort();
 
     // The real libraries are tried once; a fault in one of them is a matter of its own test.
-    private Machine _machine = new() { Libraries = [] };
+    private Machine _machine = new() { Libraries = [], Sdks = ["10.0.100"] };
 
     public void Dispose() => _folder.Dispose();
 

@@ -160,7 +160,7 @@ public sealed class RunCommandTests : IAsyncLifetime, IDisposable
         var run = await RunAsync(app.Url);
 
         Assert.Equal(0, run.ExitCode);
-        Assert.Equal("Uploading flights: 2 files, 9 B from samples/data/flights", run.ErrorLines[0]);
+        Assert.Equal($"Uploading flights: 2 files, 9 B from {Path.Combine("samples", "data", "flights")}", run.ErrorLines[0]);
         var lines = app.Requests.Select(r => r.Line).ToList();
         Assert.Equal(2, lines.Count(l => l.StartsWith("PUT ", StringComparison.Ordinal)));
         Assert.True(lines.IndexOf("POST /api/datasets/flights/complete") > lines.FindLastIndex(l => l.StartsWith("PUT ", StringComparison.Ordinal)), "closed before all files were there");

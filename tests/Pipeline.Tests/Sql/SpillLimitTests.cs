@@ -12,7 +12,7 @@ public sealed class SpillLimitTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("pipeline-spill-").FullName;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => PortableFile.DeleteFolder(_folder);
 
     [Fact]
     public async Task Session_WithoutASetting_LeavesATenthOfTheFreeDisk() => Assert.Equal("90% of available disk space", await LimitAsync());
