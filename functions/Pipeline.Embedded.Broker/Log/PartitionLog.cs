@@ -66,11 +66,13 @@ internal sealed class PartitionLog : IDisposable
     public static PartitionLog Open(string folder, LogOptions options, TimeProvider time, ILogger logger)
     {
         Directory.CreateDirectory(folder);
-        var segments = Directory.GetFiles(folder, "*" + LogSegment.Extension).Order(StringComparer.Ordinal).Select(LogSegment.Open).ToArray();
+        var segments = new List<LogSegment>();
         try
         {
-            if (segments.Length == 0) segments = [LogSegment.Create(folder, 0, 0)];
-            for (var i = 1; i < segments.Length; i++)
+            foreach (var file in Directory.GetFiles(folder, "*" + LogSegment.Extension).Order(StringComparer.Ordinal))
+                segments.Add(LogSegment.Open(file));
+            if (segments.Count == 0) segments.Add(LogSegment.Create(folder, 0, 0));
+            for (var i = 1; i < segments.Count; i++)
             {
                 if (segments[i - 1].End == segments[i].BaseOffset) continue;
                 throw new LogDamagedException(
@@ -81,7 +83,7 @@ internal sealed class PartitionLog : IDisposable
 
             var (next, torn) = SegmentRecovery.Recover(segments[^1]);
             if (torn > 0) logger.LogWarning("{File}: truncated {Bytes} bytes left by an interrupted write; no acknowledged event was lost.", segments[^1].Path, torn);
-            return new PartitionLog(folder, segments, next, options, time, logger);
+            return new PartitionLog(folder, [.. segments], next, options, time, logger);
         }
         catch
         {

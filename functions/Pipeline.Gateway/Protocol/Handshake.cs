@@ -67,12 +67,19 @@ internal sealed class Handshake(Socket socket, GatewayOptions options) : IAsyncD
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(5));
         await _out.Error(error, "FATAL").FlushAsync(Stream, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await DiscardInputAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public async ValueTask DisposeAsync()
     {
         await Stream.DisposeAsync();
         _timeout.Dispose();
+    }
+
+    // Closing a socket with unread input resets the connection, and Windows then drops the error before the client has read it.
+    private async Task DiscardInputAsync(CancellationToken ct)
+    {
+        if (socket.Available > 0) await socket.ReceiveAsync(new byte[Math.Min(socket.Available, MaxBytes)], ct);
     }
 
     private Dictionary<string, string> ReadParameters(Message message, int minorVersion)

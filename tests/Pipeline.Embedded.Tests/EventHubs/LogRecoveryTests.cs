@@ -72,7 +72,7 @@ public class LogRecoveryTests
         using var fixture = new LogFixture(new LogOptions { SegmentBytes = 1 });
         await fixture.AppendAsync("a", "b", "c", "d");
         var missing = fixture.Files[1];
-        var kept = await File.ReadAllBytesAsync(missing);
+        var kept = await PortableFile.ReadAllBytesAsync(missing);
 
         fixture.Log.Dispose();
         File.Delete(missing);

@@ -74,9 +74,9 @@ internal static partial class CommandRules
                 continue;
             }
             var program = part.Program[0];
-            if (program.StartsWith("./", StringComparison.Ordinal))
+            if (program.StartsWith("./", StringComparison.Ordinal) || program == "bash")
             {
-                var script = $"{Path.GetDirectoryName(part.File)}/{program[2..]}";
+                var script = program == "bash" ? part.Program[1] : $"{Path.GetDirectoryName(part.File)}/{program[2..]}";
                 Assert.True(Exists(script), $"There is no {script}.");
                 said.Add("names a script that there is");
                 continue;

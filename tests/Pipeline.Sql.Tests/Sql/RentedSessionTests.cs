@@ -117,7 +117,8 @@ public sealed class RentedSessionTests : IDisposable
                 "SELECT 1, range FROM range(1200000)", [.. s_table.Columns, new("b", "BIGINT")], large, "uncompressed", [], default);
         }
 
-        using var session = Rent(File.CreateSymbolicLink($"{large}.link", large).FullName);
+        // On Windows no file is linked, and a symbolic link would need a privilege.
+        using var session = Rent(OperatingSystem.IsWindows() ? large : File.CreateSymbolicLink($"{large}.link", large).FullName);
 
         Assert.Equal(["[1200000]"], await RowsAsync(session, "SELECT count(a) FROM t"));
         Assert.Null(session.Pooled);
