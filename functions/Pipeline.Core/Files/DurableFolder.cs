@@ -24,7 +24,7 @@ internal static class DurableFolder
                 if (parent is not null) Flush(parent);
                 return;
             }
-            catch (DirectoryNotFoundException) when (attempt < MostAttempts)
+            catch (Exception e) when (attempt < MostAttempts && WasRemoved(e))
             {
                 // The folder above went with the last file of another writer.
             }
@@ -138,6 +138,10 @@ internal static class DurableFolder
     public static bool IsAway(IOException exception) => OperatingSystem.IsWindows()
         ? (uint)exception.HResult is 0x80070015 or 0x80070035 or 0x80070037 or 0x80070040 or 0x8007045D
         : exception.HResult is 5 or 6 or 19 || exception.HResult is var code && (OperatingSystem.IsMacOS() ? code is 60 or 64 or 65 or 70 : code is 107 or 110 or 112 or 113 or 116);
+
+    // Windows denies access to a folder while it is being removed.
+    private static bool WasRemoved(Exception error) =>
+        error is DirectoryNotFoundException or FileNotFoundException || SharingRetry.IsTransient(error);
 
     // A folder that disappears during the move can be reported as a missing file.
     private static void Move(Action<string, string> move, string from, string to)
