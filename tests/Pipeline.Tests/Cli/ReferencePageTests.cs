@@ -1,12 +1,14 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
+using Microsoft.Azure.Functions.Worker;
 using Pipeline.Embedded.Cli;
 using Pipeline.Tests.Api;
 using Pipeline.Tests.Architecture;
+using Pipeline.Tests.Infra;
 
 namespace Pipeline.Tests.Cli;
 
-/// <summary>The manual's pages of commands and of routes are generated from the code.</summary>
+/// <summary>The manual's pages of commands, routes and triggers are generated from the code.</summary>
 public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchemas>
 {
     [Fact]
@@ -49,6 +51,37 @@ public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchema
             .. rows.OrderBy(tag => tag.Key, StringComparer.Ordinal)
                 .Select(tag => $"## {tag.Key}\n\n| route | role | purpose |\n|---|---|---|\n{string.Join('\n', tag)}"),
         ]);
+    }
+
+    [Fact]
+    public void TriggersPage_LinksEveryOrchestratorAndTriggerToItsSource()
+    {
+        var sources = Repository.Files(".cs").Where(file => file.StartsWith("functions/", StringComparison.Ordinal))
+            .ToLookup(file => file.Split('/')[1]);
+        AssertIsCurrent("triggers.md",
+        [
+            "# Orchestrators and triggers",
+            "This page lists the app's Azure Functions with their source, except for the [HTTP routes](routes.md) and the activities.\n"
+                + "A name between percent signs is a [setting](settings.md).",
+            $"## Orchestrators\n\n| function | source |\n|---|---|\n{Rows<OrchestrationTriggerAttribute>(_ => "")}",
+            Section<BlobTriggerAttribute>("Blob triggers", "path", trigger => trigger.BlobPath),
+            Section<EventHubTriggerAttribute>("Event Hub triggers", "hub", trigger => trigger.EventHubName),
+            Section<TimerTriggerAttribute>("Timers", "schedule, in UTC and with seconds", trigger => trigger.Schedule),
+        ]);
+
+        string Section<T>(string heading, string column, Func<T, string> value) =>
+            $"## {heading}\n\n| function | {column} | source |\n|---|---|---|\n{Rows<T>(trigger => $" `{value(trigger)}` |")}";
+
+        string Rows<T>(Func<T, string> cells) => string.Join('\n',
+            from function in AppFunction.All.OrderBy(function => function.Name, StringComparer.Ordinal)
+            from trigger in new[] { function.Trigger }.OfType<T>()
+            select $"| `{function.Name}` |{cells(trigger)} {LinkTo(function.Method.DeclaringType!)} |");
+
+        string LinkTo(Type type)
+        {
+            var file = sources[type.Assembly.GetName().Name!].Single(path => Regex.IsMatch(Repository.Read(path), $@"class {type.Name}\b"));
+            return $"[{type.Name}](../{file["functions/".Length..]})";
+        }
     }
 
     private static string[] ParametersOf(Command command)
