@@ -99,7 +99,8 @@ internal sealed class EventHub : IDisposable
 
         try
         {
-            return JsonSerializer.Deserialize<Description>(PortableFile.ReadAllText(path), s_json) ?? throw new JsonException("It is empty.");
+            return JsonSerializer.Deserialize<Description>(PortableFile.ReadAllText(path), s_json)
+                ?? throw new JsonException("It is empty.");
         }
         catch (JsonException e)
         {

@@ -135,7 +135,8 @@ internal sealed class HubStore(string folder, EventHubsOptions options) : IDispo
     {
         try
         {
-            var stored = JsonSerializer.Deserialize<Created>(PortableFile.ReadAllText(path), s_json) ?? throw new JsonException("It is empty.");
+            var stored = JsonSerializer.Deserialize<Created>(PortableFile.ReadAllText(path), s_json)
+                ?? throw new JsonException("It is empty.");
             var declaration = new HubDeclaration(stored.Name)
             {
                 KeepsPartitions = true,

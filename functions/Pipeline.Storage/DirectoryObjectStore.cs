@@ -75,7 +75,8 @@ public sealed class DirectoryObjectStore : IObjectStore
     {
         ct.ThrowIfCancellationRequested();
         var file = FileOf(container, path);
-        return Task.FromResult(Open<Stream>(container, path, file, static f => PortableFile.OpenRead(f, options: FileOptions.Asynchronous)));
+        var content = Open<Stream>(container, path, file, static f => PortableFile.OpenRead(f, options: FileOptions.Asynchronous));
+        return Task.FromResult(content);
     }
 
     /// <inheritdoc/>

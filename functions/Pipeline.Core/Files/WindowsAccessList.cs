@@ -21,8 +21,9 @@ internal static class WindowsAccessList
     public static void CreateFolder(string path)
     {
         if (Directory.Exists(path)) return;
-        if (Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))) is { } parent) Directory.CreateDirectory(parent);
-        new DirectoryInfo(path).Create(ForFolder());
+        var folder = new DirectoryInfo(path);
+        folder.Parent?.Create();
+        folder.Create(ForFolder());
     }
 
     /// <remarks>A file system without access lists, such as FAT, reports a rule for everyone.</remarks>

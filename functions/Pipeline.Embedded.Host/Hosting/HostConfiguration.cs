@@ -78,7 +78,8 @@ internal static class HostConfiguration
             && settings.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
     }
 
-    private static bool IsCopy(string path, string of) => File.Exists(of) && PortableFile.ReadAllBytes(path).AsSpan().SequenceEqual(PortableFile.ReadAllBytes(of));
+    private static bool IsCopy(string path, string of) =>
+        File.Exists(of) && PortableFile.ReadAllBytes(path).AsSpan().SequenceEqual(PortableFile.ReadAllBytes(of));
 
     // Programs that use Pipeline as a package have no such file unless they make one.
     private static void AddOwnHostJson(IConfigurationManager configuration)

@@ -128,7 +128,8 @@ public sealed partial class DuckDbSession
         if (paths.GroupBy(path => path, StringComparer.OrdinalIgnoreCase).FirstOrDefault(same => same.Count() > 1) is not { } twins) return;
         var listed = Directory.EnumerateFiles(Path.GetFullPath(folder), "*", SearchOption.AllDirectories);
         if (!twins.Except(listed).Any()) return;
-        var message = $"This file system takes {string.Join(" and ", twins)} for one file. Partition by values that differ in more than case.";
+        var message = $"This file system takes {string.Join(" and ", twins)} for one file. "
+            + "Partition by values that differ in more than case.";
         throw new SqlExecutionException(message, "Invalid Input", new IOException(message));
     }
 

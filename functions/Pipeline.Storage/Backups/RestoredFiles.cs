@@ -35,7 +35,8 @@ internal sealed class RestoredFiles(string root)
     {
         var file = System.IO.Path.Combine(root, Path);
         return _etags = File.Exists(file)
-            ? PortableFile.ReadLines(file).Select(line => line.Split(' ', 2)).Where(parts => parts.Length == 2).ToDictionary(p => p[0], p => p[1])
+            ? PortableFile.ReadLines(file).Select(line => line.Split(' ', 2)).Where(parts => parts.Length == 2)
+                .ToDictionary(p => p[0], p => p[1])
             : [];
     }
 }

@@ -6,7 +6,7 @@ using BitFaster.Caching.Lru;
 
 namespace Pipeline.Storage;
 
-/// <summary>Names the folders of a table's partitions. People and some programs look at them; the values themselves are in the log.</summary>
+/// <summary>Names the folders of a table's partitions. People and some programs look at them; the values are in the log.</summary>
 /// <remarks>
 /// Windows and macOS take <c>city=Paris</c> and <c>city=paris</c> for one folder. So in a directory, on every system, the value that comes
 /// second is escaped in full, as <c>city=%70%61%72%69%73</c>. Readers of Hive-style folders decode that to the same value.

@@ -96,7 +96,8 @@ internal sealed class PseudonymCopies(
         var local = await DatasetPseudonyms.DownloadAsync(store, DatasetFolders.Container, path, folder, ct);
         var known = (await FooterReader.ReadAsync(local, path, ct)).Columns;
         string Remap(string text) => PseudonymText.Is(text) ? ring.Of(text) : text;
-        await using var remapped = PortableFile.OpenRead(await DatasetPseudonyms.RewriteAsync(local, known, columns, ring, Remap, folder, ct));
+        await using var remapped = PortableFile.OpenRead(
+            await DatasetPseudonyms.RewriteAsync(local, known, columns, ring, Remap, folder, ct));
         return await store.WriteAsync(DatasetFolders.Container, target, remapped, WriteCondition.None, ct);
     }
 }

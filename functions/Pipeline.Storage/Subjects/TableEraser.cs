@@ -165,7 +165,8 @@ public sealed class TableEraser
         await Parallel.ForAsync(0, holders.Count, new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct }, async (i, token) =>
         {
             var (holder, source) = (holders[i], live[holders[i].Object.Path].First());
-            var folder = PartitionFolders.Of(_store, table.Dataset, table.Metadata.PartitionColumns.Zip(holder.Partition, KeyValuePair.Create));
+            var values = table.Metadata.PartitionColumns.Zip(holder.Partition, KeyValuePair.Create);
+            var folder = PartitionFolders.Of(_store, table.Dataset, values);
             var path = $"{table.Dataset}/{folder}erased~{id}-{SqlText.Number(i)}{DatasetFolders.Extension}";
             if (await _files.WriteRestAsync(holder, schema, sql, DatasetFolders.Container, path, WriteCondition.None, token) == 0) return;
             var file = (await _store.FindAsync(DatasetFolders.Container, path, token))!;

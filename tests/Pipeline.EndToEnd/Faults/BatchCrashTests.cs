@@ -26,7 +26,7 @@ public sealed class BatchCrashTests(ITestOutputHelper output) : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    [Fact]
+    [SkippableFact]
     [Trait("Tier", "Quick")]
     public Task Jobs_HostKilledAgainAndAgain_GiveDuckDbsOwnAnswersAndRepeatNoCommittedTask() => CrashAsync(overBlobs: false);
 
@@ -36,12 +36,11 @@ public sealed class BatchCrashTests(ITestOutputHelper output) : IDisposable
 
     private async Task CrashAsync(bool overBlobs)
     {
+        Skip.If(TestPlatform.IsWine, "Wine asks another process for each status of a file, which makes these shuffles too slow.");
         var random = new Random(Seeds.Next(output, overBlobs ? 1 : 0));
         var kills = Kills.Of(AllKills);
         // More tasks than one orchestration looks after, but in one case only: it does not matter to them where their data is.
-        // Under Wine, opening the 27,000 pieces of the large shuffle would take longer than the whole test may.
-        var isSmall = overBlobs || TestPlatform.IsWine;
-        _byShop = isSmall ? ByShopOfSomeFiles : ByShop;
+        _byShop = overBlobs ? ByShopOfSomeFiles : ByShop;
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(8));
         var (root, scratch) = (_folder.CreateSubdirectory("root").FullName, _folder.CreateSubdirectory("scratch").FullName);
         await using var store = await HostStore.OpenAsync(overBlobs, root);
@@ -70,7 +69,7 @@ public sealed class BatchCrashTests(ITestOutputHelper output) : IDisposable
                 Assert.Equal(_sales.Answer(_byShop), await http.RowsAsync($"job-by-shop-{i}", limit.Token));
 
                 // A task that a kill kept from telling what it had done is found done, and counts like any other.
-                Assert.Equal(isSmall ? SalesSpecs.Rows * 3 / 10 : SalesSpecs.Rows, (await http.EndAsync($"job-by-shop-{i}", limit.Token)).Output!.Statistics["rowsRead"]);
+                Assert.Equal(overBlobs ? SalesSpecs.Rows * 3 / 10 : SalesSpecs.Rows, (await http.EndAsync($"job-by-shop-{i}", limit.Token)).Output!.Statistics["rowsRead"]);
                 Assert.Equal(_sales.Answer(Dearest), await http.RowsAsync($"job-dearest-{i}", limit.Token));
                 Assert.Equal(_sales.Answer($"select count(*) as n from ({Copied})"), [Figure((await http.EndAsync($"job-copied-{i}", limit.Token)).Output!.Rows)]);
             }

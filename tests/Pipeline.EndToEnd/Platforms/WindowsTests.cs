@@ -50,7 +50,9 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
     [SkippableFact]
     public async Task Exec_AnArray_ReturnsEachTasksFile()
     {
-        await wine.RunAsync(_folder.Path, "exec", "--count", "2", "--artifact", @"out\*", "--", "cmd", "/c", @"echo t{task}> out\{task}.txt");
+        string[] program = ["cmd", "/c", @"echo t{task}> out\{task}.txt"];
+
+        await wine.RunAsync(_folder.Path, ["exec", "--count", "2", "--artifact", @"out\*", "--", .. program]);
 
         Assert.Equal(["t0", "t1"], Directory.GetFiles(_folder["out"]).Select(file => File.ReadAllText(file).Trim()).Order());
     }

@@ -265,7 +265,8 @@ internal sealed class DatasetSink(DatasetSinkSpec spec, StreamSinkContext contex
             var values = byColumn ? new Dictionary<string, string?> { [spec.By!.Column] = file.Partition[FolderColumn] } : partition ?? new Dictionary<string, string?>();
             var folders = PartitionFolders.Of(services.Store, spec.Dataset, values);
             // On Azure, Event Grid drops the upload notifications of paths with '.stream~'.
-            var path = string.Create(CultureInfo.InvariantCulture, $"{spec.Dataset}/{folders}{context.Stream}.{parts[0].Place}.stream~{id}{index:D4}.parquet");
+            var path = string.Create(CultureInfo.InvariantCulture,
+                $"{spec.Dataset}/{folders}{context.Stream}.{parts[0].Place}.stream~{id}{index:D4}.parquet");
             await using var content = PortableFile.OpenRead(file.Path);
             var info = await services.Store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, cancellationToken);
             var add = TableCommitter.Describe(spec.Dataset, info, await services.Footers.ReadAsync(info, cancellationToken), values.Select(v => (v.Key, v.Value)));
