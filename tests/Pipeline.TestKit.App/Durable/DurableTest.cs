@@ -114,10 +114,13 @@ public abstract class DurableTest : IAsyncLifetime, IDisposable
             Limit.ThrowIfCancellationRequested();
             var before = services.Writer.Enqueued;
             await services.Writer.FlushAsync();
+            // An activity hands over to its instance, and a turn starts activities, both after their commit. So activities are
+            // checked before and after the instances: work that moves between two checks is seen by the next.
             var isQuiet = services.Activities.Running == heldActivities
                 && Functions.Waiting >= heldActivities
                 && services.Instances.All.All(instance => instance.IsIdle)
-                && services.Entities.IsIdle;
+                && services.Entities.IsIdle
+                && services.Activities.Running == heldActivities;
             // The flush itself is the one that was added.
             if (isQuiet && services.Writer.Enqueued == before + 1)
                 return;
