@@ -191,7 +191,7 @@ var warm = map(filter(split(alwaysReady, ','), entry => contains(entry, '=')), e
 })
 
 // What people bring and take, and what must outlive a mistake.
-var dataContainers = ['access', 'audit', 'datasets', 'grid-secrets', 'jobs', 'models', 'quarantine', 'queries', 'releases', 'results', 'schedules', 'stream-alerts', 'streams', 'subject-secrets']
+var dataContainers = ['access', 'audit', 'catalog', 'datasets', 'grid-secrets', 'jobs', 'models', 'quarantine', 'queries', 'releases', 'results', 'schedules', 'stream-alerts', 'streams', 'subject-secrets']
 
 // What is rewritten many times a minute, and keys of which no earlier version may stay.
 var workingContainers = ['grid', 'monitoring', 'pseudonym-keys', 'stream-orders', 'stream-state', 'subject-requests']

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.Azure.Functions.Worker;
 using Pipeline.Jobs;
 using Pipeline.Storage;
@@ -9,50 +8,35 @@ namespace Pipeline.Batch;
 /// whose output is there already does nothing.</summary>
 public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPlans plans, PartitionLayouts layouts, BatchTaskRunner runner, IObjectStore store, TimeProvider time)
 {
-    // A custom status may have 16 KB.
-    private const int MostStagesShown = 50;
-
-    /// <summary>Plans the job and writes the plan.</summary>
+    /// <summary>Plans the job and writes the plan. A small statement also runs and commits, so that its job is this one activity.</summary>
     [Function(nameof(PlanBatch))]
-    public Task<BatchShape> PlanBatch([ActivityTrigger] JobRun run, CancellationToken cancellationToken) =>
-        JobTask.ObserveAsync(run.JobId, "plan", async report =>
-        {
-            var shape = await PlanAsync(run, cancellationToken);
-            if (shape.Error is { } error)
-                report(error);
-            return shape;
-        });
-
-    private async Task<BatchShape> PlanAsync(JobRun run, CancellationToken cancellationToken)
+    public async Task<BatchShape> StartBatch([ActivityTrigger] JobRun run, CancellationToken cancellationToken)
     {
-        var watch = Stopwatch.StartNew();
-        DataFlow.EnterJob(run.JobId);
+        var (shape, first) = await ObserveAsync(run, mayCommit: true, cancellationToken);
+        if (first is null) return shape;
         try
         {
-            await JobCancellation.ForgetAsync(store, run.JobId, run.StartedAt, cancellationToken);
-            run = run with { StartedAt = null };
-            if (await RunMarkers.FindRemainderAsync(store, run, cancellationToken) is { } remainder) return remainder;
-            var spec = await specs.ReadAsync(run.JobId, cancellationToken);
-            // The run's own commit may have made the spec invalid.
-            var plan = run.Restarts > 0 ? await plans.FindAsync<BatchPlan>(run, "plan", cancellationToken) : null;
-            plan ??= spec.Find<BatchPlan>() ?? await planner.PlanAsync(spec.Once(BatchSpec.Read), run.JobId, cancellationToken);
-            if (plan.Stages.Count > 0 && TaskSessions.IsLocal(store, plan))
-                plan = plan with { Cores = Math.Min(plan.Options.ParallelTasks, TaskSessions.Cores) };
-            plan = await plans.WriteAsync(run, plan, cancellationToken);
-            var shown = PlanExplanation.Stages(plan).Select(s => new StageProgress(s.Name, s.DependsOn, 0, s.Tasks)).ToList();
-            return new BatchShape(
-                [.. plan.Stages.Select((s, i) =>
-                    s.Shape with { DependsOn = plan.DependenciesOf(i), Probes = StageBundles.ProbesOf(plan, i) })],
-                plan.Options.ParallelTasks, watch.ElapsedMilliseconds, Plan: shown.Count <= MostStagesShown ? shown : null,
-                Shuffles: plan.Stages.Count > 0 || plan.Output is not null, Races: IsRemote(run.JobId));
+            return shape with { Outcome = await RunFinalAsync(run with { StartedAt = null }, first, cancellationToken) };
         }
-        catch (Exception e)
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
-            if (await ConfidentialErrors.DescribeAsync(store, run.JobId, e, "plan", JobFaults.Describe) is { } error)
-                return new BatchShape([], 1, watch.ElapsedMilliseconds, error);
-            throw;
+            // The error is transient, and is in the job's log. The orchestrator runs the final task, with its retries.
+            return shape;
         }
     }
+
+    /// <summary>Only plans the job and writes the plan.</summary>
+    public async Task<BatchShape> PlanBatch(JobRun run, CancellationToken cancellationToken) =>
+        (await ObserveAsync(run, mayCommit: false, cancellationToken)).Shape;
+
+    private Task<(BatchShape Shape, FirstAttempt? First)> ObserveAsync(JobRun run, bool mayCommit, CancellationToken cancellationToken) =>
+        JobTask.ObserveAsync(run.JobId, "plan", async report =>
+        {
+            var planned = await new PlanTask(specs, planner, plans, runner.Publisher, time).RunAsync(run, mayCommit, cancellationToken);
+            if (planned.Shape.Error is { } error)
+                report(error);
+            return planned;
+        });
 
     /// <summary>Shares the partitions that a stage reads out among its tasks.</summary>
     [Function(nameof(LayOutPartitions))]
@@ -72,15 +56,19 @@ public sealed class BatchActivities(JobSpecs specs, BatchPlanner planner, JobPla
     /// <summary>Makes the result.</summary>
     [Function(nameof(RunFinalTask))]
     public Task<BatchOutcome> RunFinalTask([ActivityTrigger] JobRun run, CancellationToken cancellationToken) =>
+        RunFinalAsync(run, null, cancellationToken);
+
+    // A first attempt has just checked for a cancellation, while it stored the plan.
+    private Task<BatchOutcome> RunFinalAsync(JobRun run, FirstAttempt? first, CancellationToken cancellationToken) =>
         GuardAsync(run, plan => Enumerable.Range(0, plan.Stages.Count),
             async (plan, token) =>
             {
                 if (plan.Stages.Count > 0) await RunMarkers.MarkStagesDoneAsync(store, run, token);
                 var warnings = ReadWarnings.Collect();
-                var outcome = await runner.RunFinalTaskAsync(plan, run, token);
+                var outcome = await runner.RunFinalTaskAsync(plan, run, first, token);
                 return outcome with { Report = outcome.Report with { Warnings = warnings.All } };
             }, "final",
-            error => new BatchOutcome(new TaskReport(Error: error), [], []), cancellationToken);
+            error => new BatchOutcome(new TaskReport(Error: error), [], []), cancellationToken, sharesLooks: first is not null);
 
     /// <summary>Removes what the tasks of a job that failed have left for each other.</summary>
     [Function(nameof(RemoveBatchRemains))]

@@ -30,4 +30,7 @@ public sealed record BatchFile(
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool HasParts { get; init; }
+
+    /// <summary>See <see cref="ParquetSlice.Cacheable"/>. It is not stored.</summary>
+    internal ObjectInfo? Cacheable { get; init; }
 }

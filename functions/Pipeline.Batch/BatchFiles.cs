@@ -5,6 +5,9 @@ namespace Pipeline.Batch;
 /// <summary>Where a run of a batch job keeps what.</summary>
 internal static class BatchFiles
 {
+    /// <summary>The number of the first data file of a small write. Those of tasks are lower.</summary>
+    public const long FirstOfSmallWrite = 900_000_000_000_000;
+
     /// <summary>The state that a task leaves, in the container of jobs.</summary>
     public static string State(BatchTaskRef task) => $"{JobFiles.Work(task.JobId, task.Run)}{task.Stage}/{task.Level}-{task.Index:D5}.parquet";
 
@@ -33,6 +36,16 @@ internal static class BatchFiles
     /// <summary>Whether a job wrote a dataset's file, also under the names that jobs gave before datasets had logs.</summary>
     public static bool IsOf(string? jobId, string path) => jobId is not null && path[(path.LastIndexOf('/') + 1)..] is var name
         && (name.StartsWith($"{jobId}~", StringComparison.Ordinal) || name.StartsWith($"{jobId}.", StringComparison.Ordinal));
+
+    /// <summary>Whether an attempt at a small write of a run has written a dataset's file.</summary>
+    public static bool IsOfSmallWrite(JobRun run, string path)
+    {
+        const int DigitsOfIndex = 9;
+        var first = Name(run, FirstOfSmallWrite);
+        var name = path[(path.LastIndexOf('/') + 1)..];
+        return name.Length == first.Length
+            && name.StartsWith(first[..^(DigitsOfIndex + Storage.DatasetFolders.Extension.Length)], StringComparison.Ordinal);
+    }
 
     /// <summary>Names the files that a task has rewritten, in the container of jobs.</summary>
     public static string Rewritten(JobRun run, int task) => $"{JobFiles.Work(run.JobId, run.Run)}rewrite/{task:D5}.json";

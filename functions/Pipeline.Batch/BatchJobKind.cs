@@ -22,9 +22,7 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
     /// <inheritdoc/>
     public async Task ValidateAsync(JobSpec spec, CancellationToken cancellationToken)
     {
-        // Whether a table exists or has a log yet, and which rows are new, is for the job to find when it starts.
-        // A refresh records the versions that it was planned for.
-        if (await planner.CheckAsync(spec, cancellationToken) is { Statement: null or { Refresh: not null }, Positions: [] } plan)
+        if (await planner.CheckAsync(spec, cancellationToken) is { MayPrecedeJob: true } plan)
             spec.Keep(plan);
     }
 
@@ -39,26 +37,19 @@ public class BatchJobKind(BatchPlanner planner, AzurePrices prices) : IJobKind
     public DataUse Use(JobSpec spec, string by)
     {
         var read = spec.Once(BatchSpec.Read);
-        var readsOutput = read.Statement is MergeStatement or ViewStatement or CatalogStatement { IsDefinition: false };
-        var inputs = read.Tables.Select(table => table.Value.Name).Union(read.Checks?.Parents.Values ?? []);
-        var renamed = read.Statement is CatalogStatement { Renames: true } rename
-            ? read.DatasetOf(rename.NewName!) : null;
-        var use = new DataUse(
-            by,
-            [
-                .. inputs.Union(readsOutput ? [read.Output!.Dataset] : []).Select(DataUse.Dataset),
-                .. read.Score is { } score ? [DataUse.Model(score.Model)] : Array.Empty<string>(),
-            ],
-            [.. new[] { read.Output?.Dataset, renamed }.OfType<string>().Select(DataUse.Dataset)])
+        var inputs = read.Tables.Select(table => table.Value.Name).Union(read.Checks?.Parents.Values ?? []).Select(DataUse.Dataset);
+        var ofFields = new DataUse(by, [.. inputs], read.Output is { } output ? [DataUse.Dataset(output.Dataset)] : [])
         {
-            Action = SqlCommand.Of(read),
-            LeavesBy = read.Sink is { } sink ? [$"{sink}"] : read.Export is { } export ? [$"{export}"] : [],
-            WrittenConnections = (read.Sink?.Connection ?? read.Export?.File.Connection) is { } to ? [DataUse.Connection(to)] : [],
+            Action = read.Handler.CommandOf(read),
+            LeavesBy = read.Sink is { } sink ? [$"{sink}"] : [],
+            WrittenConnections = read.Sink?.Connection is { } to ? [DataUse.Connection(to)] : [],
         };
+        var use = read.Handler.UseOf(read, ofFields);
         return use with
         {
+            Inputs = read.Score is { } score ? [.. use.Inputs, DataUse.Model(score.Model)] : use.Inputs,
             ViewSources = [.. ViewSourcesOf(read).Select(DataUse.Dataset).Except(use.Outputs)],
-            IsPrivate = read.Statement is UntargetedStatement || ShowGrants.Is(read.Query)
+            IsPrivate = use.IsPrivate
                 || use.InputDatasets.Concat(use.OutputDatasets)
                     .Any(name => SchemaNames.IsTemporary(name) || InformationSchema.Contains(name)),
         };

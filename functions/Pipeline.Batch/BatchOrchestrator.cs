@@ -44,7 +44,7 @@ public static class BatchOrchestrator
             await EndAsync(stages.RunAsync());
             // It runs beside the final task, and is awaited below.
             _ = slots.ReleaseAsync();
-            var final = await RunFinalAsync(context, run, "final", progress);
+            var final = await RunFinalAsync(context, run, "final", progress, shape.Outcome);
             // Only in the histories of released versions, whose plans lack this stage.
             if (final.Rewrites > 0)
             {
@@ -87,12 +87,13 @@ public static class BatchOrchestrator
         return sum;
     }
 
-    private static async Task<BatchOutcome> RunFinalAsync(TaskOrchestrationContext context, JobRun run, string name, BatchProgress progress)
+    private static async Task<BatchOutcome> RunFinalAsync(
+        TaskOrchestrationContext context, JobRun run, string name, BatchProgress progress, BatchOutcome? known = null)
     {
         progress.Enter(name);
         try
         {
-            var final = await context.CallActivityAsync<BatchOutcome>(
+            var final = known ?? await context.CallActivityAsync<BatchOutcome>(
                 nameof(BatchActivities.RunFinalTask), run, JobOrchestration.Retries);
             if (final.IsUnfinished)
             {

@@ -1,5 +1,3 @@
-using Pipeline.Sql;
-
 namespace Pipeline.Batch;
 
 /// <summary>The dataset that a batch job writes.</summary>
@@ -42,15 +40,6 @@ public sealed record BatchOutputSpec(string Dataset, IReadOnlyList<string> Parti
             "What to do if the dataset already has data: "
                 + "fail, append, replace all of it, or replace only the partitions present in the result.");
     }
-
-    /// <summary>What a statement writes.</summary>
-    internal static BatchOutputSpec Of(WriteStatement statement, string dataset) => statement switch
-    {
-        CreateStatement create => new(dataset, create.PartitionBy, DefaultCompression, create.OrReplace ? Replace : Fail),
-        ViewStatement view => new(dataset, view.PartitionBy, DefaultCompression, Replace),
-        CatalogStatement => new(dataset, [], DefaultCompression, Replace),
-        _ => new(dataset, [], DefaultCompression, statement is InsertStatement ? Append : Change),
-    };
 
     internal static BatchOutputSpec? Read(SpecReader reader, List<SpecFault> faults)
     {

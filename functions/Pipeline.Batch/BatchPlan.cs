@@ -93,6 +93,16 @@ public sealed record BatchPlan(
     [JsonInclude]
     internal IReadOnlyList<string>? ReplaceablePartitions { get; init; }
 
+    /// <summary>For a small write, its data files, which only need to be committed; null for other jobs.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal WrittenRows? WrittenRows { get; init; }
+
+    /// <summary>
+    /// Whether a job may run it although it was made at submission. Whether a table exists or has a log yet, and which rows are new, is
+    /// for the job to find when it starts. A refresh records the versions that it was planned for.
+    /// </summary>
+    internal bool MayPrecedeJob => this is { Statement: null or { Refresh: not null }, Positions: [] };
+
     /// <summary>What it writes.</summary>
     internal JobTarget Target => JobTarget.Of(this);
 

@@ -17,6 +17,9 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     /// <summary>Counts the slots of a cluster, by which large inputs are split.</summary>
     internal ClusterSlots? Slots { get; init; }
 
+    /// <summary>The app's datasets.</summary>
+    internal DatasetCatalog Datasets => datasets;
+
     /// <summary>Checks a document that somebody sent, by planning its job.</summary>
     /// <exception cref="SpecException">The document, the datasets that it names or its query are faulty; all faults at once.</exception>
     public async Task<BatchPlan> CheckAsync(JobSpec spec, CancellationToken cancellationToken) =>
@@ -26,7 +29,8 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     internal Task<LoweredJob> LowerAsync(JobSpec spec, CancellationToken cancellationToken)
     {
         var faults = new List<SpecFault>();
-        return LowerAsync(spec.Find<BatchSpec>() ?? BatchSpec.Read(spec, faults), null, faults, cancellationToken);
+        var read = spec.Find<BatchSpec>() ?? BatchSpec.Read(spec, faults);
+        return LowerAsync(read, spec.CatalogOf(datasets), null, faults, cancellationToken);
     }
 
     /// <summary>Plans a job that is to run.</summary>
@@ -34,30 +38,33 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
     /// <param name="jobId">The job.</param>
     /// <param name="cancellationToken">Stops planning.</param>
     /// <exception cref="SpecException">The spec no longer fits the datasets.</exception>
-    public async Task<BatchPlan> PlanAsync(BatchSpec spec, string jobId, CancellationToken cancellationToken) =>
-        await PlanAsync(await LowerAsync(spec, jobId, [], cancellationToken), jobId, cancellationToken);
+    public Task<BatchPlan> PlanAsync(BatchSpec spec, string jobId, CancellationToken cancellationToken) =>
+        PlanAsync(spec, datasets.ForStatement(), jobId, cancellationToken);
 
-    private async Task<LoweredJob> LowerAsync(BatchSpec spec, string? jobId, List<SpecFault> faults, CancellationToken cancellationToken)
+    /// <summary>The same with the job's own catalog.</summary>
+    internal async Task<BatchPlan> PlanAsync(BatchSpec spec, DatasetCatalog catalog, string jobId, CancellationToken cancellationToken) =>
+        await PlanAsync(await LowerAsync(spec, catalog, jobId, [], cancellationToken), jobId, cancellationToken);
+
+    private async Task<LoweredJob> LowerAsync(
+        BatchSpec spec, DatasetCatalog catalog, string? jobId, List<SpecFault> faults, CancellationToken cancellationToken)
     {
-        if (DeletesHistory(spec) && jobId is null && Caller.Current?.Has(Role.Operator) == false)
-            throw new SpecException(
-                "/query", "Dropping or renaming a dataset deletes its history, so it needs the operator role.", ProblemTypes.Forbidden);
+        if (jobId is null && spec.Handler.WhyOperator(spec) is { } reason) await Operators.EnsureAsync(reason, cancellationToken);
         if (spec.IsErased)
             throw new SpecException("/query", "An erasure has removed the values from this SQL, so it cannot run. Submit a new job.");
+        var lowering = new QueryLowering(catalog, publisher.Tables, queries, Pivots, jobId is not null)
+        {
+            Catalog = Catalog,
+            Streams = publisher.Streams,
+            Schedules = publisher.Schedules,
+        };
         // A query that names tables can be checked against them only if all of them are there.
-        var open = await OpenAsync(spec, jobId is not null, faults, cancellationToken);
+        var open = await OpenAsync(lowering, spec, faults, cancellationToken);
         if (spec.Query.Length > 0 && faults.Exists(f => f.Pointer.StartsWith("/tables", StringComparison.Ordinal)))
         {
             await ParseAsync(spec, faults, cancellationToken);
             spec = spec with { Query = "" };
         }
 
-        var lowering = new QueryLowering(datasets, publisher.Tables, queries, Pivots, jobId is not null)
-        {
-            Catalog = Catalog,
-            Streams = publisher.Streams,
-            Schedules = publisher.Schedules,
-        };
         var lowered = spec.Query.Length == 0 ? new LoweredQuery(spec, open, null, e => e.Message)
             : await lowering.LowerAsync(spec, open, faults, cancellationToken);
         return new LoweredJob(lowered, open, faults);
@@ -104,13 +111,6 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             spec.Statement is not null && fault.Pointer.StartsWith("/output/", StringComparison.Ordinal)
                 ? fault with { Pointer = "/query" } : fault;
     }
-
-    private static bool DeletesHistory(BatchSpec spec) => spec.Statement switch
-    {
-        CatalogStatement statement => statement.Deletes && !SchemaNames.IsTemporary(spec.Output!.Dataset),
-        SchemaStatement statement => statement.Cascades && !SchemaNames.IsTemporary(statement.Schema),
-        _ => false,
-    };
 
     // The query does not run: over no rows, an aggregate still has a result, and a MERGE finds no target row in its source.
     private static BatchPlan EmptyPlan(BatchSpec spec, QueryPlan query, BatchScore? score) => new(
@@ -202,21 +202,24 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
             ? spec.Options with { ParallelTasks = Math.Min(spec.Options.ParallelTasks, slots) } : spec.Options;
 
     // Who submits a job hears at once why a table cannot be opened; a job that runs tries again where that may help.
-    private async Task<List<OpenTable>> OpenAsync(BatchSpec spec, bool forJob, List<SpecFault> faults, CancellationToken cancellationToken)
+    private async Task<List<OpenTable>> OpenAsync(
+        QueryLowering lowering, BatchSpec spec, List<SpecFault> faults, CancellationToken cancellationToken)
     {
+        string[] target = spec is { Statement: not null, Output.Dataset: var written } ? [written] : [];
+        await lowering.Datasets.Relations.ResolveAsync([.. spec.Tables.Select(table => table.Value.Name)], target, cancellationToken);
         var tables = new List<OpenTable>();
         foreach (var (name, dataset) in spec.Tables)
         {
             try
             {
-                tables.Add(await OpenAsync(spec, name, dataset, forJob, cancellationToken));
+                tables.Add(await (spec.Handler.OpenAsync(lowering, spec, name, dataset, cancellationToken)
+                    ?? OpenAsync(lowering.Datasets, spec, name, dataset, cancellationToken)));
             }
-            catch (DatasetNotFoundException) when (spec.Statement is CreateStatement or ViewStatement or CatalogStatement
-                && (Same(spec.Statement.Target, name) || Same((spec.Statement as CatalogStatement)?.NewName ?? "", name)))
+            catch (DatasetNotFoundException) when (spec.Handler.MayLack(name))
             {
                 // The statement creates it, or says itself that it is missing.
             }
-            catch (StorageException e) when (forJob ? !e.MayHeal : !e.IsOutage)
+            catch (StorageException e) when (lowering.IsForJob ? !e.MayHeal : !e.IsOutage)
             {
                 faults.Add(SpecFault.From(BatchSpec.TablePointer(name), e));
             }
@@ -224,17 +227,12 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
         return tables;
     }
 
-    private async Task<OpenTable> OpenAsync(BatchSpec spec, string name, DatasetVersion dataset, bool forJob, CancellationToken ct)
+    private async Task<OpenTable> OpenAsync(
+        DatasetCatalog catalog, BatchSpec spec, string name, DatasetVersion dataset, CancellationToken ct)
     {
-        if (spec.Statement is InsertStatement { Load: { } load } && Same(load.Source, name))
-        {
-            var loader = new FileLoader(datasets, publisher.Tables, spec.Output!.Dataset, load) { IsForJob = forJob };
-            return await loader.OpenAsync(name, dataset, ct);
-        }
-
-        if (dataset.Checkpoint is not null) return await IncrementalTables.OpenAsync(datasets, spec, name, dataset, ct);
-        if (Catalog is null || !InformationSchema.Contains(dataset.Name)) return await OpenTable.OpenAsync(datasets, dataset, name, ct);
-        return OpenTable.OfView(datasets, dataset.Name, name, await InformationSchema.DefineAsync(dataset.Name, Catalog.Value, ct));
+        if (dataset.Checkpoint is not null) return await IncrementalTables.OpenAsync(catalog, spec, name, dataset, ct);
+        if (Catalog is null || !InformationSchema.Contains(dataset.Name)) return await OpenTable.OpenAsync(catalog, dataset, name, ct);
+        return OpenTable.OfView(catalog, dataset.Name, name, await InformationSchema.DefineAsync(dataset.Name, Catalog.Value, ct));
     }
 
     // Splitting pays when there is something to share; otherwise its steps only cost time. Null: not worth it.
@@ -246,10 +244,10 @@ public sealed class BatchPlanner(DatasetCatalog datasets, QueryPlanner queries, 
 
     private static async Task ParseAsync(BatchSpec spec, List<SpecFault> faults, CancellationToken cancellationToken)
     {
-        var sql = spec.Statement is { } statement ? ChangeQuery.Outline(statement) : spec.Query;
+        if (spec.Handler.OutlineOf(spec) is not { } sql) return;
         try
         {
-            if (ShowCreate.Parse(sql) is null) await QueryPlanner.FillAsync(sql, spec.Parameters, cancellationToken);
+            await QueryPlanner.FillAsync(sql, spec.Parameters, cancellationToken);
         }
         catch (SqlException e)
         {

@@ -69,39 +69,75 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         BatchPlan plan, JobRun run, OutputTarget target, IReadOnlyList<string> files, CancellationToken cancellationToken)
     {
         var output = target.Output;
-        var mine = $"{run.JobId}~{run.Run}-";
         var before = await listing.Log.FindAsync(output.Dataset, cancellationToken);
-        if (before is null || !Knows(before, mine))
+        if (!HasCommitted(before, run))
         {
             var partitionBy = output.PartitionBy.Count > 0 || output.Mode == BatchOutputSpec.Replace ? output.PartitionBy
                 : before?.Metadata.PartitionColumns ?? await PartitionColumnsAsync(output, cancellationToken);
             var added = plan.HasNothingNew ? [] : await WriteAsync(plan, run, output, partitionBy, files, cancellationToken);
             if (target.KeepsCommit) added = await WithoutEmptyAsync(output, added, cancellationToken);
-            try
-            {
-                var write = new OutputWrite(plan, run, partitionBy, added);
-                var after = await tables.CommitAsync(
-                    output.Dataset, table => ChangeAsync(write, table), cancellationToken,
-                    replacesAll: output.Mode == BatchOutputSpec.Replace);
-                if (added.Count == 0 && after?.Version == before?.Version && !target.AlwaysNotifies) return;
-            }
-            catch (Exception e) when (e is SpecException or StorageException { MayHeal: false })
-            {
-                await target.AbandonAsync(this, run.JobId, mayStillRun: false, cancellationToken);
-                throw;
-            }
+            var after = await CommitAsync(new OutputWrite(plan, run, partitionBy, added), target, null, cancellationToken);
+            if (!target.Notifies(added, before, after)) return;
         }
 
         CommitTracker.MarkCommitted();
         await target.AfterCommitAsync(this, cancellationToken);
         await SuccessMarkers.WriteAsync(store, output.Dataset, cancellationToken);
+    }
 
-        async Task<TableChange?> ChangeAsync(OutputWrite write, DeltaSnapshot? table)
+    /// <summary>Commits files that are in a table's folder, unless the run has done that. Returns the latest version.</summary>
+    /// <param name="write">The files.</param>
+    /// <param name="target">The table.</param>
+    /// <param name="resolved">Has the table as it was a moment ago; null to resolve it now.</param>
+    /// <param name="ct">Cancels the commit.</param>
+    internal async Task<DeltaSnapshot?> CommitAsync(OutputWrite write, OutputTarget target, RelationCatalog? resolved, CancellationToken ct)
+    {
+        try
         {
-            var hasCommitted = table is not null && Knows(table, mine);
-            var change = hasCommitted ? null : await target.ChangeAsync(this, write, table, cancellationToken);
-            return await Checks.GuardAsync(plan, change, cancellationToken);
+            var replacesAll = target.Output.Mode == BatchOutputSpec.Replace;
+            return await tables.CommitAsync(target.Output.Dataset, ChangeAsync, ct, replacesAll, resolved);
         }
+        catch (Exception e) when (e is SpecException or StorageException { MayHeal: false })
+        {
+            await target.AbandonAsync(this, write.Run.JobId, mayStillRun: false, ct);
+            throw;
+        }
+
+        async Task<TableChange?> ChangeAsync(DeltaSnapshot? table)
+        {
+            var relations = resolved ?? datasets.Relations;
+            var change = HasCommitted(table, write.Run) ? null : await target.ChangeAsync(this, relations, write, table, ct);
+            return await Checks.GuardAsync(write.Plan, change, ct);
+        }
+    }
+
+    /// <summary>Writes the rows of a small write's local file to its table's folder.</summary>
+    internal async Task<List<DeltaAdd>> WriteAsync(SmallWrite write, string rows, CancellationToken ct)
+    {
+        var (plan, output) = (write.Plan, write.Plan.Output!);
+        if ((await FooterReader.ReadAsync(rows, rows, ct)).Rows == 0) return [];
+        if (output.PartitionBy.Count == 0) return [await write.Files.AddAsync(output.Dataset, write.NameOf(0), rows, [], ct)];
+
+        using var folder = TaskFolder.Create();
+        var target = folder.File("partitions");
+        IReadOnlyList<WrittenFile> written;
+        using (var session = TaskSessions.Open(plan.Options, folder, time, plan.Threads))
+        {
+            session.AddTable(new TableSchema("result", ParquetCarrier.WithStoredNames(plan.Written())), [new ParquetFile(rows)]);
+            session.Confine(target + Path.DirectorySeparatorChar);
+            var columns = DeltaTypes.StoredColumns(plan.Written());
+            written = await OutputFiles.WritePartitionsAsync(
+                session, "SELECT * FROM result", columns, target, output.Compression, output.PartitionBy, ct);
+        }
+
+        var added = new List<DeltaAdd>();
+        foreach (var file in written.Where(file => file.Rows > 0).OrderBy(file => file.Path, StringComparer.Ordinal))
+        {
+            var values = DeltaPartition.ValuesOf(file.Partition, output.PartitionBy);
+            added.Add(await write.Files.AddAsync(output.Dataset, write.NameOf(added.Count), file.Path, values, ct));
+        }
+
+        return added;
     }
 
     /// <summary>Removes what a job that did not end has written to a dataset. Where it had replaced data by the time, the new data stays: without it
@@ -196,5 +232,10 @@ public sealed class BatchPublisher(IObjectStore store, DatasetCatalog datasets, 
         return true;
     }
 
-    private static bool Knows(DeltaSnapshot table, string mine) => table.Files.Keys.Concat(table.Removed.Keys).Any(k => k.Path[(k.Path.LastIndexOf('/') + 1)..].StartsWith(mine, StringComparison.Ordinal));
+    private static bool HasCommitted(DeltaSnapshot? table, JobRun run)
+    {
+        var mine = $"{run.JobId}~{run.Run}-";
+        return table is not null && table.Files.Keys.Concat(table.Removed.Keys)
+            .Any(file => file.Path[(file.Path.LastIndexOf('/') + 1)..].StartsWith(mine, StringComparison.Ordinal));
+    }
 }

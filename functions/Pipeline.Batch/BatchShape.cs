@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Jobs;
 
 namespace Pipeline.Batch;
@@ -17,4 +18,9 @@ public sealed record BatchShape(
     JobError? Error = null,
     IReadOnlyList<StageProgress>? Plan = null,
     bool Shuffles = false,
-    bool Races = false);
+    bool Races = false)
+{
+    /// <summary>The outcome of the final task, if the activity that planned has run that too; otherwise null.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal BatchOutcome? Outcome { get; init; }
+}

@@ -47,6 +47,9 @@ public sealed record BatchSpec(
     /// <summary>The statement that <see cref="Query"/> is; null for a SELECT. <see cref="Output"/> is its target.</summary>
     internal WriteStatement? Statement { get; init; }
 
+    /// <summary>Has all that depends on the kind of its statement.</summary>
+    internal StatementHandler Handler { get; init; } = QueryHandler.Instance;
+
     /// <summary>The database table that the result is upserted into; null for none.</summary>
     internal DatabaseSink? Sink { get; init; }
 
@@ -122,56 +125,16 @@ public sealed record BatchSpec(
 
     private static BatchSpec WithStatement(BatchSpec spec, IReadOnlyList<KeyValuePair<string, JsonElement>> values, List<SpecFault> faults)
     {
-        WriteStatement? statement;
         try
         {
-            if (CopyStatement.Parse(spec.Query) is { } copy) return BatchExport.Apply(spec, copy, values);
-            statement = StatementParser.Parse(spec.Query);
+            var handler = StatementHandler.For(StatementParser.Classify(spec.Query));
+            return handler.Bind(spec with { Handler = handler }, values, faults);
         }
         catch (SqlException e)
         {
             faults.Add(SpecFault.From("/query", e));
             return spec with { Query = "" };
         }
-
-        if (statement is null) return spec;
-        if (spec.Output is not null)
-            faults.Add(new SpecFault("/output", "A statement names what it writes. Remove 'output', or write a SELECT."));
-        if (spec.Score is not null)
-            faults.Add(new SpecFault("/score", "Only the rows of a SELECT can be scored. Write them to a dataset with 'output'."));
-        if (spec.Sink is not null)
-            faults.Add(new SpecFault("/sink", "Only the rows of a SELECT can go to a sink. Use a second job."));
-        if (statement is UntargetedStatement) return spec with { Statement = statement, Score = null, Output = null };
-        var (name, target) = spec.Tables.FirstOrDefault(table => NameScope.Same(table.Key, statement.Target));
-        if (target is { IsPast: true } or { Checkpoint: not null })
-            faults.Add(new SpecFault(TablePointer(name),
-                "A statement writes to the latest version of its target. Give only the dataset's name."));
-        var isView = statement is ViewStatement or CatalogStatement;
-        foreach (var (table, _) in spec.Tables.Where(table => isView && table.Value is { IsPast: true } or { Checkpoint: not null }))
-            faults.Add(new SpecFault(TablePointer(table), "This statement takes the latest version. Give only the dataset's name."));
-        if (statement is CatalogStatement { Renames: true } rename)
-            CheckDataset(spec.DatasetOf(rename.NewName!), "/query", faults);
-        var dataset = target?.Name ?? statement.Target;
-        if (SchemaFault(spec, statement, dataset) is { } fault)
-            faults.Add(new SpecFault("/query", fault) { Code = ErrorCodes.NotSupported });
-        return CheckDataset(dataset, "/query", faults)
-            ? spec with { Statement = statement, Score = null, Output = BatchOutputSpec.Of(statement, dataset) } : spec with { Query = "" };
-    }
-
-    private static string? SchemaFault(BatchSpec spec, WriteStatement statement, string dataset)
-    {
-        var isTemporary = SchemaNames.IsTemporary(dataset);
-        return statement switch
-        {
-            _ when InformationSchema.Contains(dataset) => $"{SchemaNames.Information} is read-only.",
-            { IsTemporary: true } when !isTemporary => "A temporary table or view has no schema and no entry in 'tables'. Remove that.",
-            CatalogStatement { Renames: true } rename when SchemaNames.IsTemporary(spec.DatasetOf(rename.NewName!)) != isTemporary =>
-                "A table cannot move into or out of the temporary schema. Copy it with CREATE TABLE … AS.",
-            ViewStatement or CatalogStatement { IsDefinition: true }
-                when !isTemporary && spec.Tables.Any(table => SchemaNames.IsTemporary(table.Value.Name)) =>
-                "The view would outlive a temporary table that it reads. Write CREATE TEMP VIEW, or CREATE OR REPLACE TABLE … AS.",
-            _ => null,
-        };
     }
 
     internal static string TablePointer(string table) => $"/tables/{SpecReader.Escape(table)}";

@@ -191,10 +191,15 @@ internal sealed class OpenTable(DatasetCatalog datasets, DatasetSnapshot dataset
                 c => new ColumnStatistics(c.Statistics.Min, c.Statistics.Max, c.Statistics.NullCount),
                 StringComparer.OrdinalIgnoreCase));
 
-    private static BatchFile Slice(DatasetFile file, IReadOnlyList<int> groups, HashSet<string> stored)
+    private BatchFile Slice(DatasetFile file, IReadOnlyList<int> groups, HashSet<string> stored)
     {
         var sizes = groups.Select(g => Measure(file.Footer, g, stored)).ToList();
-        return new BatchFile(file.Object.Path, file.Object.ETag, groups, sizes.Sum(s => s.Rows), sizes.Sum(s => s.Bytes), file.Partition) { Deletes = file.Deletes };
+        return new BatchFile(file.Object.Path, file.Object.ETag, groups, sizes.Sum(s => s.Rows), sizes.Sum(s => s.Bytes), file.Partition)
+        {
+            Deletes = file.Deletes,
+            // No erasure would evict the files of a connection or of a plain folder.
+            Cacheable = dataset.TableId is not null && !ConnectedName.Is(file.Object.Path) ? file.Object : null,
+        };
     }
 
     /// <summary>The rows of a row group, and the bytes of some of its columns.</summary>

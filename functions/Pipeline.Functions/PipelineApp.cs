@@ -4,6 +4,7 @@ using Microsoft.Azure.Functions.Worker.Core.FunctionMetadata;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Pipeline.Batch;
 using Pipeline.Commands;
 using Pipeline.Governance;
@@ -33,6 +34,7 @@ public static class PipelineApp
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(configuration);
         builder.UseAccess(configuration);
+        builder.UseWhen<TaskUserMiddleware>(TaskUserMiddleware.Concerns);
         builder.Services.AddSingleton<IFunctionMetadataTransformer, StreamEventBindings>();
         builder.Services.AddSingleton<IFunctionMetadataTransformer, HubRetryMetadata>();
         AddServices(builder.Services, configuration);

@@ -80,7 +80,10 @@ internal sealed class JobDataAccess(JobService jobs, IObjectStore store)
     {
         foreach (var dataset in OutputsOf(spec).Where(name => ObjectName.IsSegment(name)))
         {
-            if (await store.FindAsync(DatasetFolders.Container, $"{dataset}/{DatasetPseudonyms.FileName}", ct) is not null) return true;
+            var hasPseudonyms = spec.Catalog is { } catalog
+                ? await catalog.Relations.HasPseudonymsAsync(dataset, ct)
+                : await store.FindAsync(DatasetFolders.Container, DatasetPseudonyms.PathOf(dataset), ct) is not null;
+            if (hasPseudonyms) return true;
         }
 
         return false;

@@ -24,7 +24,7 @@ internal sealed class JobListing(JobService jobs, IEnumerable<IJobKind> kinds, T
             await foreach (var metadata in client.GetAllInstancesAsync(query).WithCancellation(cancellationToken))
             {
                 // The window's end is excluded, so that no job shows in two windows.
-                if (metadata.CreatedAt < until && kinds.Of(metadata) is not null && !(JobService.SubmittedAt(metadata) > after?.CreatedAt)
+                if (metadata.CreatedAt < until && kinds.Of(metadata) is not null && !(JobMetadata.SubmittedAt(metadata) > after?.CreatedAt)
                     && await jobs.ViewAsync(metadata, cancellationToken) is { } job && after?.Precedes(job) != false)
                     waiting.Add(job);
             }

@@ -36,9 +36,6 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     // Serves the requests that wait for a job to change.
     private JobWait Wait => LazyInitializer.EnsureInitialized(ref field, () => new JobWait(Topology, time));
 
-    /// <summary>The id that the current caller's query must have; null for any.</summary>
-    internal string? NewQueryId() => AnalystJobs.NewId(time.GetUtcNow());
-
     /// <summary>Restarts jobs whose instance was stopped.</summary>
     internal JobRecovery Recovery => new(_kinds.Values, store, time);
 
@@ -65,12 +62,30 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     {
         if (id is not null && JobId.Fault(id) is { } fault)
             throw new SpecException("", fault, ProblemTypes.InvalidRequest);
-        (var spec, json) = await ExpandAsync(Read(json, at), cancellationToken);
+        return await StartAsync(client, Read(json, at), id, resumed, cancellationToken);
+    }
+
+    /// <summary>The same for a query that has become a job, with the names that its request has resolved.</summary>
+    internal Task<(string Id, string Kind)> SubmitQueryAsync(
+        DurableTaskClient client, ReadOnlyMemory<byte> json, DatasetCatalog catalog, CancellationToken cancellationToken) =>
+        StartAsync(client, Read(json, catalog), AnalystJobs.NewId(time.GetUtcNow()), null, cancellationToken);
+
+    private async Task<(string Id, string Kind)> StartAsync(
+        DurableTaskClient client, (JobSpec, ReadOnlyMemory<byte>) sent, string? id, Resumption? resumed,
+        CancellationToken cancellationToken)
+    {
+        var (spec, json) = await ExpandAsync(sent, cancellationToken);
+        // A generated id is nobody else's.
+        var isNewId = (id ?? spec.Id) is null;
         id ??= spec.Id ?? JobId.New(time.GetUtcNow());
-        await RefuseExistingAsync(client, id, cancellationToken);
-        var use = await AdmitAsync(id, spec, json, resumed, cancellationToken);
-        var warnings = await UnloadedList.WarningsAsync(store, use, cancellationToken);
-        await RefuseExistingAsync(client, id, cancellationToken);
+        if (!isNewId) await RefuseExistingAsync(client, id, cancellationToken);
+        var now = time.GetUtcNow();
+        var use = await ValidateAsync(id, spec, resumed, cancellationToken);
+        var unloaded = UnloadedList.WarningsAsync(store, use, cancellationToken);
+        await Task.WhenAll(StoreAsync(id, spec, json, use, now, cancellationToken, isNewId), unloaded);
+        await AcceptAsync(id, spec, resumed, cancellationToken);
+        var warnings = await unloaded;
+        if (!isNewId) await RefuseExistingAsync(client, id, cancellationToken);
         var input = new JobInput(id, spec.Name, time.GetUtcNow(), spec.Kind)
         {
             RunSeed = Topology.IsSingleProcess ? null : Guid.NewGuid().ToString("n"),
@@ -89,27 +104,44 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     internal async Task<DataUse> AdmitAsync(
         string id, JobSpec spec, ReadOnlyMemory<byte> json, Resumption? resumed, CancellationToken cancellationToken)
     {
+        var now = time.GetUtcNow();
+        var use = await ValidateAsync(id, spec, resumed, cancellationToken);
+        await StoreAsync(id, spec, json, use, now, cancellationToken);
+        await AcceptAsync(id, spec, resumed, cancellationToken);
+        return use;
+    }
+
+    private async Task<DataUse> ValidateAsync(string id, JobSpec spec, Resumption? resumed, CancellationToken cancellationToken)
+    {
         if (resumed is not null)
             spec.Keep(resumed);
-        var now = time.GetUtcNow();
-        var use = await AdmissionOf(spec).ValidateAsync(DataFlow.OfJob(id), cancellationToken);
-        await StoreAsync(id, spec, json, use, now, cancellationToken);
+        var rules = IGuardedStore.PrefetchAsync(store, JobFiles.Container, JobFiles.Spec(id), cancellationToken);
+        var validating = AdmissionOf(spec).ValidateAsync(DataFlow.OfJob(id), cancellationToken);
+        await Task.WhenAll(validating, rules).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await validating;
+    }
+
+    private async Task AcceptAsync(string id, JobSpec spec, Resumption? resumed, CancellationToken cancellationToken)
+    {
         if (resumed is not null)
             await WorkflowFiles.WriteAsync(store, WorkflowFiles.Resumed(id), resumed, cancellationToken);
         if (Observer is not null)
             await Observer.AcceptedAsync(id, spec.Kind, cancellationToken);
-        return use;
     }
 
     /// <summary>Stores a job's spec and its owner.</summary>
     internal async Task StoreAsync(
-        string id, JobSpec spec, ReadOnlyMemory<byte> json, DataUse use, DateTimeOffset now, CancellationToken cancellationToken)
+        string id, JobSpec spec, ReadOnlyMemory<byte> json, DataUse use, DateTimeOffset now, CancellationToken cancellationToken,
+        bool isNewId = false)
     {
         // The spec is the claim on the id. A claim without an orchestration is what a host leaves that died right here: the sender
         // was not answered and sends again, which must succeed, but only with the same spec.
-        if (!await specs.AddAsync(id, spec, json, use, cancellationToken))
+        var claiming = specs.AddAsync(id, spec, json, use, cancellationToken);
+        if (!isNewId && !await claiming)
             throw Exists(id);
-        await JobOwnerFile.WriteAsync(store, id, use, now, cancellationToken);
+        await Task.WhenAll(claiming, JobOwnerFile.WriteAsync(store, id, use, now, cancellationToken));
+        if (!await claiming)
+            throw Exists(id);
         await new JobDataAccess(this, store).MarkAsync(id, spec, cancellationToken);
     }
 
@@ -152,6 +184,15 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
         return (spec, ReferenceEquals(spec, sent) ? json : JsonSerializer.SerializeToUtf8Bytes(spec.Document, StoredJson.Options));
     }
 
+    /// <summary>The same for a request that has a catalog already.</summary>
+    /// <inheritdoc cref="Parse"/>
+    internal (JobSpec Spec, ReadOnlyMemory<byte> Json) Read(ReadOnlyMemory<byte> json, DatasetCatalog catalog)
+    {
+        var read = Read(json);
+        read.Spec.Catalog = catalog;
+        return read;
+    }
+
     /// <summary>Completes a spec that refers to something stored, and applies a workflow's prefix and selection.</summary>
     internal async Task<(JobSpec Spec, ReadOnlyMemory<byte> Json)> ExpandAsync(
         (JobSpec Spec, ReadOnlyMemory<byte> Json) sent, CancellationToken cancellationToken, bool isStep = false)
@@ -161,7 +202,7 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
 
         (JobSpec, ReadOnlyMemory<byte>) Or(JsonObject? changed) =>
             changed is not null && JsonSerializer.SerializeToUtf8Bytes(changed, StoredJson.Options) is var json
-                ? (Parse(json), json) : sent;
+                ? (Parse(json) with { Catalog = sent.Spec.Catalog }, json) : sent;
     }
 
     /// <summary>The data that a spec reads and writes, without checking the rest.</summary>
@@ -391,45 +432,19 @@ public sealed class JobService(IEnumerable<IJobKind> kinds, JobSpecs specs, IObj
     private static ConflictException Exists(string id) =>
         new($"A job with the id '{id}' already exists. Choose another id, or omit it to generate one.");
 
-    internal static DateTimeOffset SubmittedAt(OrchestrationMetadata metadata) =>
-        metadata.ReadInputAs<JobInput>()?.SubmittedAt is { } at && at < metadata.CreatedAt ? at : metadata.CreatedAt;
-
     /// <summary>A job as the task hub has it; null for an orchestration that is not a job.</summary>
     internal async ValueTask<JobView?> ViewAsync(OrchestrationMetadata metadata, CancellationToken cancellationToken)
     {
         if (_kinds.Values.Of(metadata) is not { } kind)
             return null;
-        var status = Status(metadata.RuntimeStatus);
-        var state = metadata.SerializedCustomStatus is null or "null" ? null : metadata.ReadCustomStatusAs<JobState>();
-        if (status == JobStatus.Failed && state?.Error is { IsCancellation: true })
-            status = JobStatus.Canceled;
-        var output = status == JobStatus.Completed ? metadata.ReadOutputAs<JobOutput>() : null;
-        var error = status == JobStatus.Failed ? state?.Error ?? new JobError(metadata.FailureDetails?.ErrorMessage ?? metadata.SerializedOutput ?? "The job failed without a message.") : null;
-        var input = metadata.ReadInputAs<JobInput>();
-        if (output is not null && input?.Warnings is { } warnings)
-            output = output with { Warnings = [.. warnings.Union(output.Warnings ?? [])] };
-        var job = new JobView(
-            metadata.InstanceId, kind.Kind, input?.Name ?? "", status, SubmittedAt(metadata),
-            metadata.LastUpdatedAt, state?.Progress, output, error, state?.Tasks)
-        {
-            Owner = input?.Owner?.Name,
-        };
-        if (status == JobStatus.Running && state?.LiveRun is { } run)
+        var (input, state) = (metadata.ReadInputAs<JobInput>(), JobMetadata.StateOf(metadata));
+        var job = JobMetadata.ViewOf(metadata, kind.Kind, input, state);
+        if (job.Status == JobStatus.Running && state?.LiveRun is { } run)
             job = await LiveProgress.ApplyAsync(store, job, run, cancellationToken);
         if (Queue is not null)
             job = await Queue.ExplainAsync(job, cancellationToken);
-        if (status == JobStatus.Failed)
+        if (job.Status == JobStatus.Failed)
             job = await Recovery.ExplainAsync(job, metadata, cancellationToken);
         return input?.Restarts?.ShowOn(job) ?? job;
     }
-
-    private static JobStatus Status(OrchestrationRuntimeStatus status) => status switch
-    {
-        OrchestrationRuntimeStatus.Pending => JobStatus.Pending,
-        OrchestrationRuntimeStatus.Suspended => JobStatus.Suspended,
-        OrchestrationRuntimeStatus.Completed => JobStatus.Completed,
-        OrchestrationRuntimeStatus.Failed => JobStatus.Failed,
-        OrchestrationRuntimeStatus.Terminated => JobStatus.Canceled,
-        _ => JobStatus.Running,
-    };
 }

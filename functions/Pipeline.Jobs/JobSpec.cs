@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Pipeline.Storage;
 
 namespace Pipeline.Jobs;
 
@@ -25,6 +26,12 @@ public sealed record JobSpec(string Kind, string Name, string? Id, JsonElement D
 
     /// <summary>Its weight among its owner's jobs: see <see cref="JobShare"/>. Null for the default.</summary>
     internal int? Priority { get; private init; }
+
+    /// <summary>The names that its admission has resolved; null before that. The job resolves them again when it starts.</summary>
+    internal DatasetCatalog? Catalog { get; set; }
+
+    /// <summary>That catalog, which is made of the app's if there is none yet.</summary>
+    internal DatasetCatalog CatalogOf(DatasetCatalog datasets) => Catalog ??= datasets.ForStatement();
 
     /// <summary>Reads the JSON and the envelope; the kind reads the rest, and <see cref="Read"/> gives it the envelope's faults.</summary>
     /// <exception cref="SpecException">It is not JSON, is too large, or of no known kind.</exception>

@@ -47,18 +47,14 @@ internal static class MonitoringServices
             OtlpExport.Add(builder.Services, otlp);
         if (otlp.Traces)
             builder.UseMiddleware<RequestTraceMiddleware>();
-        builder.UseWhen<TaskMiddleware>(IsActivity);
+        builder.UseWhen<TaskMiddleware>(TaskUserMiddleware.Concerns);
     }
 
-    private static bool IsActivity(FunctionContext context) => context.FunctionDefinition.InputBindings.Values
-        .Any(binding => string.Equals(binding.Type, "activityTrigger", StringComparison.OrdinalIgnoreCase));
-
-    private sealed class TaskMiddleware(IJobObserver observer, IObjectStore store) : IFunctionsWorkerMiddleware
+    private sealed class TaskMiddleware(IJobObserver observer) : IFunctionsWorkerMiddleware
     {
         public async Task Invoke(FunctionContext context, FunctionExecutionDelegate next)
         {
             JobTask.SetObserver(observer);
-            using var access = AccessContext.Enter(token => JobOwnerFile.ReadCurrentAsync(store, token));
             await next(context);
         }
     }

@@ -59,9 +59,10 @@ public sealed class QueryPlanner
     internal static async Task<IReadOnlyList<string>> SpellingsAsync(
         string sql, IReadOnlyList<KeyValuePair<string, string>> parameters, CancellationToken cancellationToken)
     {
-        if (ShowGrants.Parse(sql) is not null) return [];
-        if (ShowCreate.Parse(sql) is { } show) return [show.Table];
-        if (CopyStatement.Parse(sql) is { } copy) (sql, parameters) = (copy.Query, copy.OfQuery(parameters));
+        var statement = SqlTokens.StartsWith(sql, "SHOW", "COPY") ? StatementParser.Classify(sql) : null;
+        if (statement is ShowGrants) return [];
+        if (statement is ShowCreate show) return [show.Table];
+        if (statement is CopyStatement copy) (sql, parameters) = (copy.Query, copy.OfQuery(parameters));
         // A request asks several times. No statement starts like this key.
         var key = $"tables of {sql}";
         if (parameters.Count == 0 && SqlParser.Known(key) is { } known) return known;

@@ -10,12 +10,15 @@ namespace Pipeline.Storage;
 
 /// <summary>Objects as block blobs of an Azure Storage account, or of Azurite.</summary>
 /// <remarks>The client library repeats requests that failed on the way; what reaches the caller has failed for good or too often.</remarks>
-public sealed class BlobObjectStore : IObjectStore
+public sealed class BlobObjectStore : IObjectStore, IFolderStore
 {
     // At most this much of an upload is in memory: the library holds a block for each request under way.
     private const int BlockBytes = 8 << 20;
     private const int ParallelBlocks = 4;
     private const int ParallelDeletes = 32;
+
+    // More than one, because an account with a hierarchical namespace lists folders before their first blob.
+    private const int ProbePageSize = 8;
 
     private const string WriteMark = "pipelinewrite";
     private const string OneLakeDomain = ".fabric.microsoft.com";
@@ -215,6 +218,22 @@ public sealed class BlobObjectStore : IObjectStore
         return null;
     }
 
+    Task<List<string>> IFolderStore.ListFoldersAsync(string container, string prefix, CancellationToken ct)
+    {
+        var options = new GetBlobsByHierarchyOptions { Prefix = prefix, Delimiter = "/" };
+        var entries = Container(container).GetBlobsByHierarchyAsync(options, ct);
+        var folders = entries.Where(entry => entry.IsPrefix).Select(entry => entry.Prefix[..^1]);
+        return CollectAsync(folders, container, prefix, ct);
+    }
+
+    async Task<bool> IFolderStore.HasObjectsAsync(string container, string folder, CancellationToken ct)
+    {
+        var options = new GetBlobsOptions { Prefix = folder, Traits = BlobTraits.Metadata };
+        var pages = Container(container).GetBlobsAsync(options, ct).AsPages(pageSizeHint: ProbePageSize);
+        var blobs = pages.SelectMany(page => page.Values).Where(blob => !IsFolder(blob.Metadata));
+        return (await CollectAsync(blobs.Take(1), container, folder, ct)).Count > 0;
+    }
+
     /// <summary>Deletes the previous versions below a prefix. With soft delete on, this starts their retention period.</summary>
     internal async Task DeletePreviousVersionsAsync(string container, string prefix, CancellationToken ct)
     {
@@ -344,6 +363,22 @@ public sealed class BlobObjectStore : IObjectStore
                 container.Name, blob.Name, blob.Properties.ContentLength ?? 0,
                 Name(blob.Properties.ETag ?? default), blob.Properties.LastModified ?? default);
             yield return _restored.Apply(listed, blob.Metadata);
+        }
+    }
+
+    private async Task<List<T>> CollectAsync<T>(IAsyncEnumerable<T> listing, string container, string prefix, CancellationToken ct)
+    {
+        try
+        {
+            return await listing.ToListAsync(ct);
+        }
+        catch (RequestFailedException e) when (e.ErrorCode == BlobErrorCode.ContainerNotFound)
+        {
+            return [];
+        }
+        catch (Exception e) when (IsOfService(e))
+        {
+            throw Failure(e, "listed", container, prefix);
         }
     }
 

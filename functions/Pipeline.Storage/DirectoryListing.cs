@@ -10,6 +10,11 @@ internal static class DirectoryListing
         return Walk(new DirectoryInfo(Path.Combine(directory, folder)), folder, prefix, [], ct);
     }
 
+    /// <summary>The names of the folders in a directory that start with a prefix.</summary>
+    public static List<string> Folders(string directory, string prefix) =>
+        [.. Entries(new DirectoryInfo(directory)).Select(found => found.Entry).OfType<DirectoryInfo>().Select(folder => folder.Name)
+            .Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
+
     /// <summary>The names of a folder's files and folders; none if it does not exist.</summary>
     public static List<string> Names(string folder)
     {

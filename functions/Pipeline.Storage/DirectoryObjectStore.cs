@@ -12,7 +12,7 @@ namespace Pipeline.Storage;
 /// <para>Unlike Blob storage, a file system has no object below another (<c>a</c> and <c>a/b</c>). Some file systems take names that
 /// differ only in case for one. There, an object is still found only by its exact name, and writing a second spelling fails.</para>
 /// </remarks>
-public sealed class DirectoryObjectStore : IObjectStore
+public sealed class DirectoryObjectStore : IObjectStore, IFolderStore
 {
     // Of the store itself; no container can have that name.
     private const string Private = ".store";
@@ -183,6 +183,23 @@ public sealed class DirectoryObjectStore : IObjectStore
 
     /// <summary>Runs an action during which no process changes an object: writes and deletions wait, reads continue.</summary>
     internal Task FreezeAsync(Action action, CancellationToken ct) => _locks.HoldAllAsync(action, ct);
+
+    Task<List<string>> IFolderStore.ListFoldersAsync(string container, string prefix, CancellationToken ct)
+    {
+        ObjectName.CheckContainer(container);
+        EnsureThere(container, prefix);
+        try
+        {
+            return Task.FromResult(DirectoryListing.Folders(FolderOf(container), prefix));
+        }
+        catch (Exception e) when (Unavailable(e, container, prefix, "listed") is { } unavailable)
+        {
+            throw unavailable;
+        }
+    }
+
+    Task<bool> IFolderStore.HasObjectsAsync(string container, string folder, CancellationToken ct) =>
+        ListAsync(container, folder, ct).AnyAsync(ct).AsTask();
 
     private IEnumerable<ObjectInfo> List(string container, string prefix, CancellationToken ct)
     {

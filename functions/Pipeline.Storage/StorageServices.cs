@@ -23,9 +23,16 @@ public static class StorageServices
                 provider.GetRequiredService<StorageConnections>()),
             provider.GetRequiredService<TimeProvider>()));
         services.TryAddSingleton<IDataPolicy, NoDataPolicy>();
-        services.TryAddSingleton<FooterReader>();
+        services.TryAddSingleton(provider =>
+            new FooterReader(provider.GetRequiredService<IObjectStore>(), provider.GetRequiredService<TimeProvider>()));
         services.TryAddSingleton(TableRetention.Read(configuration));
-        services.TryAddSingleton<DatasetListing>();
+        services.TryAddSingleton(provider =>
+        {
+            var listing = ActivatorUtilities.CreateInstance<DatasetListing>(provider);
+            var footers = provider.GetRequiredService<FooterReader>();
+            listing.Log.OnPurge = dataset => footers.EvictBelow($"{dataset}/");
+            return listing;
+        });
         services.TryAddSingleton(provider => new PseudonymKeys(provider.GetRequiredService<IObjectStore>(), configuration, provider.GetRequiredService<TimeProvider>()));
         services.TryAddSingleton<DatasetPseudonyms>();
         services.TryAddSingleton<PseudonymRewriter>();

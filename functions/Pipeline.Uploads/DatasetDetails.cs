@@ -21,7 +21,7 @@ internal static class DatasetDetails
     {
         try
         {
-            if (dataset.Fault is not null || await datasets.Log.FindAsync(dataset.Name, ct) is not { HasSchema: true } table)
+            if (dataset.Fault is not null || (await datasets.Relations.FindAsync(dataset.Name, ct)).Table is not { HasSchema: true } table)
                 return dataset;
             var rows = DatasetCatalog.SnapshotOf(table).Files.Select(file => file.Rows).ToList();
             return dataset with { Rows = rows.Contains(null) ? null : rows.Sum(), UpdatedAt = table.CommittedAt };

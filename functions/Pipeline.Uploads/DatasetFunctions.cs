@@ -24,8 +24,9 @@ public sealed class DatasetFunctions(DatasetCatalog datasets, DatasetReader read
         CancellationToken cancellationToken)
     {
         var hasDetails = Responses.Number(request.Query, "details", 0, 1) == 1;
-        var listed = await UnloadedViews.ListAsync(datasets, cancellationToken);
-        return Responses.Ok(hasDetails ? await DatasetDetails.AddAsync(datasets, listed, cancellationToken) : listed);
+        var catalog = datasets.ForStatement();
+        var listed = await UnloadedViews.ListAsync(catalog, cancellationToken);
+        return Responses.Ok(hasDetails ? await DatasetDetails.AddAsync(catalog, listed, cancellationToken) : listed);
     }
 
     /// <summary>Shows one dataset with its columns.</summary>

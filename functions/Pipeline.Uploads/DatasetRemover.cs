@@ -1,3 +1,4 @@
+using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Uploads;
@@ -29,8 +30,9 @@ public sealed class DatasetRemover(IObjectStore store, DatasetListing listing, T
     internal async Task EnsureIsNoStreamAsync(string dataset, CancellationToken cancellationToken)
     {
         ObjectName.CheckSegment(dataset);
-        if ((await new Relations(store, listing.Log).ReadAsync(dataset, cancellationToken))?.View?.Stream?.Noun() is { } noun)
-            throw new ConflictException($"'{dataset}' is part of a stream. Remove it with DROP {noun.ToUpperInvariant()}.");
+        var relation = await new RelationCatalog(store, listing.Log).FindOrUnreadableAsync(dataset, cancellationToken);
+        if (relation.View?.Stream?.RelationKind() is { } kind)
+            throw new ConflictException($"'{dataset}' is part of a stream. Remove it with DROP {kind.Keywords()}.");
     }
 
     /// <summary>Whether a dataset's folder has more objects than this.</summary>

@@ -69,8 +69,8 @@ public sealed class ViewSubscriptions(
         List<string> parts = [subscription.Path, subscription.ETag];
         foreach (var name in names)
         {
-            parts.Add(await datasets.Log.FindAsync(name, ct) is { } table ? $"{table.Metadata.Id} {SqlText.Number(table.Version)}"
-                : (await ViewFiles.FindAsync(store, name, ct))?.Query ?? "");
+            var relation = await new RelationCatalog(store, datasets.Log).FindAsync(name, ct);
+            parts.Add(relation.Table is { } table ? $"{table.Metadata.Id} {SqlText.Number(table.Version)}" : relation.View?.Query ?? "");
         }
 
         return Fingerprint.Of(parts);

@@ -8,15 +8,17 @@ namespace Pipeline.Api;
 /// <param name="Role">What the caller may do.</param>
 /// <param name="Name">A name for logs: <c>key:</c> and the key's name or the first characters of its hash, <c>entra:</c> and the user's name, or
 /// <c>volunteer:</c> and the id.</param>
-public sealed record Caller(Role Role, string Name)
+public sealed record Caller(Role Role, string Name) : ICaller
 {
     private const string VolunteerPrefix = "volunteer:";
 
     private static readonly object s_item = new();
-    private static readonly AsyncLocal<Caller?> s_current = new();
 
     /// <summary>Whose request the running code works for, for logs; null where it is nobody's.</summary>
-    public static Caller? Current => s_current.Value;
+    public static Caller? Current => AccessContext.Caller as Caller;
+
+    // A volunteer gets only what a job's owner has published.
+    Identity? ICaller.User => Role == Role.Volunteer ? null : ToIdentity();
 
     /// <summary>The object ids of the caller's groups in Microsoft Entra, separated by spaces; null for none.</summary>
     internal string? EntraGroups { get; init; }
@@ -51,11 +53,5 @@ public sealed record Caller(Role Role, string Name)
     }
 
     /// <summary>Acts as this caller until the calling asynchronous method ends.</summary>
-    internal void Enter()
-    {
-        s_current.Value = this;
-        // A volunteer gets only what a job's owner has published.
-        if (Role != Role.Volunteer)
-            AccessContext.Enter(ToIdentity());
-    }
+    internal void Enter() => AccessContext.Enter(this);
 }

@@ -7,11 +7,9 @@ namespace Pipeline.Batch;
 /// <summary>Describes the schemas, tables and views that queries can name.</summary>
 internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queries, JobService jobs)
 {
-    public const string Table = "table";
-    public const string View = "view";
-    public const string MaterializedView = "materialized view";
+    public static readonly string Table = RelationKind.Table.Noun();
+    public static readonly string View = RelationKind.View.Noun();
 
-    private const string Sink = "sink";
     private const int ParallelReads = 8;
 
     // A view of information_schema is described without its rows, which describe that view.
@@ -26,8 +24,7 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
         if (granted.Count == all.Count) return all;
 
         // A closed schema is listed for the sake of the tables in it that the user may read.
-        var views = await ViewFiles.ListAsync(datasets.Store, ct).ToListAsync(ct);
-        var needed = (await datasets.ListAsync(ct)).Select(table => table.Name).Concat(views).Select(SchemaNames.PrefixOf)
+        var needed = (await datasets.Summaries.ListAsync(ct)).Where(one => one.IsRelation).Select(one => SchemaNames.PrefixOf(one.Name))
             .Append(SchemaNames.Public).ToHashSet(StringComparer.OrdinalIgnoreCase);
         return [.. all.Where(schema => granted.Contains(schema) || needed.Contains(schema.Name))
             .Select(schema => granted.Contains(schema) ? schema : schema with { Comment = null })];
@@ -37,19 +34,21 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
     public Task<IReadOnlyList<CatalogTable>> ListAsync(SqlSession session, CancellationToken ct) => ListAsync(session, only: null, ct);
 
     /// <summary>The same, or only the one of a name.</summary>
-    public async Task<IReadOnlyList<CatalogTable>> ListAsync(SqlSession session, string? only, CancellationToken ct)
+    public async Task<IReadOnlyList<CatalogTable>> ListAsync(SqlSession session, string? only, CancellationToken ct) =>
+        s_isDescribing.Value ? [] : await new CatalogReader(datasets.ForStatement(), queries, jobs).ReadAsync(session, only, ct);
+
+    private async Task<IReadOnlyList<CatalogTable>> ReadAsync(SqlSession session, string? only, CancellationToken ct)
     {
-        if (s_isDescribing.Value) return [];
-        var schemaOf = await datasets.Schemas.ReadMembershipAsync(ct);
-        var views = await ViewFiles.ListAsync(datasets.Store, ct).ToListAsync(ct);
-        var temporary = session.TemporarySchema is { } own ? await new Relations(datasets).ListAsync($"{own}.", ct) : [];
-        var tables = (await datasets.ListAsync(ct)).Select(table => new CatalogTable(table.Name, Table, [], table.Bytes))
-            .Concat(views.Select(name => new CatalogTable(name, View, [], 0))).Select(table => In(schemaOf(table.Name), table))
+        var stored = only is null ? await datasets.Summaries.ListAsync(ct) : await datasets.Summaries.FindAsync(only, ct);
+        var temporary = session.TemporarySchema is { } own ? await datasets.Relations.ListAsync($"{own}.", ct) : [];
+        var tables = stored.Where(one => one.IsRelation)
+            .Select(one => In(one.Schema, new CatalogTable(one.Name, one.IsDefinition ? View : Table, [], one.Dataset?.Bytes ?? 0)))
             .Concat(temporary.Select(one => In(SchemaNames.Temporary, new(one.Name, one.Table is null ? View : Table, [], 0))))
             .Where(table => only is null || table.Name == only).OrderBy(table => table.Name, StringComparer.Ordinal).ToArray();
+        var described = new CatalogTable?[tables.Length];
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };
-        await Parallel.ForAsync(0, tables.Length, options, async (i, token) => tables[i] = await DescribeAsync(tables[i], token));
-        return [.. tables.Where(table => table.Kind != Sink)];
+        await Parallel.ForAsync(0, tables.Length, options, async (i, token) => described[i] = await DescribeAsync(tables[i], token));
+        return [.. described.OfType<CatalogTable>()];
 
         static CatalogTable In(string? schema, CatalogTable table) =>
             schema is null ? table : table with { Schema = schema, Table = SchemaNames.WithoutPrefix(table.Name) };
@@ -77,41 +76,44 @@ internal sealed class CatalogReader(DatasetCatalog datasets, DirectQueries queri
     /// <summary>Whether a name, in any case, is that of a source.</summary>
     public async Task<bool> IsSourceAsync(string dataset, CancellationToken ct) =>
         !ConnectedName.Is(dataset) && await datasets.Names.ResolveAsync(dataset, ct) is { } stored
-        && (await new Relations(datasets).ReadAsync(stored, ct))?.View?.Stream?.Kind == StreamPartKind.Source;
+        && (await datasets.Relations.FindOrUnreadableAsync(stored, ct)).Kind == RelationKind.Source;
 
     private async Task<IReadOnlyList<ColumnSchema>> DescribeViewAsync(string name, CancellationToken ct)
     {
         Nesting.EnsureStack();
         s_isDescribing.Value = true;
         var json = await QuerySpec.MakeAsync($"FROM {SqlText.Name(name)}", "query", [], datasetOf: null, ct);
-        var (spec, _) = await jobs.ExpandAsync(jobs.Read(json), ct, isStep: true);
+        var (spec, _) = await jobs.ExpandAsync(jobs.Read(json, datasets.ForStatement()), ct, isStep: true);
         if (await datasets.Access.AdmitAsync(jobs.KindOf(spec).Use(spec, "query"), ct) is { } denial)
             throw new DataPolicyException(DataAccess.Rule, denial);
         return [.. (await queries.DescribeAsync(spec, ct)).Select(column => new ColumnSchema(column.Name, column.Type))];
     }
 
-    private async Task<CatalogTable> DescribeAsync(CatalogTable table, CancellationToken ct)
+    // Null for a sink, which no query can name.
+    private async Task<CatalogTable?> DescribeAsync(CatalogTable table, CancellationToken ct)
     {
         try
         {
-            if (table.Kind == View && await ViewFiles.FindAsync(datasets.Store, table.Name, ct) is { } view)
+            var relation = await datasets.Relations.FindAsync(table.Name, ct);
+            if (relation is StoredDefinition { View: var view })
             {
                 table = table with { Query = view.Query, Comment = view.Comment, Owner = await OwnerAsync(view.Creator?.Name) };
                 if (view.Stream is { Kind: StreamPartKind.Source } source)
                     return With(table with { Query = StreamDefinitionWriter.Write(view) }, TableDefinition.Of(view, source.Columns));
-                if (view.Stream is not null) return table with { Kind = Sink };
+                if (view.Stream is not null) return null;
                 table = table with { Inputs = view.Tables };
                 return With(table, TableDefinition.Of(view, await DescribeViewAsync(table.Name, ct)));
             }
 
-            if (await datasets.Log.FindAsync(table.Name, ct) is not { HasSchema: true } log)
+            if (relation.Table is not { HasSchema: true } log)
                 return With(table, TableDefinition.Of((await datasets.FindAsync(table.Name, ct)).Table(table.Name).Columns));
             table = With(table, TableDefinition.Of(log)) with { Owner = await OwnerAsync(TableRules.CreatorOf(log)) };
-            if (StreamingViews.Of(log) is { } streamed)
-                return table with { Kind = MaterializedView, Query = streamed.Query, Inputs = streamed.Tables, IsStreaming = true };
-            if (ViewState.Of(log) is not { } state) return table;
+            table = table with { Kind = relation.Kind!.Value.Noun() };
+            if (relation is StreamingView { View: var streamed })
+                return table with { Query = streamed.Query, Inputs = streamed.Tables, IsStreaming = true };
+            if (relation is not RefreshedView { State: var state }) return table;
             var inputs = state.Inputs().Where(input => !ViewDefinition.IsSourceName(input.Key)).ToDictionary();
-            return table with { Kind = MaterializedView, Query = state.Query, Inputs = inputs, RefreshChecks = state.Checks };
+            return table with { Query = state.Query, Inputs = inputs, RefreshChecks = state.Checks };
         }
         catch (Exception e) when (e is SpecException or SqlException or StorageException { IsUnavailable: false })
         {

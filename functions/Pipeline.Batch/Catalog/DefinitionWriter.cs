@@ -20,7 +20,7 @@ internal static class DefinitionWriter
         if (tokens.AtEnd && table?.View?.Stream is { } part)
             return $"DESCRIBE {SqlText.EmptySelect(part.Columns)}";
         if (!tokens.AtEnd || table is not { IsPast: false, Dataset.Version: not null }) return null;
-        if (await datasets.Log.FindAsync(table.Dataset.Name, ct) is not { } log) return null;
+        if ((await datasets.ResolveMountedAsync(table.Dataset.Name, ct)).Table is not { } log) return null;
         var definition = TableDefinition.Of(log);
         var rows = definition.Columns.Select(c => (string?[])[c.Name, c.Type, c.IsNotNull ? "NO" : "YES", KeyOf(c.Name), c.Default, null]);
         return definition.HasRules() ? QuerySpec.OfRows(s_described.Select(column => new ColumnSchema(column, "VARCHAR")), rows) : null;
@@ -37,10 +37,11 @@ internal static class DefinitionWriter
         if (InformationSchema.Has(dataset.Name) || !ObjectName.IsSegment(dataset.Name) || ConnectedName.Is(table.Schema.Name))
             throw new StorageException($"No statement has created '{table.Schema.Name}'. DESCRIBE lists its columns.");
         var name = await NameAsync(dataset.Name, datasets, ct);
-        var log = dataset.Version is null ? null : await datasets.Log.FindAsync(dataset.Name, ct);
+        var relation = await datasets.Relations.FindAsync(dataset.Name, ct);
+        var log = relation.Table;
         var timing = log is null ? "" : await TimingCommands.ToSqlAsync(datasets, log, name, ct);
-        if (await StreamingViews.FindPartAsync(datasets, dataset.Name, ct) is { Stream: { } part } streamed)
-            return $"CREATE {part.Noun().ToUpperInvariant()} {name}{StreamDefinitionWriter.Write(streamed)};{timing}";
+        if (relation.View is { Stream: { } part } streamed)
+            return $"CREATE {part.RelationKind().Keywords()} {name}{StreamDefinitionWriter.Write(streamed)};{timing}";
         if (table.View is { } view)
         {
             var commented = (view.ColumnComments?.Keys ?? []).Select(column => new ColumnSchema(column, ""));
@@ -49,7 +50,7 @@ internal static class DefinitionWriter
 
         var definition = log is null ? TableDefinition.Of(table.Schema.Columns) : TableDefinition.Of(log);
         var layout = Clause("PARTITIONED BY", dataset.PartitionColumns) + Clause("CLUSTER BY", dataset.ClusterColumns);
-        if (ViewState.Of(log) is { } state)
+        if (relation is RefreshedView { State: var state })
             return Script("MATERIALIZED VIEW", name, $"{layout}{ViewChecks.ToSql(state)} AS\n{state.Query}", definition) + timing;
         var foreign = (log is null ? [] : TableRules.ForeignConstraints(log))
             .Select(check => new CheckConstraint(check.Key[TableConstraints.DeltaPrefix.Length..], [], check.Value ?? ""));
@@ -60,7 +61,7 @@ internal static class DefinitionWriter
 
     private static async Task<string> NameAsync(string dataset, DatasetCatalog datasets, CancellationToken ct)
     {
-        var schema = SchemaNames.IsTemporary(dataset) ? SchemaNames.Temporary : (await datasets.Schemas.ReadMembershipAsync(ct))(dataset);
+        var schema = SchemaNames.IsTemporary(dataset) ? SchemaNames.Temporary : await datasets.Schemas.SchemaOfAsync(dataset, ct);
         return schema is null ? SqlText.Name(dataset) : $"{SqlText.Name(schema)}.{SqlText.Name(SchemaNames.WithoutPrefix(dataset))}";
     }
 

@@ -28,7 +28,7 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
     internal async Task<IReadOnlyList<ResultColumn>> DescribeAsync(JobSpec spec, CancellationToken cancellationToken)
     {
         var read = BatchSpec.Read(spec);
-        if (read.Statement is not null || read.Export is not null) throw new SpecException("/query", "Only a SELECT can be described.");
+        if (!read.Handler.IsQuery) throw new SpecException("/query", "Only a SELECT can be described.");
         // As one task, which takes the least planning.
         spec.Keep(read with { Options = read.Options with { TaskSize = long.MaxValue / 4, ShufflePartitions = null } });
         return [.. (await planner.CheckAsync(spec, cancellationToken)).Written().Select(c => new ResultColumn(c.Name, c.Type))];
@@ -39,7 +39,7 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
     {
         if (spec.Find<LoweredJob>() is { } known) return known;
         var read = spec.Once(BatchSpec.Read);
-        if (read.Statement is not null || read.Export is not null) return null;
+        if (!read.Handler.IsQuery) return null;
         spec.Keep(read with { Options = read.Options with { TaskSize = MostBytes } });
         var job = await planner.LowerAsync(spec, cancellationToken);
         spec.Keep(job);
@@ -105,7 +105,7 @@ public sealed class DirectQueries(BatchPlanner planner, BatchInputs inputs, Time
             StatementTimeout = s_longest,
             TempDirectory = folder.Path,
         }, time);
-        var input = new TaskInput(session, folder);
+        var input = new TaskInput(session, folder) { UsesCache = true };
         await inputs.AddAsync(input, plan, new JobRun("query", "direct"), plan.FinalInputs, ct);
         var path = folder.File("result");
         session.Confine(path);

@@ -43,24 +43,26 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     private async Task<IActionResult> RunRequestAsync(HttpRequest request, DurableTaskClient client, CancellationToken cancellationToken)
     {
         var body = await Responses.ReadBodyAsync(request, SpecJson.MaxBytesWithQuery, cancellationToken);
+        var catalog = datasets.ForStatement();
         if (QuerySpec.IsWhole(body, out var json))
         {
             QueryTrace.Current?.SetSpec(json);
-            return await RunSpecAsync(request, client, json, [], cancellationToken);
+            return await RunSpecAsync(request, client, catalog, json, [], cancellationToken);
         }
 
         var input = QueryInput.Read(body);
         QueryTrace.Current?.SetSql(input.Sql, input.Parameters);
         var dialect = new DialectTranslation(
-            input, new NameResolver(datasets), new CatalogReader(datasets, queries, jobs),
-            sql => DescribeAsync(input with { Sql = sql, Parameters = [] }, cancellationToken));
+            input, new NameResolver(catalog), new CatalogReader(catalog, queries, jobs),
+            sql => DescribeAsync(catalog, input with { Sql = sql, Parameters = [] }, cancellationToken));
         if (input.ParameterTypes is not null && !IsDescribe(request)) throw new SpecException("/parameterTypes", "It needs ?describe=1.");
         var translation = await dialect.ApplyAsync(cancellationToken);
         if (input.ParameterTypes is not null)
             return Responses.Ok(new JobResult([], [], 0, []) { ParameterTypes = translation.ParameterTypes });
         try
         {
-            return await RunSqlAsync(request, client, input with { Sql = translation.Sql }, translation.Notices, cancellationToken);
+            var translated = input with { Sql = translation.Sql };
+            return await RunSqlAsync(request, client, catalog, translated, translation.Notices, cancellationToken);
         }
         catch (SpecException e) when (input.Dialect == QueryInput.Postgres)
         {
@@ -80,46 +82,52 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
     });
 
     private async Task<IActionResult> RunSqlAsync(
-        HttpRequest request, DurableTaskClient client, QueryInput input, IReadOnlyList<string> notices, CancellationToken ct)
+        HttpRequest request, DurableTaskClient client, DatasetCatalog catalog, QueryInput input, IReadOnlyList<string> notices,
+        CancellationToken ct)
     {
-        var known = QuerySpec.IsShowTables(input.Sql) ? await TablesAsync(ct) : null;
-        if (QuerySpec.Explained(input.Sql) is { } explained)
-            known = Lines(await jobs.PlanAsync(await SpecAsync(input with { Sql = explained }, ct), ct));
+        var known = QuerySpec.TryClassify(input.Sql) switch
+        {
+            ShowTables => await TablesAsync(catalog, ct),
+            ExplainStatement explain => Lines(await jobs.PlanAsync(await SpecAsync(catalog, input with { Sql = explain.Sql }, ct), ct)),
+            _ => null,
+        };
         if (known is not null && ResultFile.FormatOf(request) is null) return Responses.Ok(known);
-        var json = await SpecAsync(known is null ? input : new QueryInput(AsQuery(known), []), ct);
-        return await RunSpecAsync(request, client, json, notices, ct);
+        var json = await SpecAsync(catalog, known is null ? input : new QueryInput(AsQuery(known), []), ct);
+        return await RunSpecAsync(request, client, catalog, json, notices, ct);
     }
 
-    private async Task<IReadOnlyList<ColumnSchema>> DescribeAsync(QueryInput input, CancellationToken ct)
+    private async Task<IReadOnlyList<ColumnSchema>> DescribeAsync(DatasetCatalog catalog, QueryInput input, CancellationToken ct)
     {
-        var (spec, json) = await jobs.ExpandAsync(jobs.Read(await SpecAsync(input, ct)), ct, isStep: true);
+        var (spec, json) = await jobs.ExpandAsync(jobs.Read(await SpecAsync(catalog, input, ct), catalog), ct, isStep: true);
         var use = AsDescribe(jobs.Use(json, "query"));
         if (await policy.EnsureAsync(use, ct)) DataFlow.Enter(use with { IsConfidential = true });
         return [.. (await queries.DescribeAsync(spec, ct)).Select(column => new ColumnSchema(column.Name, column.Type))];
     }
 
     private async Task<IActionResult> RunSpecAsync(
-        HttpRequest request, DurableTaskClient client, ReadOnlyMemory<byte> json, IReadOnlyList<string> notices,
+        HttpRequest request, DurableTaskClient client, DatasetCatalog catalog, ReadOnlyMemory<byte> json, IReadOnlyList<string> notices,
         CancellationToken cancellationToken)
     {
         var form = AnswerForm.Of(request);
         // What runs now means the dates of now, whether or not it becomes a job.
-        (var spec, json) = jobs.Read(json);
+        (var spec, json) = jobs.Read(json, catalog);
         var sent = json;
         if (spec.Kind == "batch") (spec, json) = await jobs.ExpandAsync((spec, json), cancellationToken, isStep: true);
         var use = jobs.KindOf(spec).Use(spec, "query");
         QueryTrace.Current?.Use ??= use;
         if (IsDescribe(request)) use = AsDescribe(use);
-        var isBatch = spec.Kind == "batch";
-        var isStatement = isBatch && spec.Once(BatchSpec.Read) is { Statement: not null } or { Export: not null };
-        if (AnalystJobs.IsAnalyst && (!isBatch || isStatement || use.Outputs.Count + use.LeavesBy.Count > 0))
+        var batch = spec.Kind == "batch" ? spec.Once(BatchSpec.Read) : null;
+        var isStatement = batch?.Handler.IsQuery == false;
+        if (AnalystJobs.IsAnalyst && batch?.Handler.RoleOf(batch) != Role.Analyst)
             await DenyAsync(use, cancellationToken);
         var responder = new QueryResponder(
             queries, client is null ? null : id => jobs.GetAsync(client, id, cancellationToken), datasets.Store, spec);
         // The admission of its job decides, and records the decision.
         if (isStatement && !IsDescribe(request)) return await SubmitAsync();
         var audited = Task.CompletedTask;
-        if (await policy.EnsureAsync(use with { OnAuditing = write => audited = write }, cancellationToken))
+        var readsOnlyDatasets = batch is { Score: null, Output: null, Sink: null };
+        var versions = readsOnlyDatasets ? await catalog.Relations.VersionsOfAsync(use.InputDatasets, cancellationToken) : null;
+        if (await policy.EnsureAsync(use with { OnAuditing = write => audited = write, Versions = versions }, cancellationToken))
             DataFlow.Enter(use with { IsConfidential = true });
         if (await AfterAuditAsync(TryAnswerAsync(), audited) is not { } answer) return await SubmitAsync();
         QueryTrace.Current?.Rows = answer.RowCount;
@@ -143,7 +151,7 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
             // Where there is no task hub, as in a command of its own, who asked starts the job.
             if (client is null)
                 return Responses.Ok(new JobAccepted("", "batch", null, null, null, null, null, null), StatusCodes.Status202Accepted);
-            var (id, kind) = await jobs.SubmitAsync(client, sent, jobs.NewQueryId(), cancellationToken);
+            var (id, kind) = await jobs.SubmitQueryAsync(client, sent, catalog, cancellationToken);
             QueryTrace.Current?.JobId = id;
             responder.Remember(id);
             QueryAnswer.AddHeaders(request.HttpContext.Response, notices);
@@ -161,12 +169,12 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         return await answering;
     }
 
-    private async Task<byte[]> SpecAsync(QueryInput input, CancellationToken cancellationToken)
+    private static async Task<byte[]> SpecAsync(DatasetCatalog catalog, QueryInput input, CancellationToken cancellationToken)
     {
         try
         {
             // Positions in errors count from the query's first word.
-            var sql = await new NameResolver(datasets).ResolveAsync(input.Sql.TrimStart(), input.Session, cancellationToken);
+            var sql = await new NameResolver(catalog).ResolveAsync(input.Sql.TrimStart(), input.Session, cancellationToken);
             return await QuerySpec.MakeAsync(sql, "query", input.Parameters, datasetOf: null, cancellationToken);
         }
         catch (SqlException e)
@@ -175,11 +183,10 @@ public sealed class QueryFunctions(DirectQueries queries, JobService jobs, Datas
         }
     }
 
-    private async Task<JobResult> TablesAsync(CancellationToken cancellationToken)
+    private static async Task<JobResult> TablesAsync(DatasetCatalog catalog, CancellationToken cancellationToken)
     {
-        var views = await ViewFiles.ListAsync(datasets.Store, cancellationToken).ToListAsync(cancellationToken);
-        var all = (await datasets.ListAsync(cancellationToken)).Concat(views.Select(name => new DatasetView(name, 0, 0, [])))
-            .OrderBy(dataset => dataset.Name, StringComparer.Ordinal).ToList();
+        var all = (await catalog.Summaries.ListAsync(cancellationToken)).Where(one => one.IsRelation)
+            .Select(one => one.Dataset ?? new DatasetView(one.Name, 0, 0, [])).ToList();
         return new JobResult(
             [new("name", "VARCHAR"), new("files", "BIGINT"), new("bytes", "BIGINT")],
             [.. all.Select(d => JsonSerializer.SerializeToElement(new object[] { d.Name, d.Files, d.Bytes }))], all.Count, []);

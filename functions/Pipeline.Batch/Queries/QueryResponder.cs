@@ -72,6 +72,6 @@ internal sealed class QueryResponder(DirectQueries queries, Func<string, Task<Jo
     {
         if (IGuardedStore.Of(store) is not { } guarded) return;
         foreach (var file in job.Query.Tables.SelectMany(table => table.Dataset.Files.Take(1)))
-            await guarded.EnsureReadableAsync(file.Object, ct);
+            await guarded.EnsureReadableAsync(file.Object.Container, file.Object.Path, ct);
     }
 }

@@ -1,13 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 
 namespace Pipeline.Batch;
 
 /// <summary>Makes the spec of a batch job of a query alone: its tables are the datasets that it names.</summary>
-internal static partial class QuerySpec
+internal static class QuerySpec
 {
     /// <summary>Whether what is sent is the spec of a job, and no query alone.</summary>
     public static bool IsWhole(ReadOnlyMemory<byte> body, out ReadOnlyMemory<byte> spec)
@@ -38,9 +37,11 @@ internal static partial class QuerySpec
     {
         SqlParameters.Check([.. StepTemplate.ParametersOf(sql)], [.. parameters.Select(parameter => parameter.Key)]);
         var tables = new JsonObject();
-        foreach (var statement in SqlScript.Parse(sql).Where(statement => !IsShowTables(statement.Text)))
+        foreach (var statement in SqlScript.Parse(sql))
         {
-            var text = Explained(statement.Text) ?? LongLists.Pack(statement.InPlace);
+            var classified = StatementParser.Classify(statement.Text);
+            if (classified is ShowTables) continue;
+            var text = (classified as ExplainStatement)?.Sql ?? LongLists.Pack(statement.InPlace);
             await AddTablesAsync(tables, text, UsedBy(text, parameters), datasetOf, cancellationToken);
         }
 
@@ -106,20 +107,21 @@ internal static partial class QuerySpec
     public static IReadOnlyList<KeyValuePair<string, string>> Constants(JsonObject parameters) =>
         [.. parameters.Select(p => KeyValuePair.Create(p.Key, SqlParameters.Constant(JsonSerializer.SerializeToElement(p.Value)) ?? "NULL"))];
 
-    /// <summary>Whether a query asks for the list of tables.</summary>
-    public static bool IsShowTables(string sql) => ShowTables().IsMatch(sql);
-
-    /// <summary>The query whose plan is asked for; null where rows are.</summary>
-    public static string? Explained(string sql) => Explain().Match(sql) is { Success: true } explain ? sql[explain.Length..] : null;
+    /// <summary>What SQL is; null if it is invalid, which making its spec reports.</summary>
+    public static SqlStatement? TryClassify(string sql)
+    {
+        try
+        {
+            return StatementParser.Classify(sql);
+        }
+        catch (SqlException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Whether what is sent is a JSON document, and not SQL.</summary>
     public static bool IsJson(ReadOnlySpan<byte> body) => body.TrimStart(" \t\r\n"u8).StartsWith("{"u8);
-
-    [GeneratedRegex(@"^\s*show\s+(all\s+)?(tables|datasets)\s*;?\s*$", RegexOptions.IgnoreCase)]
-    private static partial Regex ShowTables();
-
-    [GeneratedRegex(@"^\s*explain\s+", RegexOptions.IgnoreCase)]
-    private static partial Regex Explain();
 }
 
 /// <summary>The request body of <c>POST /api/query</c>. Plain SQL is also accepted.</summary>

@@ -11,9 +11,12 @@ namespace Pipeline.Batch;
 /// </summary>
 internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
 {
-    public async Task<JsonObject?> ExpandAsync(JobSpec spec, bool isStep, CancellationToken ct)
+    public async Task<JsonObject?> ExpandAsync(JobSpec spec, bool isStep, CancellationToken ct) => spec.Kind is "batch" or WorkflowSpec.Kind
+        ? await new BatchExpander(spec.CatalogOf(datasets)).CompleteAsync(spec, isStep, ct)
+        : null;
+
+    private async Task<JsonObject?> CompleteAsync(JobSpec spec, bool isStep, CancellationToken ct)
     {
-        if (spec.Kind is not ("batch" or WorkflowSpec.Kind)) return null;
         var document = JsonObject.Create(spec.Document)!;
         var hasTables = document["tables"] is not (null or JsonObject { Count: 0 });
         var all = JobNode.AllIn(document).ToList();
@@ -47,7 +50,7 @@ internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
     {
         try
         {
-            return IsDataset(dataset) ? ViewState.Of(await datasets.Log.FindAsync(dataset, ct)) : null;
+            return IsDataset(dataset) ? (await datasets.Relations.FindAsync(dataset, ct) as RefreshedView)?.State : null;
         }
         catch (StorageException e) when (e is DeltaException or DataPolicyException)
         {
@@ -71,6 +74,8 @@ internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
         // Beside other tables, a name that is no dataset's is most likely a misspelling of one of those.
         var takesAll = isInWorkflow || tables.Count == 0;
         var read = await job.TablesAsync(ct);
+        var mapped = tables.Select(table => JobNode.DatasetOf(table.Value)).OfType<string>();
+        await PrefetchAsync(job, [.. read.Select(job.DatasetOf), .. mapped], ct);
         foreach (var name in read.Distinct(StringComparer.OrdinalIgnoreCase).Where(name => !job.Maps(name)))
         {
             if (ConnectedName.Is(name) || (IsDataset(name) && (takesAll || await resolver.ExistsAsync(name, ct)))) tables[name] = name;
@@ -84,6 +89,7 @@ internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
         while (open.TryDequeue(out var dataset))
         {
             if (!views.TryGetValue(dataset, out var view)) view = views[dataset] = await FindViewAsync(dataset, ct);
+            await datasets.Relations.PrefetchAsync(view?.Tables.Values ?? [], [], ct);
             foreach (var source in view?.Tables.Values ?? [])
             {
                 var stored = await resolver.ResolveAsync(source, ct);
@@ -94,11 +100,21 @@ internal sealed class BatchExpander(DatasetCatalog datasets) : ISpecExpander
         if (tables is { Count: > 0, Parent: null }) job.Json["tables"] = tables;
     }
 
+    // One round of requests answers all that the admission asks about the names of a job.
+    private async Task PrefetchAsync(JobNode job, IEnumerable<string> read, CancellationToken ct)
+    {
+        var target = job.Statement is { } statement ? job.DatasetOf(statement.Target) : JobNode.DatasetOf(job.Json["output"]);
+        var created = job.Statement is null ? null : TableResolver.CreatedBy(job);
+        var spellings = created is null || !IsDataset(created) ? Task.CompletedTask : datasets.Names.OtherSpellingsOnceAsync(created, ct);
+        await Task.WhenAll(datasets.Relations.PrefetchAsync(read, target is null ? [] : [target], ct), spellings)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private async Task<ViewDefinition?> FindViewAsync(string dataset, CancellationToken ct)
     {
         try
         {
-            return IsDataset(dataset) ? await ViewFiles.FindAsync(datasets.Store, dataset, ct) : null;
+            return IsDataset(dataset) ? (await datasets.Relations.FindDefinitionAsync(dataset, ct))?.View : null;
         }
         catch (DataPolicyException)
         {

@@ -142,7 +142,7 @@ internal sealed class NameResolver(DatasetCatalog datasets)
     {
         if (_listed.Add(schema) && !_emptied.Contains(schema))
         {
-            foreach (var relation in await new Relations(datasets).ListAsync($"{schema}.", ct)) _exists.TryAdd(relation.Name, true);
+            foreach (var relation in await datasets.Relations.ListAsync($"{schema}.", ct)) _exists.TryAdd(relation.Name, true);
         }
 
         return _exists.GetValueOrDefault(SchemaNames.Join(schema, table));

@@ -42,14 +42,15 @@ internal sealed class StepBinder(DatasetCatalog datasets, QueryPlanner queries, 
         BatchSpec spec, List<OpenTable> tables, IReadOnlyDictionary<string, IReadOnlyList<ColumnSchema>?> written, CancellationToken ct)
     {
         var lowering = new QueryLowering(datasets, publisher.Tables, queries, pivots: null, forJob: false);
-        if (spec.Statement is MergeStatement or InsertStatement)
+        var job = new LoweredQuery(spec, tables, null, e => e.Message);
+        if (spec.Handler is RowChangeHandler rows)
         {
             var target = await OpenAsync("t", new DatasetVersion(spec.Output!.Dataset), written, ct);
-            await lowering.DescribeAsync(spec, tables, target.Dataset, ct);
+            await rows.BindAsync(lowering, job, target.Dataset, ct);
             return target.Schema.Columns;
         }
 
-        var result = await lowering.DescribeAsync(spec, tables, null, ct);
+        var result = await lowering.DescribeAsync(job, spec.Handler.OutlineOf(spec) ?? spec.Query, ct);
         if (spec.Output is not { } output || spec.Score is not null) return null;
         var keeps = spec.Statement is CreateStatement { IfNotExists: true } or CatalogStatement { IsConditional: true }
             or ViewStatement { Action: ViewAction.CreateIfNotExists };
@@ -57,7 +58,7 @@ internal sealed class StepBinder(DatasetCatalog datasets, QueryPlanner queries, 
         if (keeps || output.Mode is BatchOutputSpec.Append or BatchOutputSpec.ReplacePartitions)
         {
             if (written.ContainsKey(output.Dataset)
-                || await datasets.Store.ListAsync(DatasetFolders.Container, $"{output.Dataset}/", ct).AnyAsync(ct))
+                || (await datasets.Relations.ProbeAsync(output.Dataset, ct)).HasObjects)
                 before = (await OpenAsync("t", new DatasetVersion(output.Dataset), written, ct)).Schema.Columns;
             if (keeps && spec.Statement is not null && before.Count > 0) return before;
         }

@@ -52,7 +52,8 @@ internal sealed class TableResolver(DatasetNames names, IReadOnlyList<JobNode> j
         if (await ResolveAsync(target, ct) is var stored && stored != target) tables[target] = stored;
     }
 
-    private static string? CreatedBy(JobNode job) => job.Statement switch
+    /// <summary>The dataset that a job may create; null for none.</summary>
+    public static string? CreatedBy(JobNode job) => job.Statement switch
     {
         CreateStatement or ViewStatement { Query: not null } or CatalogStatement { IsDefinition: true } =>
             job.DatasetOf(job.Statement.Target),

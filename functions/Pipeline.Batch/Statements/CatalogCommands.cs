@@ -38,22 +38,15 @@ internal sealed class CatalogCommands(
     public async Task<CatalogCommand?> PlanAsync(CatalogCommand command, bool forJob, CancellationToken ct)
     {
         var (statement, name) = (command.Statement, command.Statement.Target);
-        var view = await ViewFiles.FindAsync(datasets.Store, name, ct);
-        var table = forJob ? await tables.FindAsync(name, ct) : await datasets.Log.FindAsync(name, ct);
-        var part = (StreamingViews.Of(table) ?? view)?.Stream;
-        var kind = part?.Noun() ?? await KindOfAsync(name, table, view, ct);
-        var expected = statement.Action switch
+        if (forJob) await tables.FindAsync(datasets.Relations, name, ct);
+        var relation = await datasets.Relations.FindAsync(name, ct);
+        var table = relation.Table;
+        var part = relation.View?.Stream;
+        var kind = relation is PlainFolder && !await datasets.ExistsAsync(name, ct) ? null : relation.Kind;
+        if (kind is { } actual && ExpectedKind(statement, actual) is var expected && actual != expected)
         {
-            _ when statement.Stream is { } named => named.Noun(),
-            CatalogAction.DropView or CatalogAction.CreateView or CatalogAction.ReplaceView or CatalogAction.RenameView => "view",
-            CatalogAction.DropMaterializedView or CatalogAction.RenameMaterializedView => "materialized view",
-            CatalogAction.RenameTable or CatalogAction.Comment or CatalogAction.SetTiming => kind,
-            CatalogAction.Optimize when kind == "materialized view" => kind,
-            _ => "table",
-        };
-        if (kind is not null && kind != expected)
-        {
-            throw new StorageException($"'{name}' is a {kind}, not a {expected}. To remove it, write DROP {kind.ToUpperInvariant()}.")
+            throw new StorageException(
+                $"'{name}' is a {actual.Noun()}, not a {expected.Noun()}. To remove it, write DROP {actual.Keywords()}.")
             {
                 Code = ErrorCodes.WrongObjectType,
             };
@@ -61,8 +54,8 @@ internal sealed class CatalogCommands(
 
         if (part is not null && statement.Renames)
             throw new StorageException($"'{name}' is part of a stream, and cannot be renamed. Drop it, and create it under the new name.");
-        if (part is not null && statement.Drops) await StreamLowering.EnsureOperatorAsync(ct);
-        if (kind is "view" or "source" or "sink") return await Views.PlanAsync(command, view!, ct);
+        if (part is not null && statement.Drops) await Operators.EnsureAsync(StreamLowering.NeedsOperator, ct);
+        if (relation is StoredDefinition stored) return await Views.PlanAsync(command, stored.View, ct);
         if (statement.IsDefinition) return command;
         if (kind is null && statement is { IsConditional: true, Column: null } or { IfTargetExists: true }) return null;
         if (kind is null) await datasets.FindAsync(name, ct); // Explains that there is none.
@@ -78,18 +71,20 @@ internal sealed class CatalogCommands(
         return command with { TableId = table.Metadata.Id, Version = table.Version, Sorts = Clustering.Of(table).Count > 0 };
     }
 
-    /// <summary>Runs a statement that writes no rows.</summary>
-    /// <exception cref="StorageException">The dataset has changed, so that it no longer fits.</exception>
-    public async Task<StatementResult> RunAsync(PlannedStatement planned, JobRun run, CancellationToken ct)
+    /// <summary>Stops the streams of all that a statement drops, and deletes the views that its CASCADE has found.</summary>
+    public async Task DropDependentsAsync(PlannedStatement planned, CancellationToken ct)
     {
-        var id = $"{run.JobId}~{run.Run}";
-        var nothing = new StatementResult(0, 0, 0, null);
-        if (planned.Streams is { } defined) await streams!.Value.CreateAsync(defined.Part, ct);
         await StopStreamsAsync(planned, ct);
         foreach (var dependent in planned.Cascaded ?? []) await dependent.DeleteAsync(tables, ct);
-        if (planned.Access is { } access) await datasets.Access.RunAsync(access, id, ct);
-        if (planned.Schema is { } schema) await new SchemaCommands(datasets, tables).RunAsync(schema, ct);
-        if (planned.Command is not { Statement: var statement } command) return nothing;
+    }
+
+    /// <summary>Runs a command.</summary>
+    /// <exception cref="StorageException">The dataset has changed, so that it no longer fits.</exception>
+    public async Task<StatementResult> RunAsync(CatalogCommand command, JobRun run, CancellationToken ct)
+    {
+        var id = $"{run.JobId}~{run.Run}";
+        var nothing = StatementResult.Nothing;
+        var statement = command.Statement;
         switch (command)
         {
             case { Statement.Drops: true }:
@@ -115,16 +110,17 @@ internal sealed class CatalogCommands(
         await Rename.CheckAsync(table, name, ct);
         var schedules = new TableSchedules(datasets);
         if (await schedules.FindAsync(table, ct) is not null)
-            await schedules.EnsureNameIsFreeAsync(name, isView: ViewState.Of(table) is not null, ct);
+            await schedules.EnsureNameIsFreeAsync(name, isView: Relation.Of(table) is RefreshedView, ct);
     }
 
-    // Null if nothing has the name.
-    private async Task<string?> KindOfAsync(string name, DeltaSnapshot? table, ViewDefinition? view, CancellationToken ct)
+    // Some statements that are written with TABLE apply to other kinds too.
+    private static RelationKind ExpectedKind(CatalogStatement statement, RelationKind actual) => statement.Action switch
     {
-        if (ViewState.Of(table) is not null) return "materialized view";
-        if (table is not null || await datasets.ExistsAsync(name, ct)) return "table";
-        return view is null ? null : "view";
-    }
+        _ when statement.NamedKind() is { } named => named,
+        CatalogAction.RenameTable or CatalogAction.Comment or CatalogAction.SetTiming => actual,
+        CatalogAction.Optimize when actual == RelationKind.MaterializedView => actual,
+        _ => RelationKind.Table,
+    };
 
     // A stream would create its dropped table again.
     private async Task StopStreamsAsync(PlannedStatement planned, CancellationToken ct)
@@ -135,9 +131,9 @@ internal sealed class CatalogCommands(
         var parts = new List<NamedStreamPart>();
         foreach (var one in dropped)
         {
-            if (await new Relations(datasets).ReadAsync(one.Name, ct) is { View.Stream: not null } found
+            if (await datasets.Relations.FindOrUnreadableAsync(one.Name, ct) is { View.Stream: not null } found
                 && DroppedRelation.Of(found) == one)
-                parts.Add(new NamedStreamPart(one.Name, found.View));
+                parts.Add(new NamedStreamPart(one.Name, found.View!));
         }
 
         if (parts.Count > 0) await streams.Value.BeforeDropAsync(parts, ct);

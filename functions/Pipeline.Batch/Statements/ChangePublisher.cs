@@ -34,14 +34,44 @@ internal sealed class ChangePublisher(
         await ForEachAsync(
             Environment.ProcessorCount, async (i, token) => done[i] ??= await WriteAsync(plan, run, rewrites.Tasks[i], i, threads, token));
         var changes = FileChanges.Sum([.. done.OfType<FileChanges>()]);
-        var table = await tables.CommitAsync(
-            plan.Output!.Dataset, async latest => await checks.GuardAsync(plan, await ChangeAsync(plan, run, changes, latest, ct), ct), ct);
-        CommitTracker.MarkCommitted();
-        if (changes.Added.Count + changes.Removed.Count > 0) await SuccessMarkers.WriteAsync(store, table!.Dataset, ct);
-        return new StatementResult(changes.Inserted, changes.Updated, changes.Deleted, table?.Version);
+        var result = await CommitAsync(plan, run, changes, null, ct);
+        if (changes.ChangesFiles()) await SuccessMarkers.WriteAsync(store, plan.Output!.Dataset, ct);
+        return result;
 
         Task ForEachAsync(int parallel, Func<int, CancellationToken, ValueTask> work) =>
             Parallel.ForAsync(0, done.Length, new ParallelOptions { MaxDegreeOfParallelism = parallel, CancellationToken = ct }, work);
+    }
+
+    /// <summary>Commits files that have been written, starting from the version that was <paramref name="resolved"/>, if given.</summary>
+    /// <inheritdoc cref="PublishAsync" path="/exception"/>
+    public async Task<StatementResult> CommitAsync(
+        BatchPlan plan, JobRun run, FileChanges changes, RelationCatalog? resolved, CancellationToken ct)
+    {
+        var table = await tables.CommitAsync(plan.Output!.Dataset, GuardedChangeAsync, ct, resolved: resolved);
+        CommitTracker.MarkCommitted();
+        return new StatementResult(changes.Inserted, changes.Updated, changes.Deleted, table?.Version);
+
+        async Task<TableChange?> GuardedChangeAsync(DeltaSnapshot? latest) =>
+            await checks.GuardAsync(plan, await ChangeAsync(plan, run, changes, latest, ct), ct);
+    }
+
+    /// <summary>Applies the change set of a small write, which is one local file.</summary>
+    public async Task<FileChanges> WriteAsync(SmallWrite write, string changeSet, CancellationToken ct)
+    {
+        var plan = write.Plan;
+        var footer = await FooterReader.ReadAsync(changeSet, changeSet, ct);
+        if (footer.Rows == 0) return FileChanges.Sum([]);
+        ParquetFile[] local = [new LocalSlice(changeSet, null, IsInPlace: false, 0) { Columns = footer.Columns }.ToFile([], [])];
+        using var folder = TaskFolder.Create();
+        var (table, files) = await OpenAsync(write.Resolved, plan, await ChangeWriter.TouchedAsync(local, folder, ct), ct);
+        var writer = new ChangeWriter(store, datasets.Footers, table, write.NameOf, OptionsOf(plan, plan.Threads), ColumnsOf(plan, table))
+        {
+            Files = write.Files,
+            UsesCache = write.UsesCache,
+        };
+        // An inserted row has no id.
+        var inserts = footer.RowGroups.Any(group => group.Chunks[0].Statistics.NullCount != 0);
+        return await writer.WriteAsync(new ChangeSet(plan.ResultColumns, plan.Statement!.Updated!, local), files, inserts, ct);
     }
 
     /// <summary>Runs one of the tasks that rewrite files.</summary>
@@ -72,26 +102,20 @@ internal sealed class ChangePublisher(
             numbers.UnionWith(await ChangeWriter.TouchedAsync([ids.ToFile([], [])], folder, ct));
         }
 
-        var (_, touched) = await OpenAsync(plan, numbers, ct);
+        var (_, touched) = await OpenAsync(datasets.Relations, plan, numbers, ct);
         return RewritePlan.Of(touched.ConvertAll(file => (file.Number, file.File.Object.Length)), changes, plan.Options,
             isLocal: store.LocalPath(JobFiles.Results, paths[0]) is not null);
     }
 
     private async Task<FileChanges> WriteAsync(BatchPlan plan, JobRun run, RewriteTask task, int index, int threads, CancellationToken ct)
     {
-        var (table, files) = await OpenAsync(plan, task.Files, ct);
+        var (table, files) = await OpenAsync(datasets.Relations, plan, task.Files, ct);
         using var folder = TaskFolder.Create();
         var local = new List<ParquetFile>();
         foreach (var slice in task.Changes) local.Add((await _fetcher.FetchAsync(slice, folder, ct)).ToFile([], []));
-        var options = new DuckDbSessionOptions
-        {
-            Threads = threads,
-            MemoryLimitBytes = plan.Options.MemoryPerTask * threads,
-            StatementTimeout = plan.Options.TaskTimeout,
-        };
         var writer = new ChangeWriter(
-            store, datasets.Footers, table, n => BatchFiles.Name(run, ((long)index * FilesPerTask) + n), options,
-            TableRules.Merge(table.Dataset, table.Columns, plan.Statement!.Evolved ?? []));
+            store, datasets.Footers, table, n => BatchFiles.Name(run, ((long)index * FilesPerTask) + n), OptionsOf(plan, threads),
+            ColumnsOf(plan, table));
         var changes =
             await writer.WriteAsync(new ChangeSet(plan.ResultColumns, plan.Statement!.Updated!, local), files, files.Count == 0, ct);
         await store.WriteAsync(JobFiles.Container, BatchFiles.Rewritten(run, index),
@@ -99,12 +123,22 @@ internal sealed class ChangePublisher(
         return changes;
     }
 
+    private static DuckDbSessionOptions OptionsOf(BatchPlan plan, int threads) => new()
+    {
+        Threads = threads,
+        MemoryLimitBytes = plan.Options.MemoryPerTask * threads,
+        StatementTimeout = plan.Options.TaskTimeout,
+    };
+
+    private static IReadOnlyList<DeltaColumn> ColumnsOf(BatchPlan plan, DeltaSnapshot table) =>
+        TableRules.Merge(table.Dataset, table.Columns, plan.Statement!.Evolved ?? []);
+
     // The latest version, if it still has the files that these numbers stood for when the job was planned.
-    private async Task<(DeltaSnapshot Table, List<(int Number, SnapshotFile File)> Files)> OpenAsync(
-        BatchPlan plan, IEnumerable<int> numbers, CancellationToken ct)
+    private static async Task<(DeltaSnapshot Table, List<(int Number, SnapshotFile File)> Files)> OpenAsync(
+        RelationCatalog relations, BatchPlan plan, IEnumerable<int> numbers, CancellationToken ct)
     {
         var target = plan.Tables.First(table => table.Name == plan.Statement!.Target);
-        var table = await datasets.Log.FindAsync(target.Dataset, ct);
+        var table = (await relations.FindAsync(target.Dataset, ct)).Table;
         if (table is null || table.Metadata.Id != plan.OutputRead!.TableId
             || !DatasetCatalog.SnapshotOf(table).With(plan.Statement!.Evolved).Table("t").Columns.SequenceEqual(target.Columns.SkipLast(1)))
             throw new WriteConflictException(target.Dataset);
@@ -117,7 +151,7 @@ internal sealed class ChangePublisher(
     private async Task<TableChange?> ChangeAsync(BatchPlan plan, JobRun run, FileChanges changes, DeltaSnapshot? table,
         CancellationToken ct)
     {
-        var (id, read, writesRows) = ($"{run.JobId}~{run.Run}", plan.OutputRead!, changes.Added.Count + changes.Removed.Count > 0);
+        var (id, read, writesRows) = ($"{run.JobId}~{run.Run}", plan.OutputRead!, changes.ChangesFiles());
         if (table is not null
             && (await datasets.Log.ActionsSinceAsync(table, read.Version ?? 0, ct))?.Any(a => a.CommitInfo?.TxnId == id) == true)
             return null;

@@ -8,6 +8,8 @@ namespace Pipeline.Batch;
 /// <param name="TableId">The id that it had when the statement was planned; null without a log.</param>
 internal sealed record DroppedRelation(string Name, string? TableId)
 {
+    public const string NeedsOperator = "Dropping or renaming a dataset deletes its history, so it needs the operator role.";
+
     public static DroppedRelation Of(Relation relation) => new(relation.Name, relation.Table?.Metadata.Id);
 
     /// <summary>Deletes it. A late attempt must not delete what has been created under that name since.</summary>
@@ -27,7 +29,7 @@ internal static class DependentViews
         var statement = planned.Command!.Statement;
         var column = statement.Action is CatalogAction.DropColumn or CatalogAction.RenameColumn ? statement.Column : null;
         if (!statement.Drops && !statement.Renames && column is null) return planned;
-        var views = Relations.DependentsOf([statement.Target], await new Relations(datasets).ListReadersAsync(statement.Target, ct));
+        var views = await ViewDependencies.FindAsync(datasets.Relations, statement.Target, [statement.Target], ct);
         if (column is not null) views.RemoveAll(view => !SqlTokens.Mentions(view.View!.Query, column));
         if (views.Count == 0) return planned;
         var names = Names(views);

@@ -36,14 +36,14 @@ internal static partial class IncrementalTables
             dataset = dataset with { Name = ConnectedStore.MountOf(connected) };
         }
 
-        if (await datasets.Log.FindAsync(dataset.Name, ct) is not { HasSchema: true } source)
+        if ((await datasets.ResolveMountedAsync(dataset.Name, ct)).Table is not { HasSchema: true } source)
         {
             await datasets.FindAsync(dataset.Name, ct);
             throw new StorageException($"Dataset '{dataset.Name}' is a plain folder, which does not record what is new. "
                 + $"Give it a log with 'pipeline datasets repair {dataset.Name}'.");
         }
 
-        var output = spec.Output is null ? null : await datasets.Log.FindAsync(spec.Output.Dataset, ct);
+        var output = spec.Output is null ? null : (await datasets.Relations.FindAsync(spec.Output.Dataset, ct)).Table;
         var mayRepeat = IsIdempotent(spec);
         var (position, claims) = new PositionOwner(spec, dataset, source, output).Find(mayRepeat);
         // A concurrent run may have committed a later version than was read above.

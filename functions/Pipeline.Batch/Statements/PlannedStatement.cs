@@ -60,6 +60,10 @@ internal sealed record PlannedStatement(string Operation, string? Target = null,
 internal sealed record LoweredQuery(
     BatchSpec Spec, IReadOnlyList<OpenTable> Tables, PlannedStatement? Statement, Func<SqlException, string> Explain)
 {
+    /// <summary>The job with SQL that was generated from its statement.</summary>
+    public LoweredQuery With(string generated) =>
+        this with { Spec = Spec with { Query = generated }, Explain = e => QueryLowering.Explain(e, Spec.Query, generated) };
+
     /// <summary>The job of a statement that has nothing to do.</summary>
     public LoweredQuery WithoutWork() =>
         this with { Spec = Spec with { Query = "SELECT 1 WHERE false", Parameters = [], Output = null }, Tables = [] };

@@ -30,8 +30,7 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
         planned = planned with { Schema = new SchemaCommand(statement with { Schema = name }, []) };
         if (!forJob || statement.Operation == SchemaStatement.CommentOn) return planned;
 
-        var all = await new Relations(datasets).ListReadersAsync(name, ct);
-        var members = all.FindAll(relation => NameScope.Same(SchemaNames.PrefixOf(relation.Name) ?? "", name));
+        var members = await ListMembersAsync(name, ct);
         // The owner of a schema has ALL on its tables, so one that takes over datasets gets none.
         if (members.Count == 0)
             return planned with { Schema = planned.Schema with { Owner = (await AccessContext.FindUserAsync(ct))?.Name } };
@@ -46,7 +45,8 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
             Schema = planned.Schema with { Members = members.ConvertAll(DroppedRelation.Of) },
             Notices = SchemaNames.IsTemporary(name) ? null : [$"CASCADE has dropped {names}."],
         };
-        return DependentViews.Cascade(planned, Relations.DependentsOf(members.Select(member => member.Name), all));
+        var dependents = await ViewDependencies.FindAsync(datasets.Relations, name, members.Select(member => member.Name), ct);
+        return DependentViews.Cascade(planned, dependents);
     }
 
     /// <summary>Runs a command, which may have run before.</summary>
@@ -61,6 +61,12 @@ internal sealed class SchemaCommands(DatasetCatalog datasets, TableCommitter tab
             SchemaStatement.Drop => datasets.Schemas.DeleteAsync(statement.Schema, ct),
             _ => CommentAsync(statement, ct),
         });
+    }
+
+    private async Task<List<Relation>> ListMembersAsync(string schema, CancellationToken ct)
+    {
+        var names = await datasets.Relations.ListNamesAsync(SchemaNames.IsTemporary(schema) ? $"{schema}." : "", ct);
+        return await datasets.Relations.ListAsync(names.FindAll(name => NameScope.Same(SchemaNames.PrefixOf(name) ?? "", schema)), ct);
     }
 
     private async Task CommentAsync(SchemaStatement statement, CancellationToken ct)

@@ -12,6 +12,9 @@ internal sealed record StatementResult(long Inserted, long Updated, long Deleted
     public static readonly IReadOnlyList<ColumnSchema> Columns =
         [new("inserted", "BIGINT"), new("updated", "BIGINT"), new("deleted", "BIGINT"), new("version", "BIGINT")];
 
+    /// <summary>That of a statement that changes no table's rows.</summary>
+    public static StatementResult Nothing { get; } = new(0, 0, 0, null);
+
     /// <summary>The values of <see cref="Columns"/>, as SQL.</summary>
     public string[] ToSql() => StatementSummary.Numbers(Inserted, Updated, Deleted, Version);
 }

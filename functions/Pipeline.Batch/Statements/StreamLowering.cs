@@ -7,11 +7,7 @@ namespace Pipeline.Batch;
 internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatements>? streams)
 {
     /// <summary>Only operators manage streams.</summary>
-    public static async Task EnsureOperatorAsync(CancellationToken ct)
-    {
-        if (await AccessContext.FindUserAsync(ct) is { IsOperator: false })
-            throw new SpecException("/query", "Sources, sinks and views over sources need the operator role.", ProblemTypes.Forbidden);
-    }
+    public const string NeedsOperator = "Sources, sinks and views over sources need the operator role.";
 
     /// <summary>The error for a batch query that reads a source or a sink.</summary>
     public static StorageException HasNoRows(string name, StreamPart part) => WrongType(part.Kind == StreamPartKind.Source
@@ -19,14 +15,9 @@ internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatem
             + $"or watch its events with FROM stream({SqlText.Literal(name)})."
         : $"'{name}' is a sink, which stores no rows. Query the place that it writes to.");
 
-    /// <summary>Plans a job's statement; null if it defines no stream.</summary>
-    public async Task<PlannedStatement?> TryPlanAsync(LoweredQuery job, CancellationToken ct) => job.Spec.Statement switch
-    {
-        CatalogStatement { IsDefinition: true, Stream: { } part } create =>
-            await PlanAsync(job.Spec, part, create.Query!, ActionOf(create), ct),
-        ViewStatement view => await TryPlanViewAsync(job, view, ct),
-        _ => null,
-    };
+    /// <summary>Plans a CREATE SOURCE or a CREATE SINK.</summary>
+    public Task<PlannedStatement> PlanAsync(BatchSpec spec, CatalogStatement create, CancellationToken ct) =>
+        PlanAsync(spec, create.Stream!, create.Query!, ActionOf(create), ct);
 
     private static ViewAction ActionOf(CatalogStatement create)
     {
@@ -36,7 +27,8 @@ internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatem
 
     private static StorageException WrongType(string message) => new(message) { Code = ErrorCodes.WrongObjectType };
 
-    private async Task<PlannedStatement?> TryPlanViewAsync(LoweredQuery job, ViewStatement view, CancellationToken ct)
+    /// <summary>Plans a statement about a materialized view; null if no stream has to do with it.</summary>
+    public async Task<PlannedStatement?> TryPlanViewAsync(LoweredQuery job, ViewStatement view, CancellationToken ct)
     {
         var name = job.Spec.Output!.Dataset;
         if (view.Query is { } query && job.Tables.Any(table => table.View?.Stream?.Kind == StreamPartKind.Source))
@@ -48,7 +40,7 @@ internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatem
         }
 
         if (view.Stream is not null) throw WrongType("Only a materialized view over a source has options. Remove WITH (…).");
-        if (StreamingViews.Of(await datasets.Log.FindAsync(name, ct)) is null) return null;
+        if (await datasets.Relations.FindAsync(name, ct) is not StreamingView) return null;
         return view.Query is null || view.Action == ViewAction.CreateIfNotExists
             ? new PlannedStatement(view.Operation) { Notices = [$"Nothing was done: a stream keeps '{name}' current."] }
             : throw WrongType($"The materialized view '{name}' reads a source, and the new query reads none. Drop it first.");
@@ -56,7 +48,7 @@ internal sealed class StreamLowering(DatasetCatalog datasets, Lazy<IStreamStatem
 
     private async Task<PlannedStatement> PlanAsync(BatchSpec spec, StreamPart part, string query, ViewAction action, CancellationToken ct)
     {
-        await EnsureOperatorAsync(ct);
+        await Operators.EnsureAsync(NeedsOperator, ct);
         if (streams is null) throw new StorageException("This app does not include streams.") { Code = ErrorCodes.NotSupported };
         var name = spec.Output!.Dataset;
         if (SchemaNames.IsTemporary(name)) throw WrongType($"A {part.Noun()} cannot be temporary. Put it into another schema.");

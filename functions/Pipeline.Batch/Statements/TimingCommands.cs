@@ -17,8 +17,7 @@ internal sealed class TimingCommands(DatasetCatalog datasets, Lazy<TableSchedule
     /// <param name="ct">Cancels the work.</param>
     public static async Task<string> ToSqlAsync(DatasetCatalog datasets, DeltaSnapshot table, string name, CancellationToken ct)
     {
-        var isView = ViewState.Of(table) is not null || StreamingViews.Of(table) is not null;
-        var alter = $"ALTER {(isView ? "MATERIALIZED VIEW" : "TABLE")} {name} SET";
+        var alter = $"ALTER {Relation.Of(table).Kind!.Value.Keywords()} {name} SET";
         var sql = "";
         if (await new TableSchedules(datasets).FindAsync(table, ct) is { Schedule: var times } schedule)
             sql += $"\n{schedule.Table!.Load?.ToSql(name) ?? alter} {new ScheduleClause(times.Cron, times.TimeZone).ToSql()};";

@@ -30,15 +30,16 @@ internal sealed class TimingPlanner(DatasetCatalog datasets, Lazy<TableScheduleW
         if (SchemaNames.IsTemporary(name) || planned.Command?.View is not null)
             throw WrongType("Only a permanent table or a materialized view has a schedule or a freshness target.");
 
-        var table = await datasets.Log.FindAsync(name, ct);
+        var relation = await datasets.Relations.FindAsync(name, ct);
+        var table = relation.Table;
         var existing = table is null ? null : await _schedules.FindAsync(table, ct);
         var load = statement is InsertStatement { Load: { } own }
             ? own with { Source = spec.DatasetOf(own.Source) }
             : existing?.Table!.Load;
         if (clauses.Schedule is { } times && !TableScheduleWriter.IsUnchanged(existing, times, load))
         {
-            var isView = planned.Refresh is not null || ViewState.Of(table) is not null;
-            if (!isView && load is null) throw HasNothingToRun(name, planned.Streams is not null || StreamingViews.Of(table) is not null);
+            var isView = planned.Refresh is not null || relation is RefreshedView;
+            if (!isView && load is null) throw HasNothingToRun(name, planned.Streams is not null || relation is StreamingView);
             await _schedules.EnsureNameIsFreeAsync(name, isView, ct);
             await EnsureMayChangeAsync(table, existing, ct);
             // Other statements are admitted for what they read themselves.

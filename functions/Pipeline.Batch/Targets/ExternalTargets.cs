@@ -25,12 +25,12 @@ internal sealed class SinkTarget(DatabaseSink sink, JobTarget next) : JobTarget
         }
     }
 
-    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
     {
         await RecordExportAsync(publisher.Store, plan, $"{sink}", ct);
         // A retry repeats the upsert harmlessly, while a dataset's commit ends the job.
         await publisher.Inputs.UpsertResultAsync(plan, sink, plan.ResultFiles(run), ct);
-        await next.CommitAsync(publisher, plan, run, ct);
+        return await next.CommitAsync(publisher, plan, run, ct);
     }
 
     public override Task AbandonAsync(BatchPublisher publisher, string jobId, bool mayStillRun, CancellationToken ct) =>
@@ -56,11 +56,11 @@ internal sealed class ExportTarget(BatchExport export) : JobTarget
         }
     }
 
-    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
     {
         await RecordExportAsync(publisher.Store, plan, $"{export}", ct);
         var exports = new ConnectionExports(publisher.Datasets);
         var (rows, bytes) = await publisher.Inputs.ExportResultAsync(plan, export, plan.ResultFiles(run), exports, ct);
-        await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, StatementSummary.Numbers(rows, bytes), ct);
+        return StatementSummary.Numbers(rows, bytes);
     }
 }

@@ -16,6 +16,9 @@ internal abstract class JobTarget
     /// <summary>Whether the commit needs the rows of the plan's query.</summary>
     public virtual bool NeedsRows => true;
 
+    /// <summary>Whether the commit needs no rows and only a few requests, so that it can follow planning in the same activity.</summary>
+    public virtual bool IsQuick => false;
+
     /// <summary>What the final task does, for a plan's explanation.</summary>
     public virtual IReadOnlyList<string> Description => [];
 
@@ -43,8 +46,8 @@ internal abstract class JobTarget
     /// <summary>Adds the reasons why the job cannot write here to the check's errors.</summary>
     public virtual Task CheckAsync(BatchPublisher publisher, TargetCheck check, CancellationToken ct) => Task.CompletedTask;
 
-    /// <summary>Makes the job's work visible, and stores its summary if it has one. It may run twice.</summary>
-    public abstract Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct);
+    /// <summary>Commits the job's work, and returns the values of its <see cref="SummaryColumns"/> as SQL. It may run twice.</summary>
+    public abstract Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct);
 
     /// <summary>Removes what the job has written. If it may still run, it is first barred from committing that.</summary>
     public virtual Task AbandonAsync(BatchPublisher publisher, string jobId, bool mayStillRun, CancellationToken ct) => Task.CompletedTask;
@@ -68,6 +71,10 @@ internal abstract class JobTarget
         not null => OutputTarget.Of(output, statement),
         _ when statement.Refresh is { } refresh => new CurrentViewTarget(refresh),
         _ when statement.Command?.Statement is { Action: CatalogAction.Optimize } optimize => new OptimizeTarget(optimize.Target),
+        _ when statement.Command is { } command => new DefinitionTarget(statement, command),
+        _ when statement.Streams is { } streams => new StreamTarget(statement, streams),
+        _ when statement.Schema is { } schema => new SchemaTarget(statement, schema),
+        _ when statement.Access is { } access => new GrantTarget(statement, access),
         _ => new CatalogTarget(statement),
     };
 }
@@ -75,7 +82,8 @@ internal abstract class JobTarget
 /// <summary>A SELECT that has only its result, which its tasks have written.</summary>
 internal sealed class ResultTarget : JobTarget
 {
-    public override Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct) => Task.CompletedTask;
+    public override Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct) =>
+        Task.FromResult<string[]>([]);
 }
 
 /// <summary>What a target is checked against.</summary>

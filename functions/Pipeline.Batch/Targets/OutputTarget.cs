@@ -21,15 +21,24 @@ internal class OutputTarget(BatchOutputSpec spec, bool keepsCommit) : TableTarge
     public static OutputTarget Of(BatchOutputSpec output, PlannedStatement statement) =>
         statement.Refresh is { } refresh ? new RefreshTarget(output, refresh) : new InsertTarget(output, statement);
 
-    public override Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct) =>
-        publisher.PublishAsync(plan, run, this, plan.ResultFiles(run), ct);
+    public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        await publisher.PublishAsync(plan, run, this, plan.ResultFiles(run), ct);
+        return [];
+    }
+
+    /// <summary>Whether subscribers are notified after a commit of some files, given the versions before and after it.</summary>
+    public bool Notifies(IReadOnlyList<DeltaAdd> added, DeltaSnapshot? before, DeltaSnapshot? after) =>
+        added.Count > 0 || after?.Version != before?.Version || AlwaysNotifies;
 
     /// <summary>The change to the table's latest version; null if there is nothing to commit.</summary>
     /// <remarks><see cref="TableCommitter"/> then pseudonymises the files and checks the retention, as for every writer.</remarks>
     /// <exception cref="SchemaMismatchException">The rows lack a pseudonymised column.</exception>
-    public async Task<TableChange?> ChangeAsync(BatchPublisher publisher, OutputWrite write, DeltaSnapshot? table, CancellationToken ct)
+    public async Task<TableChange?> ChangeAsync(
+        BatchPublisher publisher, RelationCatalog relations, OutputWrite write, DeltaSnapshot? table, CancellationToken ct)
     {
-        if (!write.Plan.HasNothingNew) await DatasetPseudonyms.CheckOutputAsync(publisher.Store, Output.Dataset, write.Plan.Written(), ct);
+        if (!write.Plan.HasNothingNew)
+            DatasetPseudonyms.CheckOutput(await relations.FindPseudonymsAsync(Output.Dataset, ct), Output.Dataset, write.Plan.Written());
         return await PlanChangeAsync(publisher, write, table, ct);
     }
 

@@ -18,26 +18,39 @@ internal static class StatementSummary
     {
         if (await datasets.Store.FindAsync(JobFiles.Results, BatchFiles.Summary(run), ct) is not { } file) return null;
         CommitTracker.MarkCommitted();
-        // The statistics of one row are its values.
-        var footer = await datasets.Footers.ReadAsync(file, ct);
+        return OutcomeOf(plan, file, await datasets.Footers.ReadAsync(file, ct), report);
+    }
+
+    /// <summary>Stores SQL constants as the result of a job, unless another attempt has stored one, and returns the outcome.</summary>
+    public static async Task<BatchOutcome> WriteAsync(
+        DatasetCatalog datasets, BatchPlan plan, JobRun run, string[] values, TaskReport report, CancellationToken ct)
+    {
+        CommitTracker.MarkCommitted();
+        using var folder = TaskFolder.Create();
+        var path = folder.File("result.parquet");
+        using (var session = DuckDbSession.Rent())
+            await session.WriteAsync($"SELECT {string.Join(", ", values)}", plan.Target.SummaryColumns, path, "snappy", [], ct);
+        await using var content = PortableFile.OpenRead(path);
+        try
+        {
+            var file = await datasets.Store.WriteAsync(JobFiles.Results, BatchFiles.Summary(run), content, WriteCondition.IfAbsent, ct);
+            return OutcomeOf(plan, file, await FooterReader.ReadAsync(path, file.Path, ct), report);
+        }
+        catch (ConditionFailedException)
+        {
+            return await FindAsync(datasets, plan, run, report, ct)
+                ?? throw new ObjectNotFoundException(JobFiles.Results, BatchFiles.Summary(run));
+        }
+    }
+
+    // The statistics of one row are its values.
+    private static BatchOutcome OutcomeOf(BatchPlan plan, ObjectInfo file, ParquetFooter footer, TaskReport report)
+    {
         var values = footer.Columns.Zip(footer.RowGroups[0].Chunks, (column, chunk) => (column.Name, chunk.Statistics.Max)).ToDictionary();
         var columns = plan.Target.SummaryColumns.Select(column => new ResultColumn(column.Name, column.Type));
         return new BatchOutcome(report with { Rows = 1, Bytes = file.Length }, [.. columns], [file.Path])
         {
             Effect = StatementEffect.Describe(plan, column => long.Parse(values[column]!, CultureInfo.InvariantCulture)),
         };
-    }
-
-    /// <summary>Stores SQL constants as the result of a job.</summary>
-    public static async Task WriteAsync(
-        IObjectStore store, JobRun run, IReadOnlyList<ColumnSchema> columns, string[] values, CancellationToken ct)
-    {
-        CommitTracker.MarkCommitted();
-        using var folder = TaskFolder.Create();
-        var path = folder.File("result.parquet");
-        using (var session = DuckDbSession.Rent())
-            await session.WriteAsync($"SELECT {string.Join(", ", values)}", columns, path, "snappy", [], ct);
-        await using var content = PortableFile.OpenRead(path);
-        await store.CommitAsync(JobFiles.Results, BatchFiles.Summary(run), content, ct);
     }
 }

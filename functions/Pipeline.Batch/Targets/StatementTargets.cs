@@ -5,15 +5,43 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>A table that a statement writes the rows of its query to. The job's result has only their number.</summary>
-internal abstract class StatementOutputTarget(BatchOutputSpec output) : OutputTarget(output, keepsCommit: true)
+internal abstract class StatementOutputTarget(BatchOutputSpec output) : OutputTarget(output, keepsCommit: true), ISmallWriteTarget
 {
-    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
     {
         var (rows, _) = await publisher.Inputs.MeasureAsync(plan.Container(), plan.ResultFiles(run), ct);
         await base.CommitAsync(publisher, plan, run, ct);
         await publisher.Timings.ApplyAsync(plan.Statement, run, ct);
         var version = (await publisher.Tables.FindLogAsync(Output.Dataset, ct))?.Version;
-        await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, Summarize(rows, version), ct);
+        return Summarize(rows, version);
+    }
+
+    public long BytesOf(BatchPlan plan) => plan.FilesOf(plan.FinalInputs).Sum(file => file.Bytes);
+
+    public async Task<FileChanges> WriteFilesAsync(BatchPublisher publisher, SmallWrite write, string rows, CancellationToken ct)
+    {
+        var added = await publisher.WriteAsync(write, rows, ct);
+        return new FileChanges([.. added.Select(file => file with { Footer = null })], [], added.Sum(file => file.Footer!.Rows), 0, 0);
+    }
+
+    public async Task<SmallCommit> CommitFilesAsync(
+        BatchPublisher publisher, BatchPlan plan, JobRun run, RelationCatalog resolved, CancellationToken ct)
+    {
+        var changes = plan.WrittenRows!.Changes;
+        // With their footers, the commit converts the files whose types are not the table's.
+        var added = await Concurrent.SelectAsync(changes.Added, async file =>
+            file with { Footer = await publisher.Datasets.Footers.ReadAsync(DatasetListing.ObjectOf(Output.Dataset, file), ct) }, ct);
+        var before = (await resolved.FindAsync(Output.Dataset, ct)).Table;
+        var after = await publisher.CommitAsync(new OutputWrite(plan, run, Output.PartitionBy, added), this, resolved, ct);
+        var notifies = Notifies(added, before, after);
+        if (notifies)
+        {
+            CommitTracker.MarkCommitted();
+            await AfterCommitAsync(publisher, ct);
+        }
+
+        await publisher.Timings.ApplyAsync(plan.Statement, run, ct);
+        return new SmallCommit(Summarize(changes.Inserted, after?.Version), notifies);
     }
 
     protected override Task CheckTableAsync(BatchPublisher publisher, TargetCheck check, CancellationToken ct) => Task.CompletedTask;
@@ -55,33 +83,28 @@ internal sealed class InsertTarget(BatchOutputSpec output, PlannedStatement stat
 }
 
 /// <summary>The table whose rows a MERGE, UPDATE or DELETE changes.</summary>
-internal sealed class ChangeTarget(BatchOutputSpec output) : TableTarget(output, keepsCommit: true)
+internal sealed class ChangeTarget(BatchOutputSpec output) : TableTarget(output, keepsCommit: true), ISmallWriteTarget
 {
     public override IReadOnlyList<ColumnSchema> SummaryColumns => StatementResult.Columns;
 
     public override IReadOnlyList<string> Description => [$"rewrites the files of dataset {Output.Dataset} whose rows change"];
 
-    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct) =>
+        (await publisher.Changes.PublishAsync(plan, run, ct)).ToSql();
+
+    // A file with one changed row is written again whole.
+    public long BytesOf(BatchPlan plan) => plan.Tables.Sum(table => table.Files.Sum(file =>
+        table.Dataset == Output.Dataset ? FileVersion.LengthOf(file.ETag) ?? file.Bytes : file.Bytes));
+
+    public Task<FileChanges> WriteFilesAsync(BatchPublisher publisher, SmallWrite write, string rows, CancellationToken ct) =>
+        publisher.Changes.WriteAsync(write, rows, ct);
+
+    public async Task<SmallCommit> CommitFilesAsync(
+        BatchPublisher publisher, BatchPlan plan, JobRun run, RelationCatalog resolved, CancellationToken ct)
     {
-        var result = await publisher.Changes.PublishAsync(plan, run, ct);
-        await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, result.ToSql(), ct);
-    }
-}
-
-/// <summary>The catalog, for a statement that writes no rows, such as ALTER or DROP.</summary>
-internal sealed class CatalogTarget(PlannedStatement statement) : JobTarget
-{
-    public override IReadOnlyList<ColumnSchema> SummaryColumns => StatementResult.Columns;
-
-    public override bool NeedsRows => false;
-
-    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
-    {
-        await publisher.Checks.GuardAsync(plan, null, ct);
-        var result = await publisher.Commands.RunAsync(statement, run, ct);
-        await publisher.Timings.ApplyAsync(plan.Statement, run, ct);
-        await publisher.Timings.CleanUpAsync(statement, ct);
-        await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, result.ToSql(), ct);
+        var changes = plan.WrittenRows!.Changes;
+        var result = await publisher.Changes.CommitAsync(plan, run, changes, resolved, ct);
+        return new SmallCommit(result.ToSql(), changes.ChangesFiles());
     }
 }
 
@@ -93,11 +116,10 @@ internal sealed class OptimizeTarget(string dataset) : JobTarget
 
     public override bool NeedsRows => false;
 
-    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
     {
         var files = await publisher.Optimizer.CommitAsync(plan, run, ct);
-        await StatementSummary.WriteAsync(
-            publisher.Store, run, SummaryColumns, StatementSummary.Numbers(files.Inserted, files.Deleted, files.Version), ct);
+        return StatementSummary.Numbers(files.Inserted, files.Deleted, files.Version);
     }
 
     public override Task AbandonAsync(BatchPublisher publisher, string jobId, bool mayStillRun, CancellationToken ct) =>

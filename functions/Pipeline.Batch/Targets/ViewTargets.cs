@@ -38,10 +38,12 @@ internal sealed class CurrentViewTarget(PlannedRefresh refresh) : JobTarget
 
     public override bool NeedsRows => false;
 
-    public override async Task CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    public override bool IsQuick => true;
+
+    public override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
     {
         await publisher.Checks.GuardAsync(plan, null, ct);
         await publisher.Timings.ApplyAsync(plan.Statement, run, ct);
-        await StatementSummary.WriteAsync(publisher.Store, run, SummaryColumns, RefreshTarget.Summarize(refresh, 0, null), ct);
+        return RefreshTarget.Summarize(refresh, 0, null);
     }
 }

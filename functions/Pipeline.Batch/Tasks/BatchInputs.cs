@@ -223,7 +223,8 @@ public sealed class BatchInputs(IObjectStore store, FooterReader footers, Parque
         await ParallelAsync(files.Count, async i =>
         {
             var slice = new ParquetSlice(DatasetFolders.Container, files[i].Path, files[i].ETag, stored, files[i].RowGroups) { Deletes = files[i].Deletes };
-            var fetched = await fetcher.FetchAsync(slice with { Part = (part.Number, part.Of) }, input.Folder, cancellationToken);
+            var share = slice with { Part = (part.Number, part.Of), Cacheable = input.UsesCache ? files[i].Cacheable : null };
+            var fetched = await fetcher.FetchAsync(share, input.Folder, cancellationToken);
             input.Slices.Enqueue((slice, fetched));
             input.Count(files[i], fetched);
             local[i] = fetched.ToFile(table.PartitionColumns, files[i].Partition) with { IsUnfiltered = isUnfiltered };

@@ -28,6 +28,9 @@ public sealed class BatchTaskRunner
         _final = new FinalTask(store, inputs, publisher, _queries, new DriftCheck(store, scoring.Notifier));
     }
 
+    /// <summary>Writes to tables.</summary>
+    internal BatchPublisher Publisher => _publisher;
+
     /// <summary>Decides what the tasks of a stage read.</summary>
     /// <returns>How many these are.</returns>
     public async Task<int> LayOutAsync(BatchPlan plan, BatchTaskRef stage, CancellationToken cancellationToken)
@@ -48,7 +51,10 @@ public sealed class BatchTaskRunner
     }
 
     /// <summary>Runs a task of a stage.</summary>
-    public Task<TaskReport> RunStageTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) => WithLostAsync(
+    public Task<TaskReport> RunStageTaskAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) =>
+        _publisher.Datasets.Footers.Chunks.YieldToAsync(() => RunByStageAsync(plan, task, cancellationToken));
+
+    private Task<TaskReport> RunByStageAsync(BatchPlan plan, BatchTaskRef task, CancellationToken cancellationToken) => WithLostAsync(
         plan,
         () => plan.StageOf(task) switch
         {
@@ -71,7 +77,11 @@ public sealed class BatchTaskRunner
 
     /// <summary>Makes the result, and the dataset that the spec wants written.</summary>
     public Task<BatchOutcome> RunFinalTaskAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken) =>
-        _final.RunAsync(plan, run, cancellationToken);
+        _final.RunAsync(plan, run, null, cancellationToken);
+
+    /// <summary>The same in the activity that has just stored the plan.</summary>
+    internal Task<BatchOutcome> RunFinalTaskAsync(BatchPlan plan, JobRun run, FirstAttempt? first, CancellationToken cancellationToken) =>
+        _final.RunAsync(plan, run, first, cancellationToken);
 
     /// <summary>Removes what the tasks of a job that failed have left for each other, of its result, and in its output dataset.</summary>
     public Task RemoveRemainsAsync(BatchPlan plan, JobRun run, CancellationToken cancellationToken) =>

@@ -8,7 +8,9 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
 {
     private const int ParallelDeletes = 8;
 
-    public async Task<BatchOutcome> RunAsync(BatchPlan plan, JobRun run, CancellationToken ct)
+    private readonly SmallCommitter _small = new(publisher);
+
+    public async Task<BatchOutcome> RunAsync(BatchPlan plan, JobRun run, FirstAttempt? first, CancellationToken ct)
     {
         ReadWarnings.Add(plan.Warnings);
         ReadWarnings.Add(plan.Statement?.Notices);
@@ -17,7 +19,7 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
         var commit = CommitTracker.Start();
         try
         {
-            if (summary.Count > 0) return await RunStatementAsync(plan, run, ct);
+            if (summary.Count > 0) return await RunStatementAsync(plan, run, first, ct);
             outcome = await WriteResultAsync(plan, run, ct);
             await plan.Target.CommitAsync(publisher, plan, run, ct);
             if (plan.Target is not ResultTarget) CommitTracker.MarkCommitted();
@@ -61,23 +63,30 @@ internal sealed class FinalTask(IObjectStore store, BatchInputs inputs, BatchPub
         };
     }
 
-    private async Task<BatchOutcome> RunStatementAsync(BatchPlan plan, JobRun run, CancellationToken ct)
+    private async Task<BatchOutcome> RunStatementAsync(BatchPlan plan, JobRun run, FirstAttempt? first, CancellationToken ct)
     {
-        if (await EndStatementAsync(plan, run, new TaskReport(), ct) is { } ended)
+        if (first is null && await StatementSummary.FindAsync(publisher.Datasets, plan, run, new TaskReport(), ct) is { } ended)
+        {
+            if (plan.WrittenRows is not null) await _small.NotifyAgainAsync(plan, ct);
+            await RemoveRowsAsync(plan, run, ct);
             return ended with { Drift = await driftCheck.RunAsync(plan, run, ct) };
+        }
+
+        if (plan.WrittenRows is not null && (first is not null || await _small.HasFilesAsync(plan, ct)))
+            return await _small.CommitAsync(plan, run, first, ct);
         var report = await RunQueryAsync(plan, run, ct);
         var drift = await driftCheck.RunAsync(plan, run, ct);
-        await plan.Target.CommitAsync(publisher, plan, run, ct);
-        return (await EndStatementAsync(plan, run, report, ct))! with { Drift = drift };
+        var values = await plan.Target.CommitAsync(publisher, plan, run, ct);
+        var outcome = await StatementSummary.WriteAsync(publisher.Datasets, plan, run, values, report, ct);
+        await RemoveRowsAsync(plan, run, ct);
+        return outcome with { Drift = drift };
     }
 
     // The rows of a statement's query are in the table by now. Its result is their number.
-    private async Task<BatchOutcome?> EndStatementAsync(BatchPlan plan, JobRun run, TaskReport report, CancellationToken ct)
+    private async Task RemoveRowsAsync(BatchPlan plan, JobRun run, CancellationToken ct)
     {
-        if (await StatementSummary.FindAsync(publisher.Datasets, plan, run, report, ct) is not { } outcome) return null;
-        await RemoveAsync(JobFiles.Results, $"{BatchFiles.Parts(run)}part-", ct);
+        if (plan.Target.NeedsRows) await RemoveAsync(JobFiles.Results, $"{BatchFiles.Parts(run)}part-", ct);
         if (plan.LeavesFiles) await RemoveAsync(JobFiles.Container, run.Folder, ct);
-        return outcome;
     }
 
     // The plan and lists of files stay: they are small, and an attempt that comes late finds by them that all is done.

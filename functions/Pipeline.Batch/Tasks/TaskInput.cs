@@ -26,6 +26,9 @@ public sealed record TaskInput(DuckDbSession Session, TaskFolder Folder)
         IsInPlace = !Slices.IsEmpty && Slices.All(slice => slice.Local.IsInPlace),
     };
 
+    /// <summary>Whether its tables have just been resolved, so that their files may be read from the <see cref="ChunkCache"/>.</summary>
+    internal bool UsesCache { get; init; }
+
     /// <summary>Lets the job's next task compute, once this one only waits for the disk.</summary>
     internal Action? ReleaseCore { get; init; }
 

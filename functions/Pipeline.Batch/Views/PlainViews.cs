@@ -47,9 +47,13 @@ internal static class PlainViews
         foreach (var source in sources.Where(source => !ConnectedName.Is(source) && seen.Add(source)))
         {
             if (source == view) throw new StorageException($"The view '{view}' cannot read itself, directly or through other views.");
-            var theirs = await datasets.Log.FindAsync(source, ct) is { } table ? ViewState.Of(table)?.Sources.Select(own => own.Dataset)
-                : (await ViewFiles.FindAsync(datasets.Store, source, ct))?.Tables.Values;
-            await EnsureNoCycleAsync(view, theirs ?? [], datasets, seen, ct);
+            var theirs = await datasets.Relations.FindAsync(source, ct) switch
+            {
+                RefreshedView refreshed => refreshed.State.Sources.Select(own => own.Dataset),
+                StoredDefinition plain => plain.View.Tables.Values,
+                _ => [],
+            };
+            await EnsureNoCycleAsync(view, theirs, datasets, seen, ct);
         }
     }
 }

@@ -4,18 +4,19 @@ using Pipeline.Storage;
 namespace Pipeline.Batch;
 
 /// <summary>Lowers CREATE and REFRESH MATERIALIZED VIEW: checks the statement against the view, and finds its definition.</summary>
-internal sealed class ViewLowering(DatasetCatalog datasets, DatasetPseudonyms pseudonyms, RefreshPlanner refreshes)
+internal sealed class ViewLowering(DatasetCatalog datasets, RefreshPlanner refreshes)
 {
     /// <exception cref="StorageException">The statement does not fit the dataset of that name.</exception>
     /// <exception cref="SqlException">The query is wrong; the message has its position.</exception>
     public async Task<LoweredQuery> LowerAsync(LoweredQuery job, ViewStatement statement, CancellationToken ct)
     {
         var name = job.Spec.Output!.Dataset;
-        var view = await datasets.Log.FindAsync(name, ct);
-        var stored = ViewState.Of(view);
+        var relation = await datasets.Relations.FindAsync(name, ct);
+        var view = relation.Table;
+        var stored = (relation as RefreshedView)?.State;
         if (stored is null && (view is not null || await datasets.ExistsAsync(name, ct)))
             throw new StorageException($"Dataset '{name}' is a table, not a materialized view. Choose another name, or delete it first.");
-        if (stored is null) await ViewFiles.EnsureIsNoViewAsync(datasets.Store, name, ct);
+        if (stored is null) await ViewFiles.EnsureIsNoViewAsync(datasets.Relations, name, ct);
         if (stored is not null && statement.Action == ViewAction.Create)
         {
             throw new StorageException($"The materialized view '{name}' already exists. "
@@ -97,7 +98,7 @@ internal sealed class ViewLowering(DatasetCatalog datasets, DatasetPseudonyms ps
         await IdentityLowering.InlineAsync(query, views, datasets.Access, ct); // Rejects a query that depends on its user.
         var names = statement.Query is null && views.Count == 0 ? [.. stored!.Sources.Select(source => source.Table)]
             : await QueryPlanner.TablesAsync(query.Spec.Query, [], ct);
-        // A writer may have committed between the opening of two names of one dataset.
+        // A table behind a connection may have changed between the opening of two of its names.
         var tables = query.Tables.Where(table => names.Contains(table.Schema.Name, StringComparer.OrdinalIgnoreCase))
             .Select(table => new OpenTable(datasets, Latest(table), table.Schema.Name)).ToList();
         List<ViewSource> sources =
@@ -119,7 +120,7 @@ internal sealed class ViewLowering(DatasetCatalog datasets, DatasetPseudonyms ps
             if (!ViewChecks.AreSame(stored, state)) return "its checks have changed";
             if (sources.Skip(tables.Count).Except(stored.Sources).FirstOrDefault() is { } replaced)
                 return $"the view '{replaced.Dataset}' has changed";
-            var hasPseudonyms = (await pseudonyms.FindAsync(output.Dataset, ct)).Columns.Count > 0;
+            var hasPseudonyms = (await datasets.Relations.FindPseudonymsAsync(output.Dataset, ct)).Columns.Count > 0;
             return hasPseudonyms ? "the view has pseudonymised columns of its own" : null;
         }
 

@@ -20,7 +20,7 @@ internal static class QueryFile
     {
         try
         {
-            return StatementParser.Parse(sql) is null && CopyStatement.Parse(sql) is null;
+            return StatementParser.Classify(sql) is not (WriteStatement or CopyStatement);
         }
         catch (SqlException)
         {
@@ -40,14 +40,15 @@ internal static class QueryFile
         string sql, string name, JsonObject parameters, string folder, CancellationToken cancellationToken, bool lines = false)
     {
         Nesting.EnsureStack();
-        if (QuerySpec.IsShowTables(sql))
+        if (QuerySpec.TryClassify(sql) is ShowTables)
         {
             var list = Encoding.UTF8.GetBytes(new JsonObject { ["query"] = sql }.ToJsonString());
             return new SpecFile(list, SpecJson.Parse(list), folder) { IsQuery = true };
         }
 
         sql = LongLists.Pack(sql);
-        var explained = QuerySpec.Explained(sql);
+        var statement = QuerySpec.TryClassify(sql);
+        var explained = (statement as ExplainStatement)?.Sql;
         var files = new List<(string Dataset, LocalDataset Local)>();
         try
         {
@@ -60,7 +61,7 @@ internal static class QueryFile
                 return new SpecFile(job, SpecJson.Parse(job), folder) { LocalTables = files, IsQuery = true, Script = script };
             }
 
-            if (explained is null && IsQuery(sql) && ShowCreate.Parse(sql) is null && ShowGrants.Parse(sql) is null
+            if (statement is SelectStatement
                 && await LiveQuery.ReadAsync(sql, QuerySpec.Constants(parameters), cancellationToken) is not null)
             {
                 var live = Encoding.UTF8.GetBytes(new JsonObject { ["query"] = sql, ["parameters"] = parameters.DeepClone() }.ToJsonString());

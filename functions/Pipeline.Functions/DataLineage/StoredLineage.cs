@@ -10,11 +10,14 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
 {
     private const int ParallelReads = 8;
 
+    private readonly DatasetCatalog _datasets = datasets.ForStatement();
+
     public async Task AddToAsync(LineageGraph graph, CancellationToken ct)
     {
         var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct };
-        await Parallel.ForEachAsync(await datasets.ListAsync(ct), options, async (table, _) => Add(await TableAsync(table, ct)));
-        await Parallel.ForEachAsync(ViewFiles.ListAsync(datasets.Store, ct), options, async (name, _) => Add(await ViewAsync(name, ct)));
+        var relations = (await _datasets.Summaries.ListAsync(ct)).Where(one => one.IsRelation);
+        await Parallel.ForEachAsync(relations, options,
+            async (one, _) => Add(one.Dataset is { } table ? await TableAsync(table, ct) : await ViewAsync(one.Name, ct)));
         foreach (var (name, _, versions) in (await models.ListAsync(ct)).Where(model => model.Versions.Count > 0))
         {
             var latest = versions.MaxBy(version => version.Version)!;
@@ -26,7 +29,7 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
             });
         }
 
-        AddSources(graph, new DatasetGraph(await new Relations(datasets).ListAsync("", ct)));
+        AddSources(graph, new DatasetGraph(await _datasets.Relations.ListAsync("", ct)));
         var all = await streams.ListVisibleAsync(ct);
         foreach (var (name, reason) in all.Unreadable ?? [])
             Add(new LineageNode($"streams/{name}", "stream", name) { State = LineageState.Failed, Detail = reason });
@@ -80,12 +83,14 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
         var node = new LineageNode(DataUse.Dataset(dataset.Name), "dataset", dataset.Name);
         return OrFailedAsync(node, async () =>
         {
-            if (await datasets.Log.FindAsync(dataset.Name, ct) is not { } table) return node;
+            var relation = await _datasets.Relations.FindAsync(dataset.Name, ct);
+            if (relation.Table is not { } table) return node;
             node = node with { State = LineageState.Fresh, UpdatedAt = table.CommittedAt, JobId = WriterOf(table) };
-            if (StreamingViews.Of(table) is not null) return node with { Kind = "materialized view", JobId = null };
-            if (ViewState.Of(table) is not { } view) return node;
+            if (relation is DeltaTable) return node;
+            node = node with { Kind = RelationKind.MaterializedView.Noun() };
+            if (relation is not RefreshedView { State: var view }) return node with { JobId = null };
             var direct = view.Sources.Where(source => !ViewDefinition.IsSourceName(source.Table));
-            node = node with { Kind = "materialized view", Inputs = [.. direct.Select(s => DataUse.Dataset(s.Dataset)).Distinct()] };
+            node = node with { Inputs = [.. direct.Select(s => DataUse.Dataset(s.Dataset)).Distinct()] };
             foreach (var source in view.Sources)
             {
                 if (await HasChangedAsync(source, ct) is not { } hasChanged) node = node with { State = LineageState.Unknown };
@@ -102,21 +107,21 @@ internal sealed class StoredLineage(DatasetCatalog datasets, ModelStore models, 
         if (ConnectedName.Is(source.Dataset)) return null;
         if (source.Version is not { } version)
         {
-            var view = await ViewFiles.FindAsync(datasets.Store, source.Dataset, ct);
+            var view = (await _datasets.Relations.FindDefinitionAsync(source.Dataset, ct))?.View;
             return view is null ? null : Jobs.Staleness.FingerprintOf(view) != source.Schema;
         }
 
-        var table = await datasets.Log.FindAsync(source.Dataset, ct);
+        var table = (await _datasets.Relations.FindAsync(source.Dataset, ct)).Table;
         if (table is null || table.Metadata.Id != source.TableId) return true;
         // A compaction changes no rows, so a refresh records no version for it.
-        return table.Version != version && (await datasets.Log.ActionsSinceAsync(table, version, ct))
+        return table.Version != version && (await _datasets.Log.ActionsSinceAsync(table, version, ct))
             ?.Any(action => action.Add?.DataChange == true || action.Remove?.DataChange == true) != false;
     }
 
     private Task<LineageNode> ViewAsync(string name, CancellationToken ct)
     {
         var node = new LineageNode(DataUse.Dataset(name), "view", name) { State = LineageState.Fresh };
-        return OrFailedAsync(node, async () => await ViewFiles.FindAsync(datasets.Store, name, ct) is not { } view ? node : node with
+        return OrFailedAsync(node, async () => (await _datasets.Relations.FindAsync(name, ct)).View is not { } view ? node : node with
         {
             Kind = view.Stream?.Noun() ?? node.Kind,
             Inputs = [.. view.Tables.Values.Select(DataUse.Dataset).Union(view.Stream?.Hubs.Select(DataUse.Hub) ?? [])],

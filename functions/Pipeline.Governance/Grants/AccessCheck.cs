@@ -108,6 +108,7 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
     private async Task<AccessNode?> FindClosedSourceAsync(AccessNode root)
     {
         Nesting.EnsureStack();
+        await graph.PrefetchAsync(root);
         foreach (var node in (await WalkAsync(NeededSourcesOf(root), NeededSourcesOf)).Prepend(root))
         {
             if (UsesOwnersRights(node) && !await MayOwnerReadAsync(node)) return node;
@@ -145,6 +146,7 @@ internal sealed class AccessCheck(AccessRules rules, AccessGraph graph, Identity
         while (open.TryDequeue(out var source))
         {
             nodes.Add(await graph.ResolveAsync(source));
+            if (next(nodes[^1]).Any(further => !seen.Contains(further))) await graph.PrefetchAsync(nodes[^1]);
             foreach (var further in next(nodes[^1]).Where(seen.Add)) open.Enqueue(further);
         }
 

@@ -6,13 +6,21 @@ using Pipeline.Storage;
 namespace Pipeline.Governance;
 
 /// <summary>
-/// The lineage for one decision, read node by node so that its cost does not depend on the number of tables. It is never cached
-/// for longer: a table is closed from the commit on that gives it rows of a closed source.
+/// The lineage for one decision, read node by node so that its cost does not depend on the number of tables. A table is closed
+/// from the commit on that gives it rows of a closed source, so only the <see cref="LineageCache"/> may keep nodes for longer.
 /// </summary>
-internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules, CancellationToken ct)
+internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules, CancellationToken ct, AccessNodes? shared = null)
 {
-    private readonly ConcurrentDictionary<string, AccessNode> _current = new();
-    private readonly ConcurrentDictionary<SourceRef, AccessNode> _resolved = new();
+    private readonly ConcurrentDictionary<string, AccessNode> _current = shared?.Current ?? new();
+    private readonly ConcurrentDictionary<SourceRef, AccessNode> _resolved = shared?.Resolved ?? new();
+    private readonly RelationCatalog _relations = documents.Relations.ForStatement();
+
+    /// <summary>Whether other decisions may have read some of its nodes.</summary>
+    public bool IsShared => shared is not null;
+
+    /// <summary>Reads the logs of a node's ancestors concurrently, before they are walked.</summary>
+    public Task PrefetchAsync(AccessNode node) =>
+        _relations.ResolveAsync([.. node.Ancestors.Where(name => !_current.ContainsKey(DataUse.Dataset(name)))], [], ct);
 
     /// <summary>What has a name now.</summary>
     public async Task<AccessNode> GetAsync(string subject) =>
@@ -95,10 +103,12 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
     private async Task<AccessNode> DatasetAsync(AccessNode node, string name)
     {
         if (NameScope.Same(SchemaNames.PrefixOf(name) ?? "", SchemaNames.Information)) return node;
-        if (await documents.Log.FindAsync(name, ct) is { } table)
-            node = await TableAsync(node, table);
-        else if (await ViewFiles.FindAsync(documents.Store, name, ct) is { } view)
-            node = await ViewAsync(node, view);
+        node = await _relations.FindAsync(name, ct) switch
+        {
+            { Table: { } table } => await TableAsync(node, table),
+            StoredDefinition { View: var view } => await ViewAsync(node, view),
+            _ => node,
+        };
 
         if (IsCopy(node.Subject)) return node with { IsPrivate = true, Creator = IdentityOf(rules.Copies[node.Subject]) };
         if (SchemaNames.IsTemporary(name)) return node with { IsPrivate = rules.HasGrants && node.Creator is not null };
@@ -116,6 +126,7 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         return node with
         {
             TableId = id,
+            Ancestors = [.. DataUse.Datasets(stored.Select(source => source.Name)).Distinct()],
             Creator = IdentityOf(TableRules.CreatorOf(table)),
             Sources = [.. await NearestAsync(stored), .. named.Select(subject => new SourceRef(subject))],
         };
@@ -128,7 +139,7 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         {
             try
             {
-                var stored = await new DatasetNames(documents.Store).ResolveAsync(source, ct);
+                var stored = await _relations.Names.ResolveAsync(source, ct);
                 sources.Add(SourceRef.Current(DataUse.Dataset(stored ?? source)));
             }
             catch (AmbiguousNameException)
@@ -147,7 +158,8 @@ internal sealed class AccessGraph(LineageDocuments documents, AccessRules rules,
         var traceable = new HashSet<string?>();
         foreach (var source in byVia[null].Where(source => source.Id is not null && byVia.Contains(source.Id)))
         {
-            var table = await documents.Log.FindAsync(Securables.Of(source.Name)!.Name, ct);
+            var name = Securables.Of(source.Name)!.Name;
+            var table = ObjectName.IsSegment(name) ? (await _relations.FindAsync(name, ct)).Table : await documents.Log.FindAsync(name, ct);
             var exists = table is not null && TableLineage.IdOf(table.Metadata) == source.Id;
             if (exists || await documents.Tombstones.FindAsync(source.Name, ct) is not null) traceable.Add(source.Id);
         }

@@ -22,6 +22,9 @@ internal sealed record AccessNode(string Subject)
 {
     public IReadOnlyList<SourceRef> Sources { get; init; } = [];
 
+    /// <summary>The datasets that a table's commits name as direct or indirect sources. Reading them at once saves round trips.</summary>
+    public IReadOnlyList<string> Ancestors { get; init; } = [];
+
     /// <summary>The user who created it; null if that is unknown.</summary>
     public Identity? Creator { get; init; }
 

@@ -13,7 +13,7 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
     public static async Task<ImmutableDictionary<string, string[]>> ReadSourcesFromJobsAsync(
         LineageDocuments documents, Lineage lineage, CancellationToken ct)
     {
-        var all = await new Relations(documents.Store, documents.Log).ListAsync("", ct);
+        var all = await documents.Relations.ListAsync("", ct);
         var tables = all.Select(one => one.Table).OfType<DeltaSnapshot>().Where(table => TableRules.CreatorOf(table) is null).ToList();
         if (tables.Count == 0) return [];
         var graph = await lineage.ReadAsync(ct);
@@ -108,9 +108,8 @@ internal sealed class GrantStatements(AccessCheck check, LineageDocuments docume
     {
         if (Securables.Of(node.Subject) is not { Type: SecurableType.Schema }) return node.Sources;
         var members = new List<SourceRef>();
-        var names = documents.Store.ListAsync(DatasetFolders.Container, "", ct).Select(file => file.Path.Split('/'))
-            .Where(path => path.Length > 1 && !SchemaNames.IsTemporary(path[0])).Select(path => path[0]).Distinct();
-        await foreach (var name in names)
+        var names = await documents.Relations.ListNamesAsync("", ct);
+        foreach (var name in names.Where(name => !SchemaNames.IsTemporary(name)))
         {
             if ((await check.Graph.SchemaOfAsync(name)).Subject == node.Subject) members.Add(SourceRef.Current(DataUse.Dataset(name)));
         }

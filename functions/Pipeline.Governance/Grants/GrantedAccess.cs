@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Pipeline.Jobs;
 using Pipeline.Sql;
 using Pipeline.Storage;
@@ -18,6 +19,9 @@ internal sealed class GrantedAccess(
     private const int MaxApplied = 500;
 
     private static readonly Identity s_app = new("the app", IsOperator: true);
+
+    // The versions that the query of a request reads. All later checks of that request are about them.
+    private readonly ConditionalWeakTable<AccessContext, string> _versions = [];
 
     public override async Task<Identity?> IdentifyAsync(CancellationToken ct) =>
         await AccessContext.FindUserAsync(ct) is { } user ? (await grants.GetAsync(ct)).WithGroups(user) : null;
@@ -66,6 +70,12 @@ internal sealed class GrantedAccess(
     public override async Task<string?> AdmitAsync(DataUse use, CancellationToken ct)
     {
         if (use.ViewSources.Count > 0) AccessContext.Current?.Admitted.Enqueue(use);
+        if (AccessContext.Current is { } context)
+        {
+            _versions.Remove(context);
+            if (use.Versions is { } versions) _versions.AddOrUpdate(context, versions);
+        }
+
         return use.IsAdmitted ? null : await DecideAsync(check => check.FindDenialAsync(use), ct);
     }
 
@@ -140,6 +150,8 @@ internal sealed class GrantedAccess(
         }, ct);
     }
 
+    public override void AfterChange(string container, string path) => documents.Shared.Evict(container, path);
+
     public override Task BeforeRemoveUserAsync(string user, CancellationToken ct) => grants.ChangeAsync(async rules =>
     {
         if (rules is { Objects.Count: 0, Groups.Count: 0, Copies.Count: 0 }) return rules;
@@ -188,20 +200,22 @@ internal sealed class GrantedAccess(
     {
         if (await StartAsync(ct) is not { } check || await findDenial(check) is not { } denial) return null;
         var latest = await grants.ReadAsync(ct);
-        return ReferenceEquals(latest, check.Rules) ? denial : await findDenial(CheckFor(check.User, latest, ct));
+        var isCurrent = ReferenceEquals(latest, check.Rules) && !check.Graph.IsShared;
+        return isCurrent ? denial : await findDenial(CheckFor(check.User, latest, ct));
     }
 
     // Null if nothing can be denied to the current user.
     private async Task<AccessCheck?> StartAsync(CancellationToken ct)
     {
-        if (AccessContext.Current is not { IsOperator: false }) return null;
+        if (AccessContext.Current is not { IsOperator: false } context) return null;
         var rules = await grants.GetAsync(ct);
         if (rules is { HasGrants: false, Copies.Count: 0 }) return null;
-        return await AccessContext.FindUserAsync(ct) is { IsOperator: false } user ? CheckFor(user, rules, ct) : null;
+        if (await AccessContext.FindUserAsync(ct) is not { IsOperator: false } user) return null;
+        return CheckFor(user, rules, ct, _versions.TryGetValue(context, out var versions) ? documents.Shared.Get(versions, rules) : null);
     }
 
-    private AccessCheck CheckFor(Identity user, AccessRules rules, CancellationToken ct) =>
-        new(rules, new AccessGraph(documents, rules, ct), user, owner => principals.Value.RefreshAsync(owner, ct));
+    private AccessCheck CheckFor(Identity user, AccessRules rules, CancellationToken ct, AccessNodes? shared = null) =>
+        new(rules, new AccessGraph(documents, rules, ct, shared), user, owner => principals.Value.RefreshAsync(owner, ct));
 
     private async Task<GrantStatements> StatementsAsync(AccessRules rules, CancellationToken ct) =>
         new(CheckFor(await AccessContext.FindUserAsync(ct) ?? s_app, rules, ct), documents, principals.Value, datasets.Value);

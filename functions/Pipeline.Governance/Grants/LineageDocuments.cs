@@ -15,6 +15,10 @@ internal sealed class LineageDocuments(IObjectStore store, Lazy<IEnumerable<IDat
 
     public DeltaLog Log { get; } = new(store, time);
 
+    public RelationCatalog Relations => new(store, Log);
+
+    public LineageCache Shared { get; } = new(time);
+
     public Tombstones Tombstones { get; } = new(store, time);
 
     public void Dispose() => Log.Dispose();
@@ -53,9 +57,9 @@ internal sealed class LineageDocuments(IObjectStore store, Lazy<IEnumerable<IDat
     public async Task<IEnumerable<string>> ListCreatedByAsync(Identity user, CancellationToken ct)
     {
         var schemas = (await new SchemaFiles(store).ListAsync(ct)).Where(schema => user.Is(schema.Owner));
-        var relations = (await new Relations(store, Log).ListAsync("", ct))
+        var created = (await Relations.ListAsync("", ct))
             .Where(one => user.Is(one.Table is { } table ? TableRules.CreatorOf(table) : one.View?.Creator?.Name));
-        return schemas.Select(schema => DataUse.Schema(schema.Name)).Concat(relations.Select(one => DataUse.Dataset(one.Name)));
+        return schemas.Select(schema => DataUse.Schema(schema.Name)).Concat(created.Select(one => DataUse.Dataset(one.Name)));
     }
 
     private IDataUses? ModuleOf(ObjectInfo file) =>

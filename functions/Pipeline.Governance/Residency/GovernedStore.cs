@@ -39,14 +39,18 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : 
             await rules.EnsureWriteAsync(subject, ct);
         }
         await AuditScope.FlushAsync();
-        return await inner.WriteAsync(container, path, content, condition, ct);
+        var written = await inner.WriteAsync(container, path, content, condition, ct);
+        Access.AfterChange(container, path);
+        return written;
     }
 
     public async Task<bool> DeleteAsync(string container, string path, CancellationToken ct)
     {
         KeepAudit(container);
         await AuditScope.FlushAsync();
-        return await inner.DeleteAsync(container, path, ct);
+        var existed = await inner.DeleteAsync(container, path, ct);
+        Access.AfterChange(container, path);
+        return existed;
     }
 
     public string? LocalPath(string container, string path)
@@ -59,8 +63,11 @@ internal sealed class GovernedStore(IObjectStore inner, ResidencyRules rules) : 
         return local;
     }
 
-    public ValueTask EnsureReadableAsync(ObjectInfo file, CancellationToken ct) =>
-        GovernedSubject.Of(file.Container, file.Path) is { } subject ? EnsureReadAsync(subject, file.Path, ct) : ValueTask.CompletedTask;
+    public ValueTask EnsureReadableAsync(string container, string path, CancellationToken ct) =>
+        GovernedSubject.Of(container, path) is { } subject ? EnsureReadAsync(subject, path, ct) : ValueTask.CompletedTask;
+
+    public Task PrefetchAsync(string container, string path, CancellationToken ct) =>
+        GovernedSubject.Of(container, path) is { } subject ? rules.PrefetchAsync(subject, ct) : Task.CompletedTask;
 
     private async ValueTask EnsureReadAsync(GovernedSubject subject, string path, CancellationToken ct)
     {

@@ -50,6 +50,16 @@ internal sealed class ResidencyRules(PolicyStore policies, ResidencyJudge judge,
         return verdict.Concerned;
     }
 
+    /// <summary>Fetches what a decision about a subject needs into the caches. The decision reports any error.</summary>
+    public async Task PrefetchAsync(GovernedSubject subject, CancellationToken ct)
+    {
+        var isOfRunningJob = subject.JobId is { } jobId && jobId == DataFlow.Current?.JobId;
+        var all = Task.WhenAll(
+            policies.FindAsync(subject.Name, fresh: false, ct).AsTask(), Access.RestrictsAsync(ct),
+            isOfRunningJob ? CurrentUseAsync(subject, ct) : Task.CompletedTask);
+        await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     /// <summary>Makes sure that data may be read here.</summary>
     public async ValueTask EnsureReadAsync(GovernedSubject subject, CancellationToken cancellationToken)
     {

@@ -7,6 +7,9 @@ namespace Pipeline.Jobs;
 /// <summary>Erases what a job's documents hold of a person besides her identifier: the constants of SQL, and file statistics.</summary>
 internal sealed class JobDocuments(IObjectStore store, JobService jobs)
 {
+    // The field of a batch plan that names the files of a small write.
+    private const string WrittenRows = "writtenRows";
+
     // Specs are stored as they were sent.
     private static readonly JsonDocumentOptions s_lenient = new()
     {
@@ -28,7 +31,12 @@ internal sealed class JobDocuments(IObjectStore store, JobService jobs)
                 if (!JsonNode.DeepEquals(original, spec) && !IsReadable(spec)) return false;
                 break;
             case [_, _, "plan.json"] when namesSubject && document is JsonObject plan && plan.ContainsKey("finalSql"):
+                plan.Remove(WrittenRows);
                 ErasePlan(plan, subject);
+                break;
+            case [var id, var run, "plan.json"] when document is JsonObject plan && plan[WrittenRows] is { } written:
+                if (!await HasCommittedAsync(id, run, ct)) return true;
+                EraseBounds(written);
                 break;
             case [_, _, "plan.json"] when namesSubject && document is JsonObject workflow && workflow["jobs"] is JsonArray steps:
                 foreach (var step in steps.OfType<JsonObject>()) EraseSpec(step, subject, isInherited: false);

@@ -69,7 +69,7 @@ internal sealed class Staleness(DatasetCatalog datasets)
         var connected = ConnectedName.Parse(source.Dataset);
         if (source.Version is not { } read)
         {
-            return connected is null && await ViewFiles.FindAsync(datasets.Store, source.Dataset, ct) is { } plain
+            return connected is null && await datasets.Relations.FindDefinitionAsync(source.Dataset, ct) is { View: var plain }
                 && FingerprintOf(plain) == source.Schema;
         }
 

@@ -41,10 +41,15 @@ internal static class JobOwnerFile
     }
 
     /// <summary>The submission of a job; null if it has no owner.</summary>
-    public static async Task<JobSubmission?> FindAsync(IObjectStore store, string jobId, CancellationToken ct) =>
-        (await store.FindJsonAsync<JobSubmission>(JobFiles.Container, PathOf(jobId), StoredJson.Options, ct))?.Value;
-
-    /// <summary>The owner of the running task's job; null if there is none.</summary>
-    public static async Task<Identity?> ReadCurrentAsync(IObjectStore store, CancellationToken ct) =>
-        DataFlow.Current?.JobId is { } jobId ? (await FindAsync(store, jobId, ct))?.Owner : null;
+    public static async Task<JobSubmission?> FindAsync(IObjectStore store, string jobId, CancellationToken ct)
+    {
+        try
+        {
+            return await store.ReadJsonAsync<JobSubmission>(JobFiles.Container, PathOf(jobId), StoredJson.Options, ct);
+        }
+        catch (ObjectNotFoundException)
+        {
+            return null;
+        }
+    }
 }

@@ -61,11 +61,4 @@ internal sealed record AccessStatement(
 /// <summary><c>SHOW GRANTS</c>: a query.</summary>
 /// <param name="On">The object; null for all.</param>
 /// <param name="To">The user or group; null for all.</param>
-internal sealed record ShowGrants(Securable? On, string? To)
-{
-    /// <summary>The query; null if the SQL is something else.</summary>
-    public static ShowGrants? Parse(string sql) => Is(sql) ? new AccessParser(new SqlTokens(sql)).Show() : null;
-
-    /// <summary>Whether SQL starts as this query does.</summary>
-    public static bool Is(string sql) => sql.Contains("GRANTS", StringComparison.OrdinalIgnoreCase) && new SqlTokens(sql).At("SHOW GRANTS");
-}
+internal sealed record ShowGrants(Securable? On, string? To) : SqlStatement;

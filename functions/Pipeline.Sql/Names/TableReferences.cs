@@ -18,8 +18,9 @@ internal sealed partial class TableReferences
     {
         _sql = sql;
         var tokens = new SqlTokens(sql);
-        var isShow = ShowCreate.Parse(tokens) is not null || new AccessParser(tokens).Show() is not null;
-        Statement = isShow ? null : StatementParser.Parse(tokens);
+        var classified = StatementParser.Classify(tokens);
+        var isShow = classified is ShowCreate or ShowGrants;
+        Statement = classified as WriteStatement;
         var own = tokens.Tables.ToList();
         // The keywords before the name of what is defined are no query's.
         var startsAfterName = Statement is CreateStatement or CatalogStatement or ViewStatement or InsertStatement { Load: not null };

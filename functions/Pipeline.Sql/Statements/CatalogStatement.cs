@@ -47,6 +47,14 @@ internal sealed record CatalogStatement(string Target, CatalogAction Action) : W
     /// <summary>Whether it defines a view.</summary>
     public bool IsDefinition => Action is CatalogAction.CreateView or CatalogAction.ReplaceView;
 
+    /// <summary>The kind of relation that its keywords name, other than a table; null for none.</summary>
+    public RelationKind? NamedKind() => Stream?.RelationKind() ?? Action switch
+    {
+        CatalogAction.DropView or CatalogAction.CreateView or CatalogAction.ReplaceView or CatalogAction.RenameView => RelationKind.View,
+        CatalogAction.DropMaterializedView or CatalogAction.RenameMaterializedView => RelationKind.MaterializedView,
+        _ => null,
+    };
+
     // Delta's names.
     private static string OperationOf(CatalogAction action) => action switch
     {

@@ -4,17 +4,15 @@ namespace Pipeline.Sql;
 /// <param name="Query">The SELECT, at its place in the statement.</param>
 /// <param name="Target">The file, or the parameter that names it, with its dollar sign.</param>
 /// <param name="Format">In lower case; null to take it from the file's extension.</param>
-internal sealed record CopyStatement(string Query, string Target, string? Format)
+internal sealed record CopyStatement(string Query, string Target, string? Format) : SqlStatement
 {
     /// <summary>The parameter that names the file; null for none.</summary>
     public string? Parameter => Target is ['$', .. var name] ? name : null;
 
     /// <summary>The statement; null if the SQL is something else.</summary>
     /// <exception cref="SqlException">It is a COPY, but not a valid one.</exception>
-    public static CopyStatement? Parse(string sql)
+    public static CopyStatement? Parse(string sql, SqlTokens tokens)
     {
-        if (sql.Length > SqlParser.MaxBytes || !sql.Contains("COPY", StringComparison.OrdinalIgnoreCase)) return null;
-        var tokens = new SqlTokens(sql);
         if (tokens.At(LoadClause.Keywords) || !tokens.Accept("COPY")) return null;
         var query = tokens.Accept("(") ? Subquery(sql, tokens) : $"FROM {SqlText.Name(tokens.TableName())}";
         if (tokens.At("FROM"))

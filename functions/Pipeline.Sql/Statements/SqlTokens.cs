@@ -69,6 +69,10 @@ internal sealed partial class SqlTokens
         }
     }
 
+    /// <summary>Whether the first token of SQL is one of some keywords. It reads no further.</summary>
+    public static bool StartsWith(string sql, params string[] keywords) =>
+        Scan(sql).Take(1).Any(token => keywords.Contains(sql[token.Start..token.End], StringComparer.OrdinalIgnoreCase));
+
     /// <summary>Whether SQL has a keyword or parameter among its tokens.</summary>
     public static bool Contains(string sql, string token) => new SqlTokens(sql)._tokens.Exists(own => NameScope.Same(own.Keyword, token));
 

@@ -3,7 +3,8 @@ using System.Text;
 namespace Pipeline.Sql;
 
 /// <summary>
-/// Parses the statements that write to a table: MERGE, UPDATE, DELETE, INSERT, and those of the <see cref="DefinitionParser"/>.
+/// Classifies every statement. It parses MERGE, UPDATE, DELETE and INSERT itself, and leaves the other kinds to their parsers. DuckDB
+/// parses queries.
 /// </summary>
 internal sealed class StatementParser(SqlTokens tokens)
 {
@@ -11,16 +12,30 @@ internal sealed class StatementParser(SqlTokens tokens)
 
     private static readonly string[] s_verbs = ["MERGE INTO", "MERGE WITH", "UPDATE", "DELETE FROM", "INSERT"];
 
-    /// <summary>The statement; null if it is a query, or something else for DuckDB's parser to reject.</summary>
-    /// <exception cref="SqlException">It is a statement that writes, but not a valid one.</exception>
-    public static WriteStatement? Parse(string sql, int maxBytes = SqlParser.MaxBytes)
+    /// <summary>What SQL is. Most queries are known by their first token, so their length costs nothing here.</summary>
+    /// <exception cref="SqlException">It is a statement of ours, but not a valid one.</exception>
+    public static SqlStatement Classify(string sql, int maxBytes = SqlParser.MaxBytes)
     {
-        if (Encoding.UTF8.GetByteCount(sql) > maxBytes) return null;
-        return Parse(new SqlTokens(sql));
+        var (start, end) = SqlTokens.Scan(sql).FirstOrDefault();
+        var first = sql[start..end].ToUpperInvariant();
+        if (first is "SELECT" or "FROM") return new SelectStatement();
+        if (first == "EXPLAIN" && sql[end..].TrimStart() is { Length: > 0 } explained) return new ExplainStatement(explained);
+        if (Encoding.UTF8.GetByteCount(sql) > maxBytes) return new SelectStatement();
+        var tokens = new SqlTokens(sql);
+        return CopyStatement.Parse(sql, tokens) ?? Classify(tokens);
     }
 
-    /// <inheritdoc cref="Parse(string, int)"/>
-    public static WriteStatement? Parse(SqlTokens tokens)
+    /// <summary>The same for a caller that needs the <see cref="SqlTokens.Tables"/>. COPY TO and EXPLAIN count as their queries.</summary>
+    /// <inheritdoc cref="Classify(string, int)" path="/exception"/>
+    public static SqlStatement Classify(SqlTokens tokens) =>
+        ShowTables.Parse(tokens) ?? ShowCreate.Parse(tokens) ?? new AccessParser(tokens).Show() ?? Write(tokens)
+        ?? (SqlStatement)new SelectStatement();
+
+    /// <summary>The statement if it changes the app; otherwise null.</summary>
+    /// <inheritdoc cref="Classify(string, int)" path="/exception"/>
+    public static WriteStatement? Parse(string sql, int maxBytes = SqlParser.MaxBytes) => Classify(sql, maxBytes) as WriteStatement;
+
+    private static WriteStatement? Write(SqlTokens tokens)
     {
         var hasCtes = tokens.At("WITH") && tokens.FirstOf("SELECT", "FROM", "INTO", "SET", "DELETE") is "INTO" or "SET" or "DELETE";
         var with = hasCtes ? tokens.Until("WITH", s_verbs) : null;

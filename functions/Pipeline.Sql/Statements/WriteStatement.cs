@@ -5,7 +5,7 @@ namespace Pipeline.Sql;
 /// <summary>A statement that writes to a table.</summary>
 /// <param name="Operation">Its name in the table's history, such as <c>MERGE</c>.</param>
 /// <param name="Target">The table.</param>
-internal abstract record WriteStatement(string Operation, string Target)
+internal abstract record WriteStatement(string Operation, string Target) : SqlStatement
 {
     /// <summary>The common table expressions before it, with their WITH; null for none.</summary>
     public SqlFragment? With { get; init; }

@@ -31,13 +31,16 @@ internal sealed record StreamPart(StreamPartKind Kind, string Options = "{}")
     /// <summary>Orders the sinks of a view, whose pending output knows them by position.</summary>
     public DateTimeOffset CreatedAt { get; init; }
 
-    /// <summary>Its kind in SQL's words, in lower case.</summary>
-    public string Noun() => Kind switch
+    /// <summary>Its kind in the catalog.</summary>
+    public RelationKind RelationKind() => Kind switch
     {
-        StreamPartKind.Source => "source",
-        StreamPartKind.View => "materialized view",
-        _ => "sink",
+        StreamPartKind.Source => Sql.RelationKind.Source,
+        StreamPartKind.View => Sql.RelationKind.MaterializedView,
+        _ => Sql.RelationKind.Sink,
     };
+
+    /// <summary>That in SQL's words, in lower case.</summary>
+    public string Noun() => RelationKind().Noun();
 
     public bool HasOwnStream() => Kind is StreamPartKind.View or StreamPartKind.QuerySink;
 

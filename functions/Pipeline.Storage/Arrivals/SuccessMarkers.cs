@@ -19,7 +19,7 @@ internal sealed class SuccessMarkers
     /// <summary>Writes Pipeline's own marker, which starts the dataset's subscribers.</summary>
     public static async Task WriteAsync(IObjectStore store, string dataset, CancellationToken ct)
     {
-        var path = $"{dataset}/{DatasetFolders.SuccessMarker}";
+        var path = PathOf(dataset);
         if (await store.FindAsync(DatasetFolders.Container, path, ct) is { } earlier && !IsOwn(earlier))
         {
             using var time = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(earlier.LastModified));
@@ -28,6 +28,31 @@ internal sealed class SuccessMarkers
 
         using var content = new MemoryStream(s_ownContent, writable: false);
         await store.WriteAsync(DatasetFolders.Container, path, content, WriteCondition.None, ct);
+    }
+
+    /// <summary>Looks the marker up, so that a writer need not do that after its commit.</summary>
+    public static Task<ObjectInfo?> FindAsync(IObjectStore store, string dataset, CancellationToken ct) =>
+        store.FindAsync(DatasetFolders.Container, PathOf(dataset), ct);
+
+    /// <summary>Writes Pipeline's marker in one request, if the folder still has the one that was found.</summary>
+    public static async Task ReplaceAsync(IObjectStore store, string dataset, ObjectInfo? found, CancellationToken ct)
+    {
+        try
+        {
+            if (found is null || IsOwn(found))
+            {
+                using var content = new MemoryStream(s_ownContent, writable: false);
+                var condition = found is null ? WriteCondition.IfAbsent : WriteCondition.IfMatch(found.ETag);
+                await store.WriteAsync(DatasetFolders.Container, PathOf(dataset), content, condition, ct);
+                return;
+            }
+        }
+        catch (ConditionFailedException)
+        {
+            // Another writer's marker has come.
+        }
+
+        await WriteAsync(store, dataset, ct);
     }
 
     /// <summary>Finds the markers in the listing of a dataset's folder.</summary>
@@ -57,6 +82,8 @@ internal sealed class SuccessMarkers
     }
 
     private static bool IsOwn(ObjectInfo marker) => marker.Length == s_ownContent.Length;
+
+    private static string PathOf(string dataset) => $"{dataset}/{DatasetFolders.SuccessMarker}";
 
     private static string SavedPath(string dataset) => $"{dataset}/_imports/marker.json";
 }

@@ -50,6 +50,9 @@ internal sealed record ChangeSet(IReadOnlyList<ColumnSchema> Columns, IReadOnlyL
 internal sealed record FileChanges(IReadOnlyList<DeltaAdd> Added, IReadOnlyList<DeltaAdd> Removed, long Inserted, long Updated,
     long Deleted)
 {
+    /// <summary>Whether a file joins or leaves the table.</summary>
+    public bool ChangesFiles() => Added.Count + Removed.Count > 0;
+
     public static FileChanges Sum(IReadOnlyList<FileChanges> all) => new(
         [.. all.SelectMany(part => part.Added)], [.. all.SelectMany(part => part.Removed)],
         all.Sum(part => part.Inserted), all.Sum(part => part.Updated), all.Sum(part => part.Deleted));

@@ -28,6 +28,12 @@ internal sealed class ChangeWriter(
     private readonly IReadOnlyList<string> _partitionBy = table.Metadata.PartitionColumns;
     private readonly List<DeltaAdd> _added = [];
 
+    /// <summary>Stores the new files.</summary>
+    public DataFileWriter Files { get; init; } = new(store, footers);
+
+    /// <summary>Whether the table has just been resolved, so that its files may be read from the <see cref="ChunkCache"/>.</summary>
+    public bool UsesCache { get; init; }
+
     private IReadOnlyList<ColumnSchema> InFiles => field ??= [.. _columns.Where(column => !IsPartition(column))];
 
     /// <summary>The numbers of the data files that a change set touches, ascending. It reads only the row ids.</summary>
@@ -98,7 +104,7 @@ internal sealed class ChangeWriter(
         if (duplicate is not null && duplicate >> MetadataColumns.RowBits != number) return;
         var (source, footer) = (file.Entry!, await footers.ReadAsync(file.Object, ct));
         var slice = new DatasetFile(file.Object, file.Partition, footer) { Deletes = file.Deletes }.Slice(InFiles);
-        var local = await _fetcher.FetchAsync(slice, folder, ct);
+        var local = await _fetcher.FetchAsync(slice with { Cacheable = UsesCache ? file.Object : null }, folder, ct);
         var schema = new TableSchema("file", [.. _columns, new(MetadataColumns.RowId, "BIGINT")]) { PartitionColumns = _partitionBy };
         session.ShowTable(schema, [local.ToFile(_partitionBy, file.Partition) with
         {
@@ -160,14 +166,8 @@ internal sealed class ChangeWriter(
         return written.Sum(file => file.Rows);
     }
 
-    private async Task<DeltaAdd> AddAsync(string local, Dictionary<string, string?> partition, CancellationToken ct)
-    {
-        var path = $"{table.Dataset}/{PartitionFolders.Of(store, table.Dataset, partition)}{nameOf(_added.Count)}";
-        await using var content = PortableFile.OpenRead(local);
-        var file = await store.CommitAsync(DatasetFolders.Container, path, content, ct);
-        var add = TableCommitter.Describe(table.Dataset, file, await footers.ReadAsync(file, ct), partition.Select(p => (p.Key, p.Value)));
-        return add with { Footer = null };
-    }
+    private async Task<DeltaAdd> AddAsync(string local, Dictionary<string, string?> partition, CancellationToken ct) =>
+        await Files.AddAsync(table.Dataset, nameOf(_added.Count), local, partition, ct) with { Footer = null };
 
     private bool IsPartition(ColumnSchema column) => _partitionBy.Contains(column.Name, StringComparer.OrdinalIgnoreCase);
 

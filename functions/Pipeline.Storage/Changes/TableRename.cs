@@ -20,7 +20,7 @@ internal sealed class TableRename(IObjectStore store, DatasetCatalog datasets, T
     public async Task CheckAsync(DeltaSnapshot table, string name, CancellationToken ct)
     {
         TableRules.EnsureWritable(table, new TableChange("CLONE") { Columns = [], View = ViewState.Of(table) });
-        await ViewFiles.EnsureIsNoViewAsync(store, name, ct);
+        await ViewFiles.EnsureIsNoViewAsync(datasets.Relations, name, ct);
         if (await datasets.ExistsAsync(name, ct)) throw Taken(name);
         await datasets.Names.EnsureIsAvailableAsync(name, ct);
         var logged = table.Files.Keys.Concat(table.Removed.Keys).Select(key => DeltaPath.ToObject(table.Dataset, key.Path)).ToHashSet();

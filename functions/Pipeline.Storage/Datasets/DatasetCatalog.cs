@@ -13,47 +13,25 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     private static readonly ConditionalWeakTable<DeltaSnapshot, DatasetSnapshot> s_snapshots = [];
 
     /// <summary>Lists the datasets that have Parquet files, by name, without temporary tables. Reads no footers.</summary>
-    public Task<IReadOnlyList<DatasetView>> ListAsync(CancellationToken ct) => ListAsync([], ct);
+    public async Task<IReadOnlyList<DatasetView>> ListAsync(CancellationToken ct) =>
+        [.. (await Summaries.ListAsync(ct)).Select(summary => summary.Dataset).OfType<DatasetView>()];
 
-    /// <summary>The same, and collects the names of the folders that have an <see cref="UnloadedList"/>.</summary>
-    internal async Task<IReadOnlyList<DatasetView>> ListAsync(HashSet<string> withUnloadedFiles, CancellationToken ct)
+    /// <summary>The datasets as one statement or request sees them: see <see cref="RelationCatalog"/>.</summary>
+    internal DatasetCatalog ForStatement() => new(store, listing, footers)
     {
-        var views = new List<DatasetView>();
-        var (closed, logged) = (new HashSet<string>(StringComparer.Ordinal), new HashSet<string>(StringComparer.Ordinal));
-        await foreach (var file in store.ListAsync(DatasetFolders.Container, "", ct))
-        {
-            if (file.Path.EndsWith($"/{DatasetFolders.SuccessMarker}", StringComparison.Ordinal)) closed.Add(file.Path[..^(DatasetFolders.SuccessMarker.Length + 1)]);
-            if (file.Path.IndexOf('/') is not (var slash and > 0) || SchemaNames.IsTemporary(file.Path)) continue;
-            var name = file.Path[..slash];
-            var isLog = DeltaPath.Parse(file.Path) is not null;
-            if (isLog || file.Path == CompactionFiles.Marker(name) || DatasetPseudonyms.IsSetting(file.Path)) logged.Add(name);
-            if (file.Path == UnloadedList.PathOf(name)) withUnloadedFiles.Add(name);
-            if (!isLog && !DatasetFolders.IsDataFile(file.Path)) continue;
-            if (views.Count > 0 && views[^1].Name == name)
-                views[^1] = views[^1] with { Files = views[^1].Files + 1, Bytes = views[^1].Bytes + file.Length };
-            else
-                views.Add(new DatasetView(name, 1, file.Length, KeysOf(file.Path)));
-        }
-
-        views = await Access.FilterAsync(views, view => DataUse.Dataset(view.Name), ct);
-        logged.UnionWith(withUnloadedFiles);
-        // What a log says counts, and not what lies in the folder.
-        await Parallel.ForAsync(0, views.Count, new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = ct }, async (i, token) =>
-        {
-            if (logged.Contains(views[i].Name)) views[i] = await CountAsync(views[i], token);
-        });
-        var schemaOf = views.Exists(view => SchemaNames.PrefixOf(view.Name) is not null) ? await Schemas.ReadMembershipAsync(ct) : null;
-        return [.. views.Where(v => v.Files >= 0)
-            .Select(v => v with { Closed = closed.Contains(v.Name), Schema = schemaOf?.Invoke(v.Name) })
-            .OrderBy(v => v.Name, StringComparer.Ordinal)];
-    }
+        Relations = Relations.ForStatement(),
+        Databases = Databases,
+        Connections = Connections,
+        Notifier = Notifier,
+        Time = Time,
+    };
 
     /// <summary>The versions of a dataset that can be read, newest first; none of a plain folder.</summary>
     /// <exception cref="DatasetNotFoundException">There is no such dataset.</exception>
     public async Task<IReadOnlyList<DatasetVersionView>> HistoryAsync(string name, int top, CancellationToken ct)
     {
         ObjectName.CheckSegment(name);
-        if (await listing.Log.FindAsync(name, ct) is null)
+        if ((await Relations.FindAsync(name, ct)).Table is null)
         {
             await FindAsync(name, ct);
             return [];
@@ -78,9 +56,10 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     /// <inheritdoc cref="FindAsync(string, CancellationToken)" path="/exception"/>
     public async Task<DatasetView> DescribeAsync(string name, CancellationToken ct)
     {
-        var dataset = await FindAsync(name, ct);
+        var statement = ForStatement();
+        var dataset = await statement.FindAsync(name, ct);
         var unknown = await LoadAsync([.. dataset.Files.Where(f => f.Rows is null)], ct);
-        var table = dataset.Version is null ? null : await listing.Log.FindAsync(name, ct);
+        var table = dataset.Version is null ? null : (await statement.Relations.FindAsync(name, ct)).Table;
         var constraints = TableConstraints.Of(table).All.Select(own => $"{own.Name}: {own.ToSql()}").ToList();
         return new DatasetView(
             name, dataset.Files.Count, dataset.Files.Sum(f => f.Object.Length), dataset.PartitionColumns,
@@ -88,7 +67,7 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             await store.FindAsync(DatasetFolders.Container, $"{name}/{DatasetFolders.SuccessMarker}", ct) is not null, dataset.Version)
         {
             ClusterColumns = dataset.ClusterColumns.Count > 0 ? dataset.ClusterColumns : null,
-            Schema = SchemaNames.PrefixOf(name) is null ? null : (await Schemas.ReadMembershipAsync(ct))(name),
+            Schema = await Schemas.SchemaOfAsync(name, ct),
             Comment = table?.Metadata.Description,
             Constraints = constraints.Count > 0 ? constraints : null,
         };
@@ -128,44 +107,26 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     /// <summary>Whether there is a dataset of that name.</summary>
     internal async Task<bool> ExistsAsync(string name, CancellationToken ct)
     {
-        try
-        {
-            await FindAsync(name, ct);
-            return true;
-        }
-        catch (DatasetNotFoundException)
-        {
-            return false;
-        }
+        ObjectName.CheckSegment(name);
+        return await TryFindAsync(await Relations.FindAsync(name, ct), [], ct) is not null;
     }
 
     /// <summary>Finds a dataset or a mounted table, whose name has been checked.</summary>
     internal async Task<DatasetSnapshot> FindMountedAsync(DatasetVersion dataset, CancellationToken ct)
     {
         var name = dataset.Name;
-        var latest = await listing.Log.FindLastAsync(name, ct);
-        if (latest?.IsDeleted == true) throw await NotFoundAsync(name, [], ct);
-        if (dataset.IsPast)
+        var relation = await ResolveMountedAsync(name, ct);
+        if (dataset.IsPast && relation is not MissingRelation)
         {
-            return SnapshotOf(latest is null
-                ? throw new StorageException(
+            return SnapshotOf(relation.Table is { } latest
+                ? await listing.Log.ReadAsync(latest, dataset, ct)
+                : throw new StorageException(
                     $"Dataset '{name}' has no versions yet: it is a plain folder. "
-                    + "It becomes a table when its upload is complete, or when a job or a stream writes to it.")
-                : await listing.Log.ReadAsync(latest, dataset, ct));
+                    + "It becomes a table when its upload is complete, or when a job or a stream writes to it."));
         }
 
-        if (latest?.HasSchema == true) return SnapshotOf(latest);
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                return await FindFolderAsync(name, ct);
-            }
-            catch (Exception e) when (e is ConditionFailedException or ObjectNotFoundException && attempt < Attempts)
-            {
-                // A file was replaced or deleted after it was listed: look again.
-            }
-        }
+        var others = new List<string>();
+        return await TryFindAsync(relation, others, ct) ?? throw await NotFoundAsync(relation, others, ct);
     }
 
     /// <summary>The databases; null without a connector.</summary>
@@ -190,7 +151,13 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
     internal DataAccess Access { get; } = DataAccess.Of(store);
 
     /// <summary>Resolves and reserves names.</summary>
-    internal DatasetNames Names { get; } = new(store);
+    internal DatasetNames Names => Relations.Names;
+
+    /// <summary>Tells what a name stands for.</summary>
+    internal RelationCatalog Relations { get => field ??= new(store, listing.Log); private init; }
+
+    /// <summary>Describes datasets for lists.</summary>
+    internal DatasetSummaries Summaries => new(this, listing);
 
     /// <summary>The schemas.</summary>
     internal SchemaFiles Schemas { get; } = new(store);
@@ -248,12 +215,33 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
         };
     }
 
-    private async Task<DatasetSnapshot> FindFolderAsync(string name, CancellationToken ct)
+    /// <summary>Resolves a name of the catalog, or a mounted table, which is a Delta table or a folder.</summary>
+    internal async Task<Relation> ResolveMountedAsync(string name, CancellationToken ct)
     {
-        var others = new List<string>();
-        var objects = await listing.ReadAsync(name, others.Add, ct);
-        if (objects.Count == 0) throw await NotFoundAsync(name, others, ct);
-        return await DescribeFolderAsync(name, objects, ct);
+        if (!ConnectedName.Is(name)) return await Relations.FindAsync(name, ct);
+        if (await listing.Log.FindLastAsync(name, ct) is not { } table) return new PlainFolder(name);
+        return table.IsDeleted ? new MissingRelation(name) : new DeltaTable(table);
+    }
+
+    // Null if it has no rows of its own. The files of a folder that are no data are added to the list of others.
+    private async Task<DatasetSnapshot?> TryFindAsync(Relation relation, List<string> others, CancellationToken ct)
+    {
+        if (relation is MissingRelation or StoredDefinition) return null;
+        if (relation.Table is { HasSchema: true } table) return SnapshotOf(table);
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                others.Clear();
+                // The folder may have become a table since it was resolved, and its files may have been converted.
+                var objects = await listing.ReadAsync(relation.Name, others.Add, ct);
+                return objects.Count == 0 ? null : await DescribeFolderAsync(relation.Name, objects, ct);
+            }
+            catch (Exception e) when (e is ConditionFailedException or ObjectNotFoundException && attempt < Attempts)
+            {
+                // A file was replaced or deleted after it was listed: look again.
+            }
+        }
     }
 
     /// <summary>Some files of a plain folder as a dataset.</summary>
@@ -266,31 +254,10 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
             [.. files.Select(f => new SnapshotFile(f.Object, f.Partition) { Rows = f.Rows, Footer = f.Footer })]);
     }
 
-    private async Task<DatasetView> CountAsync(DatasetView view, CancellationToken ct)
+    private async Task<DatasetNotFoundException> NotFoundAsync(Relation relation, List<string> others, CancellationToken ct)
     {
-        try
-        {
-            if (await listing.Log.FindLastAsync(view.Name, ct) is { IsDeleted: true }) return view with { Files = -1 };
-            var files = await listing.ReadAsync(view.Name, null, ct);
-            var table = await listing.Log.FindAsync(view.Name, ct);
-            return view with
-            {
-                Comment = table?.Metadata.Description,
-                Files = files.Count,
-                Bytes = files.Sum(f => f.Length),
-                PartitionColumns = table is { HasSchema: true } ? table.Metadata.PartitionColumns : view.PartitionColumns,
-            };
-        }
-        catch (StorageException e) when (e is DeltaException or DataPolicyException)
-        {
-            // The others can be read.
-            return view with { Fault = e.Message };
-        }
-    }
-
-    private async Task<DatasetNotFoundException> NotFoundAsync(string name, List<string> others, CancellationToken ct)
-    {
-        if (await ViewFiles.FindAsync(store, name, ct) is { } view)
+        var name = relation.Name;
+        if (relation is StoredDefinition { View: var view })
         {
             return new DatasetNotFoundException(
                 $"'{name}' is a view, which only SQL queries read. Query it, or make it a materialized view.")
@@ -310,13 +277,9 @@ public sealed class DatasetCatalog(IObjectStore store, DatasetListing listing, F
                 $"Dataset '{name}' has no Parquet files; it has {others.Count} other files, such as '{others[0]}'. " +
                 $"Data files must end with {DatasetFolders.Extension}.{(others.Exists(o => o.EndsWith(".txt", StringComparison.OrdinalIgnoreCase)) ? " Upload delimited text as .csv or .tsv." : "")}");
         if (ExpectedMissing.Value?.Contains(name) == true) return new DatasetNotFoundException($"There is no dataset '{name}'.");
-        var known = (await ListAsync(ct)).Select(d => d.Name).ToList();
-        var hint = known.Count == 0 ? " There are no datasets yet: upload one." : NearestName.Hint(name, known);
+        var hint = await Summaries.SuggestAsync(name, ct);
         if (Path.GetExtension(name).ToLowerInvariant() is ".csv" or ".tsv" or ".json" or ".jsonl" or ".parquet" or ".xlsx")
             hint += $" To query a file from the command line, quote its name: FROM '{name}'.";
         return new DatasetNotFoundException($"There is no dataset '{name}'.{hint}");
     }
-
-    private static IReadOnlyList<string> KeysOf(string path) =>
-        [.. path.Split('/')[1..^1].Where(HivePartition.IsPartition).Select(folder => folder[..folder.IndexOf('=')])];
 }

@@ -55,7 +55,9 @@ public sealed class DatasetWriter(
     {
         ArgumentNullException.ThrowIfNull(content);
         var target = TargetOf(dataset, path);
-        var hidden = await HiddenAsync(dataset, target, ct);
+        var relations = catalog.Relations.ForStatement();
+        await relations.PrefetchAsync([], [dataset], ct);
+        var hidden = await HiddenAsync(relations, dataset, target, ct);
         if (DeltaPath.IsOfLog(target)) return await WriteLogAsync(dataset, target, content, ct);
         var format = formats?.FirstOrDefault(known => path.EndsWith(known.Extension, StringComparison.OrdinalIgnoreCase));
         if (format is null && options.Overwrites is null && DatasetFolders.IsFileByName(path))
@@ -69,7 +71,7 @@ public sealed class DatasetWriter(
         if (format is not null) await CheckAsync(format, received, target, ct);
         if (format is not null || DatasetFolders.IsFileByName(path)) return await WriteRawAsync(target, received, options.Overwrites, ct);
 
-        var parquet = await ConvertAsync(dataset, target, received, options, hidden, folder, ct);
+        var parquet = await ConvertAsync(relations, dataset, target, received, options, hidden, folder, ct);
         await NewParquet.CheckAsync(parquet ?? received.Name, DatasetFolders.DataName(target), ct);
         if (hidden.Count > 0)
         {
@@ -81,19 +83,22 @@ public sealed class DatasetWriter(
         await using var file = parquet is null ? received : PortableFile.OpenRead(parquet);
         target = DatasetFolders.DataName(target);
         var footer = await FooterReader.ReadAsync(file.Name, name: target, ct);
-        await ReportColumnsAsync(dataset, target, footer, options, ct);
+        // Receiving and converting may have taken minutes.
+        relations = catalog.Relations.ForStatement();
+        await Task.WhenAll(ReportColumnsAsync(relations, dataset, target, footer, options, ct), relations.Names.ExistsAsync(dataset, ct));
         file.Position = 0;
         if (options.IsHeld || hidden.Count > 0)
         {
             var waiting = options.IsHeld ? DatasetUploads.HeldName(target, options.Id)
                 : DatasetUploads.PseudonymisedName(target, $"{Guid.NewGuid()}");
-            return await StoreAsync(waiting, file, WriteCondition.None, ct) with { Path = target };
+            return await StoreAsync(waiting, file, WriteCondition.None, ct, relations) with { Path = target };
         }
 
-        var table = await listing.Log.FindAsync(dataset, ct);
+        var table = (await relations.FindAsync(dataset, ct)).Table;
         if (table is null)
         {
-            await _target.CheckAsync(dataset, new ObjectInfo(DatasetFolders.Container, target, file.Length, "", default), footer, ct);
+            await _target.CheckAsync(
+                relations, dataset, new ObjectInfo(DatasetFolders.Container, target, file.Length, "", default), footer, ct);
             options.OnAdded?.Invoke(new UploadSummary(footer.Rows, await RowsOfAsync(target, ct), []));
         }
         else if (IsInHistory(target, table)
@@ -104,7 +109,7 @@ public sealed class DatasetWriter(
         }
 
         file.Position = 0;
-        var written = await StoreAsync(PlaceOf(target, table, options), file, WriteCondition.None, ct);
+        var written = await StoreAsync(PlaceOf(target, table, options), file, WriteCondition.None, ct, relations);
         await AutoCommitAsync(dataset, written, options, ct);
         return written with { Path = target };
     }
@@ -122,7 +127,7 @@ public sealed class DatasetWriter(
         ArgumentNullException.ThrowIfNull(content);
         var target = TargetOf(dataset, path);
         if (!path.EndsWith(DatasetFolders.Extension, StringComparison.OrdinalIgnoreCase) || DeltaPath.IsOfLog(target)
-            || options.Text.Types.Count > 0 || (await HiddenAsync(dataset, target, ct)).Count > 0)
+            || options.Text.Types.Count > 0 || (await HiddenAsync(catalog.Relations, dataset, target, ct)).Count > 0)
             return await WriteAsync(dataset, path, content, options, ct);
         if (await FindLoggedAsync(dataset, target, options, ct) is { } logged) return logged;
         var table = await listing.Log.FindAsync(dataset, ct);
@@ -134,7 +139,7 @@ public sealed class DatasetWriter(
         {
             var footer = await catalog.Footers.ReadAsync(written, ct);
             EncodingGuard.Check(footer, target);
-            await ReportColumnsAsync(dataset, target, footer, options, ct);
+            await ReportColumnsAsync(catalog.Relations, dataset, target, footer, options, ct);
             if (table is null && !isHeld)
             {
                 await _target.CheckAgainstOthersAsync(dataset, written, footer, ct);
@@ -153,16 +158,16 @@ public sealed class DatasetWriter(
 
     // The Parquet file with the rows of a file; null if that is one already, and needs no cast.
     private async Task<string?> ConvertAsync(
-        string dataset, string target, FileStream received, UploadOptions options, IReadOnlyList<string> hidden, TaskFolder folder,
-        CancellationToken ct)
+        RelationCatalog relations, string dataset, string target, FileStream received, UploadOptions options,
+        IReadOnlyList<string> hidden, TaskFolder folder, CancellationToken ct)
     {
         var known = KnownColumns.None;
         var name = target;
         if (TableFile.Is(target))
         {
             // A plain folder has no declared types, so a replacement need not open its files.
-            var hasTypes = options.UsesDatasetTypes || await listing.Log.FindAsync(dataset, ct) is not null;
-            var existing = hasTypes ? await _target.FindAsync(dataset, options.Id, ct) : null;
+            var hasTypes = options.UsesDatasetTypes || (await relations.FindAsync(dataset, ct)).Table is not null;
+            var existing = hasTypes ? await _target.FindAsync(relations, dataset, options.Id, ct) : null;
             known = await DatasetTypes.ColumnsOfAsync(catalog, existing, replaces: !options.UsesDatasetTypes, hidden, ct);
         }
         else
@@ -192,8 +197,10 @@ public sealed class DatasetWriter(
     }
 
     // Any file may be the first of its dataset.
-    private Task<ObjectInfo> StoreAsync(string path, Stream content, WriteCondition condition, CancellationToken ct) =>
-        catalog.Names.CreateAsync(path.Split('/')[0], () => store.WriteAsync(DatasetFolders.Container, path, content, condition, ct), ct);
+    private Task<ObjectInfo> StoreAsync(
+        string path, Stream content, WriteCondition condition, CancellationToken ct, RelationCatalog? relations = null) =>
+        (relations ?? catalog.Relations).Names.CreateAsync(
+            path.Split('/')[0], () => store.WriteAsync(DatasetFolders.Container, path, content, condition, ct), ct);
 
     private async Task<ObjectInfo> WriteRawAsync(string target, FileStream file, string? overwrites, CancellationToken ct)
     {
@@ -204,13 +211,14 @@ public sealed class DatasetWriter(
         return await StoreAsync(target, file, WriteCondition.None, ct);
     }
 
-    private async Task ReportColumnsAsync(string dataset, string target, ParquetFooter footer, UploadOptions options, CancellationToken ct)
+    private async Task ReportColumnsAsync(
+        RelationCatalog relations, string dataset, string target, ParquetFooter footer, UploadOptions options, CancellationToken ct)
     {
         List<string> names = [.. footer.Columns.Select(column => column.Name)];
         options.OnColumns?.Invoke(names);
         // The files of a Delta table come without an upload id, and may have the columns of any of its versions.
         if (options.OnHint is null || !options.UsesDatasetTypes || (options.Id is null && DeltaPath.HasUuid(target))) return;
-        if (await _target.FindAsync(dataset, options.Id, ct) is not { } existing) return;
+        if (await _target.FindAsync(relations, dataset, options.Id, ct) is not { } existing) return;
         if (existing.Files.All(file => DatasetUploads.ShownName(file.Object.Path) == target)) return;
         var partitions = existing.PartitionColumns;
         var known = existing.Columns.Select(column => column.Name).Except(partitions, StringComparer.OrdinalIgnoreCase);
@@ -249,7 +257,7 @@ public sealed class DatasetWriter(
     private async Task AutoCommitAsync(string dataset, ObjectInfo file, UploadOptions options, CancellationToken ct)
     {
         if (!options.AwaitsLog && DatasetFolders.IsDataFile(file.Path)
-            && (await listing.Log.FindAsync(dataset, ct))?.Metadata.Configuration.ContainsKey(TableRules.AutoCommit) == true
+            && (await catalog.Relations.FindAsync(dataset, ct)).Table?.Metadata.Configuration.ContainsKey(TableRules.AutoCommit) == true
             && await Completer.CommitAsync(dataset, file, ct) is { } summary)
             options.OnAdded?.Invoke(summary);
     }
@@ -258,7 +266,7 @@ public sealed class DatasetWriter(
     internal async Task<ObjectInfo> KeepAsync(string dataset, string path, Stream content, CancellationToken ct)
     {
         var target = TargetOf(dataset, path);
-        await HiddenAsync(dataset, target, ct);
+        await HiddenAsync(catalog.Relations, dataset, target, ct);
         return await StoreAsync(target, content, WriteCondition.None, ct);
     }
 
@@ -289,9 +297,10 @@ public sealed class DatasetWriter(
     }
 
     // The columns whose values must not be stored as they come.
-    private async Task<IReadOnlyList<string>> HiddenAsync(string dataset, string target, CancellationToken ct)
+    private static async Task<IReadOnlyList<string>> HiddenAsync(
+        RelationCatalog relations, string dataset, string target, CancellationToken ct)
     {
-        if (await _pseudonyms.FindAsync(dataset, ct) is not { Columns: { Count: > 0 } columns }) return [];
+        if (await relations.FindPseudonymsAsync(dataset, ct) is not { Columns: { Count: > 0 } columns }) return [];
         if (DeltaPath.IsOfLog(target) || DatasetFolders.IsFileByName(target))
             throw new InvalidObjectNameException($"'{target}' may hold real values of {string.Join(", ", columns)}, which dataset '{dataset}' pseudonymises. {(DeltaPath.IsOfLog(target) ? "Upload the table's Parquet files without its log" : "Upload the file to another dataset")}.");
         return target.Split('/')[1..^1].Where(HivePartition.IsPartition).Select(f => f[..f.IndexOf('=', StringComparison.Ordinal)]).FirstOrDefault(p => columns.Contains(p, StringComparer.OrdinalIgnoreCase)) is { } partition

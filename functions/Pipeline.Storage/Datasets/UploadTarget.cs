@@ -10,14 +10,16 @@ internal sealed class UploadTarget(IObjectStore store, DatasetListing listing, D
     private readonly ClassicLru<(string Dataset, string? Upload), DatasetSnapshot?> _folders = new(capacity: 16);
 
     /// <summary>The dataset; null if there is none, or its files do not form a table.</summary>
+    /// <param name="relations">The catalog of the request.</param>
     /// <param name="dataset">Its name.</param>
     /// <param name="upload">The id of the upload that asks, if any.</param>
     /// <param name="ct">Cancels the search.</param>
-    public async Task<DatasetSnapshot?> FindAsync(string dataset, string? upload, CancellationToken ct)
+    public async Task<DatasetSnapshot?> FindAsync(RelationCatalog relations, string dataset, string? upload, CancellationToken ct)
     {
-        if (await listing.Log.FindAsync(dataset, ct) is { } table)
+        if ((await relations.FindAsync(dataset, ct)).Table is { } table)
             return table.HasSchema ? DatasetCatalog.SnapshotOf(table) : null;
-        if (_folders.TryGet((dataset, upload), out var cached) && (cached is null ? upload is not null : await ExistsAsync(cached, ct)))
+        if (_folders.TryGet((dataset, upload), out var cached)
+            && (cached is null ? upload is not null : await ExistsAsync(relations, cached, ct)))
             return cached;
         var folder = await FindFolderAsync(dataset, null, ct);
         _folders.AddOrUpdate((dataset, upload), folder);
@@ -26,9 +28,9 @@ internal sealed class UploadTarget(IObjectStore store, DatasetListing listing, D
 
     /// <summary>Checks a file that is about to become visible in a plain folder, where one bad file would make every query fail.</summary>
     /// <exception cref="SchemaMismatchException">Its types or partition folders do not match the other files.</exception>
-    public async Task CheckAsync(string dataset, ObjectInfo file, ParquetFooter footer, CancellationToken ct)
+    public async Task CheckAsync(RelationCatalog relations, string dataset, ObjectInfo file, ParquetFooter footer, CancellationToken ct)
     {
-        if (MayBelongToTable(file) || await FindAsync(dataset, null, ct) is not { } known)
+        if (MayBelongToTable(file) || await FindAsync(relations, dataset, null, ct) is not { } known)
             return;
         var columns = known.Columns.Where(column => !known.PartitionColumns.Contains(column.Name))
             .Select(column => (column.Name, column.Type));
@@ -53,8 +55,12 @@ internal sealed class UploadTarget(IObjectStore store, DatasetListing listing, D
     // The files of a Delta table come before its log, and those of its earlier versions may have any schema.
     private static bool MayBelongToTable(ObjectInfo file) => DeltaPath.HasUuid(file.Path) || !DatasetFolders.IsDataFile(file.Path);
 
-    private async Task<bool> ExistsAsync(DatasetSnapshot folder, CancellationToken ct) =>
-        (await store.FindAsync(DatasetFolders.Container, folder.Files[0].Object.Path, ct))?.ETag == folder.Files[0].Object.ETag;
+    private async Task<bool> ExistsAsync(RelationCatalog relations, DatasetSnapshot folder, CancellationToken ct)
+    {
+        var first = folder.Files[0].Object;
+        var found = await relations.OnceAsync(folder.Name, first.Path, () => store.FindAsync(first.Container, first.Path, ct));
+        return found?.ETag == first.ETag;
+    }
 
     private async Task<DatasetSnapshot?> FindFolderAsync(string dataset, string? without, CancellationToken ct)
     {

@@ -10,6 +10,7 @@ namespace Pipeline.Storage;
 internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposable
 {
     private const int Attempts = 5;
+    private const int ParallelCommits = 16;
 
     // A cached version that is further behind than this is caught up from a checkpoint, if there is one as far ahead again.
     private const int MaxSingleCommits = 16;
@@ -19,31 +20,58 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
 
     private readonly MemoryCache _cache = new(new MemoryCacheOptions { SizeLimit = CachedFiles });
 
+    /// <summary>Evicts a table from the instance's other caches; see <see cref="Purge"/>.</summary>
+    public Action<string>? OnPurge { get; set; }
+
     /// <summary>The latest version of a table; null where a dataset has no log, or is being deleted.</summary>
     /// <exception cref="DeltaException">The table cannot be read.</exception>
     public async Task<DeltaSnapshot?> FindAsync(string dataset, CancellationToken ct) => await FindLastAsync(dataset, ct) is { IsDeleted: false } table ? table : null;
 
     /// <summary>The latest version of a table, even if it says that the dataset is being deleted.</summary>
-    public async Task<DeltaSnapshot?> FindLastAsync(string dataset, CancellationToken ct)
+    public async Task<DeltaSnapshot?> FindLastAsync(string dataset, CancellationToken ct) =>
+        await ReadLastAsync(dataset, await ProbeAsync(dataset, ct), ct);
+
+    /// <summary>Checks the cached version of a table in one round of requests; null if none is cached, or it is no longer valid.</summary>
+    public async Task<LogProbe?> ProbeAsync(string dataset, CancellationToken ct)
     {
-        if (_cache.TryGetValue(dataset, out Known? known) && (await store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(dataset, known!.Snapshot.Version), ct))?.ETag == known.ETag)
+        if (!_cache.TryGetValue(dataset, out Known? known)) return null;
+        var last = FindCommitAsync(dataset, known!.Snapshot.Version, ct);
+        var next = FindCommitAsync(dataset, known.Snapshot.Version + 1, ct);
+        await Task.WhenAll(last, next);
+        if ((await last)?.ETag == known.ETag) return new LogProbe(known.Snapshot, known.ETag, await next);
+        Purge(dataset);
+        return null;
+    }
+
+    /// <summary>The latest version as of a probe, or a later one. Without a probe, the log is read from its last checkpoint.</summary>
+    public async Task<DeltaSnapshot?> ReadLastAsync(string dataset, LogProbe? probe, CancellationToken ct)
+    {
+        if (probe is { Next: null })
         {
-            try
-            {
-                if (await AdvanceAsync(known, ct) is { } latest) return latest;
-            }
-            catch (ObjectNotFoundException)
-            {
-                // What came after it was erased meanwhile: a checkpoint has it all.
-            }
+            if (IGuardedStore.Of(store) is { } guard)
+                await guard.EnsureReadableAsync(DatasetFolders.Container, DeltaPath.LastCheckpoint(dataset), ct);
+            return probe.Snapshot;
+        }
+
+        try
+        {
+            if (probe is not null && await AdvanceAsync(probe, ct) is { } latest) return latest;
+        }
+        catch (ObjectNotFoundException)
+        {
+            // What came after it was erased meanwhile: a checkpoint has it all.
         }
 
         return await LoadAsync(dataset, long.MaxValue, ct);
     }
 
     /// <summary>Whether a dataset is still the table that was seen, and not deleted since, or made again under its name.</summary>
-    public async Task<bool> HasAsync(DeltaSnapshot seen, CancellationToken ct) =>
-        await store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(seen.Dataset, seen.Version), ct) is not null && (await FindLastAsync(seen.Dataset, ct))?.Metadata.Id == seen.Metadata.Id;
+    public async Task<bool> HasAsync(DeltaSnapshot seen, CancellationToken ct)
+    {
+        var probe = await ProbeAsync(seen.Dataset, ct);
+        if (probe?.Snapshot.Version != seen.Version && await FindCommitAsync(seen.Dataset, seen.Version, ct) is null) return false;
+        return (await ReadLastAsync(seen.Dataset, probe, ct))?.Metadata.Id == seen.Metadata.Id;
+    }
 
     /// <summary>A table as it was.</summary>
     /// <param name="latest">Its latest version.</param>
@@ -244,6 +272,13 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     /// <summary>Forgets a table, so that the next look reads all of its log.</summary>
     public void Forget(string dataset) => _cache.Remove(dataset);
 
+    /// <summary>The same for a table that was deleted or whose history was erased, so that nothing of its files may stay cached.</summary>
+    public void Purge(string dataset)
+    {
+        Forget(dataset);
+        OnPurge?.Invoke(dataset);
+    }
+
     /// <summary>The commits and checkpoints of a log, in the order of their versions.</summary>
     public async Task<IReadOnlyList<(DeltaLogFile File, ObjectInfo Info)>> ListAsync(string dataset, CancellationToken ct) =>
         await DeltaLogListing.AllAsync(store, dataset, ct);
@@ -311,12 +346,20 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
             if (newest.Metadata?.Configuration.ContainsKey(TableRules.Deleted) == true) return new DeltaSnapshot(dataset, file.Version, marked, newest);
         }
 
-        foreach (var (file, info) in commits)
+        foreach (var batch in commits.Chunk(ParallelCommits))
         {
-            if (file.Version != version + 1)
-                throw new DeltaException(dataset, $"its log has version {file.Version}, but not version {version + 1}", "Upload the whole folder '_delta_log'.");
-            at = Apply(dataset, file.Path, await store.ReadAllAsync(DatasetFolders.Container, file.Path, ct), state) ?? info.LastModified;
-            (version, bytes) = (file.Version, bytes + info.Length);
+            var contents = await Task.WhenAll(batch.Select(commit => store.ReadAllAsync(DatasetFolders.Container, commit.File.Path, ct)));
+            foreach (var ((file, info), lines) in batch.Zip(contents))
+            {
+                if (file.Version != version + 1)
+                {
+                    throw new DeltaException(dataset, $"its log has version {file.Version}, but not version {version + 1}",
+                        "Upload the whole folder '_delta_log'.");
+                }
+
+                at = Apply(dataset, file.Path, lines, state) ?? info.LastModified;
+                (version, bytes) = (file.Version, bytes + info.Length);
+            }
         }
 
         var snapshot = new DeltaSnapshot(dataset, version, at, state) { Checkpoint = checkpoint?[0].Version, LogBytes = bytes };
@@ -326,27 +369,33 @@ internal sealed class DeltaLog(IObjectStore store, TimeProvider time) : IDisposa
     }
 
     // Null if loading the last checkpoint is faster.
-    private async Task<DeltaSnapshot?> AdvanceAsync(Known known, CancellationToken ct)
+    private async Task<DeltaSnapshot?> AdvanceAsync(LogProbe probe, CancellationToken ct)
     {
-        var before = known.Snapshot;
-        DeltaState? state = null;
+        var (before, etag, next) = probe;
+        var state = new DeltaState(before);
         var (version, at, bytes) = (before.Version, before.CommittedAt, before.LogBytes);
-        while (await store.TryReadAllAsync(DatasetFolders.Container, DeltaPath.Commit(before.Dataset, version + 1), ct) is { } lines)
+        while (next is not null)
         {
-            state ??= new DeltaState(before);
             version++;
-            at = Apply(before.Dataset, DeltaPath.Commit(before.Dataset, version), lines, state) ?? at;
-            bytes += lines.Length;
+            var reading = store.ReadAllAsync(DatasetFolders.Container, next.Path, ct);
+            var following = FindCommitAsync(before.Dataset, version + 1, ct);
+            await Task.WhenAll(reading, following);
+            at = Apply(before.Dataset, next.Path, await reading, state) ?? at;
+            bytes += next.Length;
+            etag = next.ETag;
+            next = await following;
             if (version == before.Version + MaxSingleCommits
                 && await DeltaLogListing.HintAsync(store, before.Dataset, ct) > version + MaxSingleCommits)
                 return null;
         }
 
-        if (state is null) return before;
         var snapshot = new DeltaSnapshot(before.Dataset, version, at, state) { Checkpoint = before.Checkpoint, LogBytes = bytes };
-        if (await store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(before.Dataset, version), ct) is { } last) Keep(new Known(snapshot, last.ETag));
+        Keep(new Known(snapshot, etag));
         return snapshot;
     }
+
+    private Task<ObjectInfo?> FindCommitAsync(string dataset, long version, CancellationToken ct) =>
+        store.FindAsync(DatasetFolders.Container, DeltaPath.Commit(dataset, version), ct);
 
     private static DateTimeOffset? Apply(string dataset, string path, byte[] lines, DeltaState state)
     {

@@ -59,14 +59,16 @@ public sealed class TableCommitter(
         string dataset, Func<DeltaSnapshot?, TableChange?> change, CancellationToken ct, bool replacesAll = false) =>
         CommitAsync(dataset, table => Task.FromResult(change(table)), ct, replacesAll);
 
-    /// <inheritdoc cref="CommitAsync(string, Func{DeltaSnapshot, TableChange}, CancellationToken, bool)"/>
+    /// <summary>The same. The first attempt starts from what a statement has <paramref name="resolved"/> a moment ago, if given.</summary>
     internal async Task<DeltaSnapshot?> CommitAsync(
-        string dataset, Func<DeltaSnapshot?, Task<TableChange?>> change, CancellationToken ct, bool replacesAll = false)
+        string dataset, Func<DeltaSnapshot?, Task<TableChange?>> change, CancellationToken ct, bool replacesAll = false,
+        RelationCatalog? resolved = null)
     {
         ObjectName.CheckSegment(dataset);
         for (var attempt = 1; attempt <= Attempts; attempt++)
         {
-            var before = await listing.Log.FindLastAsync(dataset, ct);
+            var relations = attempt == 1 && resolved is not null ? resolved : catalog.Relations.ForStatement();
+            var before = await relations.FindLastVersionAsync(dataset, ct);
             if (before?.IsDeleted == true)
             {
                 _deletion.EnsureIsOver(before);
@@ -80,8 +82,9 @@ public sealed class TableCommitter(
                 continue;
             }
 
-            if (before is null) await ViewFiles.EnsureIsNoViewAsync(store, dataset, ct);
-            if (before is null && await listing.ReadFolderAsync(dataset, null, ct) is { Count: > 0 } files)
+            if (before is null) await ViewFiles.EnsureIsNoViewAsync(relations, dataset, ct);
+            var mayBeFolder = before is null && (await relations.ProbeAsync(dataset, ct)).HasObjects;
+            if (mayBeFolder && await listing.ReadFolderAsync(dataset, null, ct) is { Count: > 0 } files)
             {
                 try
                 {
@@ -92,7 +95,7 @@ public sealed class TableCommitter(
                 {
                     if (await change(null) is not { } whole) return null;
                     var discarded = whole with { Discarded = [.. whole.Discarded, .. files.Select(file => Describe(dataset, file))] };
-                    if (await TryAsync(dataset, null, discarded, ct) is { } replaced) return replaced;
+                    if (await TryAsync(relations, dataset, null, discarded, ct) is { } replaced) return replaced;
                 }
 
                 continue;
@@ -101,7 +104,7 @@ public sealed class TableCommitter(
             if (await change(before) is not { } wanted) return before;
             if (before is not null) TableRules.EnsureWritable(before, wanted);
             if (before is not null && !replacesAll) TableRules.EnsureHasRequiredColumns(before, wanted);
-            if (await TryAsync(dataset, before, wanted, ct) is { } after) return after;
+            if (await TryAsync(relations, dataset, before, wanted, ct) is { } after) return after;
             await Task.Delay(Random.Shared.Next(Math.Min(attempt, 20)), ct);
         }
 
@@ -141,6 +144,15 @@ public sealed class TableCommitter(
             if ((await listing.ReadAsync(dataset, null, ct)).Count == 0) return table;
             await AdoptAsync(dataset, table, ct);
         }
+    }
+
+    /// <summary>The same for a statement, which has resolved the name and must see the table afterwards.</summary>
+    internal async Task<DeltaSnapshot?> FindAsync(RelationCatalog relations, string dataset, CancellationToken ct)
+    {
+        var relation = await relations.FindAsync(dataset, ct);
+        if (relation is not (PlainFolder or { Table.HasSchema: false })) return relation.Table;
+        relations.Evict(dataset);
+        return await FindAsync(dataset, ct);
     }
 
     /// <summary>
@@ -198,7 +210,7 @@ public sealed class TableCommitter(
     internal async Task<DeltaSnapshot?> AdoptOnlyAsync(string dataset, IReadOnlyList<ObjectInfo> files, CancellationToken ct)
     {
         if (await listing.Log.FindAsync(dataset, ct) is { } table) return table;
-        await ViewFiles.EnsureIsNoViewAsync(store, dataset, ct);
+        await ViewFiles.EnsureIsNoViewAsync(catalog.Relations, dataset, ct);
         var wanted = files.Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
         var chosen = (await listing.ReadFolderAsync(dataset, null, ct))
             .Where(file => wanted.Contains(file.Path) || DatasetFolders.IsOfOldStream(file.Path)).ToList();
@@ -236,7 +248,7 @@ public sealed class TableCommitter(
             IsWhole = true,
             KeepsAutoCommit = true,
         };
-        await TryAsync(dataset, before, change, ct);
+        await TryAsync(catalog.Relations, dataset, before, change, ct);
     }
 
     /// <summary>Says of a data file what the log needs to know.</summary>
@@ -257,9 +269,10 @@ public sealed class TableCommitter(
         ModificationTime = file.LastModified.ToUnixTimeMilliseconds(),
     };
 
-    private async Task<DeltaSnapshot?> TryAsync(string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
+    private async Task<DeltaSnapshot?> TryAsync(
+        RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, CancellationToken ct)
     {
-        change = await _pseudonyms.ReplaceAsync(dataset, change, ct);
+        change = await _pseudonyms.ReplaceAsync(relations, dataset, change, ct);
         var columns = TableRules.ColumnsAfter(dataset, before, change);
         try
         {
@@ -280,8 +293,7 @@ public sealed class TableCommitter(
         List<DeltaAction> actions = [.. TableRules.Describe(before, change, columns, now), .. FileActions(change, now)];
         if (change.Repairs && actions.Count == 0) return before;
         if (change.Audit is { } audit) await audit(Preview(dataset, before, actions));
-        Task<DeltaSnapshot?> WriteAsync() => listing.Log.TryCommitAsync(dataset, before, change.Operation, actions, ct, change.Id);
-        if (await (before is null ? catalog.Names.CreateAsync(dataset, WriteAsync, ct) : WriteAsync()) is not { } after) return null;
+        if (await WriteAsync(relations, dataset, before, change, actions, ct) is not { } after) return null;
         try
         {
             await listing.Upkeep.CheckpointAsync(after, ct);
@@ -294,6 +306,27 @@ public sealed class TableCommitter(
         }
 
         return after;
+    }
+
+    // Writes the commit, and keeps the index of views and the uniqueness of names.
+    private async Task<DeltaSnapshot?> WriteAsync(
+        RelationCatalog relations, string dataset, DeltaSnapshot? before, TableChange change, List<DeltaAction> actions,
+        CancellationToken ct)
+    {
+        var index = new ViewIndex(store);
+        var isView = actions.Exists(action => ViewIndex.IsView(action.MetaData));
+        if (isView && !ViewIndex.IsView(before?.Metadata)) await index.AddViewAsync(dataset, ct);
+        if (before is not null) return await CommitAsync();
+        return await relations.Names.CreateAsync<DeltaSnapshot?>(dataset, isView ? CommitAsync : CommitAndMarkAsync, ct);
+
+        Task<DeltaSnapshot?> CommitAsync() => listing.Log.TryCommitAsync(dataset, before, change.Operation, actions, ct, change.Id);
+
+        async Task<DeltaSnapshot?> CommitAndMarkAsync()
+        {
+            var committing = CommitAsync();
+            await Task.WhenAll(committing, index.AddTableAsync(dataset, ct));
+            return await committing;
+        }
     }
 
     // Whoever happens to give a plain folder its log has not created it.

@@ -49,6 +49,7 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
     /// <param name="ct">Gives up; the next one does the rest.</param>
     public async Task RemoveAsync(DeltaSnapshot marked, TimeSpan settlesFor, CancellationToken ct)
     {
+        await new ViewIndex(store).RemoveAsync(marked.Dataset, ct);
         await listing.Upkeep.RemoveOrphansAsync(marked, ct);
         var known = marked.Files.Keys.Concat(marked.Removed.Keys).Select(k => DeltaPath.ToObject(marked.Dataset, k.Path)).ToHashSet(StringComparer.Ordinal);
         var all = await store.ListAsync(DatasetFolders.Container, $"{marked.Dataset}/", ct).Select(f => f.Path).ToListAsync(ct);
@@ -65,7 +66,7 @@ internal sealed class TableDeletion(IObjectStore store, DatasetListing listing, 
         if (await RemoveAsync(shortened, log.TakeLast(OrderedDeletes), ct, parallelism: 1) is not { } end) return;
         if (await HoldAsync(end, ct) is not { } held) return;
         await store.DeleteAsync(DatasetFolders.Container, DeltaPath.Commit(held.Dataset, held.Version), ct);
-        listing.Log.Forget(held.Dataset);
+        listing.Log.Purge(held.Dataset);
     }
 
     // Says again that the deletion goes on, where that is due. Null where another one has taken over: it may even be done, and the dataset made again.

@@ -101,7 +101,7 @@ internal sealed class TableUpkeep(IObjectStore store, DeltaLog log, TableRetenti
             if (file.File.IsCheckpoint) await store.DeleteAsync(DatasetFolders.Container, file.File.Path, token);
             else await log.EraseAsync(table.Dataset, file.Info, token);
         });
-        log.Forget(table.Dataset);
+        log.Purge(table.Dataset);
     }
 
     /// <summary>Removes all earlier versions of a table at once, with what their log tells of values. Who just reads one of them fails.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Microsoft.Win32.SafeHandles;
 
 namespace Pipeline.Storage;
 
@@ -60,7 +61,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
         var local = Path.Combine(partition.FullName, $"{Guid.NewGuid():N}{DatasetFolders.Extension}");
         try
         {
-            var fetched = await DownloadAsync(file, footer, Columns(slice, footer), rowGroups, local, ct);
+            var fetched = await DownloadAsync(file, footer, slice, rowGroups, local, ct);
             return new LocalSlice(local, Rows: null, IsInPlace: false, fetched)
             {
                 Columns = footer.Columns,
@@ -101,7 +102,8 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
     {
         var file = FileVersion.LengthOf(slice.ETag) is { } length && DatasetFolders.IsTableFile(slice.Path)
             && store.LocalPath(slice.Container, slice.Path) is null
-            ? new ObjectInfo(slice.Container, slice.Path, length, slice.ETag, default) : await CurrentAsync(slice, ct);
+            ? slice.Cacheable ?? new ObjectInfo(slice.Container, slice.Path, length, slice.ETag, default)
+            : await CurrentAsync(slice, ct);
         try
         {
             return (file, await footers.ReadAsync(file, ct));
@@ -118,21 +120,39 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
             : throw ConditionFailedException.ChangedDuringJob(slice.Container, slice.Path);
 
     private async Task<long> DownloadAsync(
-        ObjectInfo file, ParquetFooter footer, HashSet<int> columns, List<int> rowGroups, string local, CancellationToken ct)
+        ObjectInfo file, ParquetFooter footer, ParquetSlice slice, List<int> rowGroups, string local, CancellationToken ct)
     {
+        var columns = Columns(slice, footer);
+        var cache = slice.Cacheable is null ? null : footers.Chunks;
         var needed = rowGroups.SelectMany(g => footer.RowGroups[g].Chunks.Where((_, column) => columns.Contains(column))).SelectMany(c => c.Ranges);
-        var ranges = RangePlanner.Plan(needed);
         using var handle = PortableFile.CreateSparse(local);
+        var ranges = RangePlanner.Plan(cache is null ? needed : await CopyCachedAsync(cache, file, needed, handle, ct));
         var footerAt = file.Length - footer.Length;
         var newFooter = FooterSlicer.Slice(footer.Bytes.Span, rowGroups, rowGroups.Sum(g => footer.RowGroups[g].Rows));
         await RandomAccess.WriteAsync(handle, "PAR1"u8.ToArray(), 0, ct);
         await RandomAccess.WriteAsync(handle, newFooter, footerAt, ct);
         await Parallel.ForEachAsync(ranges, new ParallelOptions { MaxDegreeOfParallelism = ParallelRequests, CancellationToken = ct },
-            async (range, token) => await CopyAsync(file, range, handle, token));
+            async (range, token) => await CopyAsync(file, range, handle, cache, token));
         return ranges.Sum(r => r.Length);
     }
 
-    private async Task CopyAsync(ObjectInfo file, ByteRange range, Microsoft.Win32.SafeHandles.SafeFileHandle to, CancellationToken ct)
+    // Returns the ranges that are not cached.
+    private async Task<List<ByteRange>> CopyCachedAsync(
+        ChunkCache cache, ObjectInfo file, IEnumerable<ByteRange> needed, SafeFileHandle to, CancellationToken ct)
+    {
+        // The store checks grants and policies when a file is read, and this may read none.
+        if (IGuardedStore.Of(store) is { } guard) await guard.EnsureReadableAsync(file.Container, file.Path, ct);
+        var missing = new List<ByteRange>();
+        foreach (var range in needed.Where(range => range.Length > 0))
+        {
+            if (cache.Find(file, range) is { } parts) RandomAccess.Write(to, parts, range.Offset);
+            else missing.Add(range);
+        }
+
+        return missing;
+    }
+
+    private async Task CopyAsync(ObjectInfo file, ByteRange range, SafeFileHandle to, ChunkCache? cache, CancellationToken ct)
     {
         var buffer = ArrayPool<byte>.Shared.Rent((int)range.Length);
         try
@@ -141,6 +161,7 @@ public sealed class ParquetFetcher(IObjectStore store, FooterReader footers)
             var read = await store.ReadRangeAsync(file.Container, file.Path, range.Offset, bytes, FileVersion.ETagOf(file.ETag), ct);
             if (read < bytes.Length) throw ConditionFailedException.ChangedDuringJob(file.Container, file.Path);
             await RandomAccess.WriteAsync(to, bytes, range.Offset, ct);
+            cache?.Add(file, range.Offset, bytes.Span);
         }
         catch (Exception e) when (e is ObjectNotFoundException or ConditionFailedException)
         {

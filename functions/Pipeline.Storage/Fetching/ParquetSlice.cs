@@ -14,6 +14,9 @@ public sealed record ParquetSlice(
 
     /// <summary>The share of a database range that is read. Its rows have no stable positions by which a task could pick them.</summary>
     internal (int Number, int Of) Part { get; init; } = (0, 1);
+
+    /// <summary>The file as its log has it, for a reader that may use the <see cref="ChunkCache"/>; null for others.</summary>
+    internal ObjectInfo? Cacheable { get; init; }
 }
 
 /// <summary>

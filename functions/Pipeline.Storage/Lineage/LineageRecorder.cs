@@ -22,7 +22,7 @@ internal sealed class LineageRecorder(DatasetCatalog datasets)
         if (after.Sources.SequenceEqual(known.Sources)) return null;
         if (after.Sources.Count / PruneInterval == known.Sources.Count / PruneInterval) return after;
 
-        var graph = new DatasetGraph(await new Relations(datasets).ListAsync("", ct));
+        var graph = new DatasetGraph(await datasets.Relations.ListAsync("", ct));
         var kept = after.Sources.Where(source => !graph.IsGone(source)).ToList();
         // The grants on a deleted source still apply to the rows that came from it.
         foreach (var gone in after.Sources.Where(graph.IsGone).OrderBy(source => source.Via is not null).DistinctBy(source => source.Name))

@@ -14,12 +14,24 @@ public sealed class FooterReader : IDisposable
     private readonly IObjectStore _store;
     private readonly MemoryCache _cache = new(new MemoryCacheOptions { SizeLimit = CacheBytes });
 
+    // This bounds how long memory has values that were deleted or erased, as for the results of queries.
+    private static readonly TimeSpan s_lifetime = TimeSpan.FromHours(1);
+
+    private readonly ITimer? _expiry;
+
     /// <summary>Creates a reader over a store.</summary>
     public FooterReader(IObjectStore store)
     {
         ArgumentNullException.ThrowIfNull(store);
         _store = store;
     }
+
+    /// <summary>Creates the reader of an instance, which empties its caches regularly.</summary>
+    internal FooterReader(IObjectStore store, TimeProvider time)
+        : this(store) => _expiry = time.CreateTimer(_ => Expire(), null, s_lifetime, s_lifetime);
+
+    /// <summary>The column chunks of the same files.</summary>
+    internal ChunkCache Chunks { get; init; } = new(ChunkCache.DefaultBytes);
 
     /// <summary>Reads a file's footer.</summary>
     /// <exception cref="CorruptParquetException">The file is no whole Parquet file, or uses what cannot be read.</exception>
@@ -28,10 +40,22 @@ public sealed class FooterReader : IDisposable
     public async Task<ParquetFooter> ReadAsync(ObjectInfo file, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(file);
-        var key = (file.Container, file.Path, file.ETag, file.LastModified);
-        if (_cache.TryGetValue(key, out ParquetFooter? known)) return known!;
+        if (_cache.TryGetValue(file, out ParquetFooter? known)) return known!;
         var footer = await ReadFromStoreAsync(file, ct);
-        return _cache.Set(key, footer, new MemoryCacheEntryOptions { Size = footer.Length });
+        Add(file, footer);
+        return footer;
+    }
+
+    /// <summary>Caches the footer of a file.</summary>
+    internal void Add(ObjectInfo file, ParquetFooter footer) =>
+        _cache.Set(file, footer, new MemoryCacheEntryOptions { Size = footer.Length });
+
+    /// <summary>Evicts the footers and column chunks of the files whose paths start with a prefix.</summary>
+    internal void EvictBelow(string prefix)
+    {
+        foreach (var file in _cache.Keys.Cast<ObjectInfo>().Where(file => file.Path.StartsWith(prefix, StringComparison.Ordinal)))
+            _cache.Remove(file);
+        Chunks.Evict(prefix);
     }
 
     /// <summary>Reads the footer of a local file.</summary>
@@ -54,7 +78,23 @@ public sealed class FooterReader : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _cache.Dispose();
+    public void Dispose()
+    {
+        _expiry?.Dispose();
+        _cache.Dispose();
+    }
+
+    private void Expire()
+    {
+        try
+        {
+            EvictBelow("");
+        }
+        catch (ObjectDisposedException)
+        {
+            // The app is stopping.
+        }
+    }
 
     private Task<ParquetFooter> ReadFromStoreAsync(ObjectInfo file, CancellationToken ct) =>
         ReadAsync(file.Path, file.Length, async (offset, buffer) =>

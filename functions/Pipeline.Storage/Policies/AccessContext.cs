@@ -3,20 +3,38 @@ using Pipeline.Sql;
 
 namespace Pipeline.Storage;
 
-/// <summary>The user for whom a request or a task runs: commits name that user, and grants apply to them.</summary>
+/// <summary>Somebody who has made a request, or in whose name a schedule or a workflow submits a job.</summary>
+internal interface ICaller
+{
+    /// <summary>The user whose grants apply; null if none do.</summary>
+    Identity? User { get; }
+}
+
+/// <summary>
+/// The one current user, for whom a request or a task runs: commits and the audit log name that user, and roles and grants apply to them.
+/// </summary>
 internal sealed class AccessContext : IDisposable
 {
     private static readonly AsyncLocal<AccessContext?> s_current = new();
 
-    private readonly Func<CancellationToken, Task<Identity?>> _find;
+    // Null for the app's own work.
+    private readonly Func<CancellationToken, Task<Identity?>>? _find;
+    private readonly ICaller? _caller;
 
-    // Background work that a request has started keeps its execution context.
+    // Background work that a task has started keeps its execution context.
     private volatile bool _hasEnded;
 
-    private AccessContext(Func<CancellationToken, Task<Identity?>> find) => _find = find;
+    private AccessContext(ICaller? caller, Func<CancellationToken, Task<Identity?>>? find)
+    {
+        _caller = caller;
+        _find = find;
+    }
 
     /// <summary>The context of the running code; null for the app's own work.</summary>
-    public static AccessContext? Current => s_current.Value is { _hasEnded: false } context ? context : null;
+    public static AccessContext? Current => s_current.Value is { _find: not null, _hasEnded: false } context ? context : null;
+
+    /// <summary>Who has asked for the running code, also while the app does a part of it with its own rights; null in a task.</summary>
+    public static ICaller? Caller => s_current.Value?._caller;
 
     /// <summary>Whether the user is known to be an operator, without a lookup.</summary>
     public bool IsOperator { get; private init; }
@@ -27,18 +45,19 @@ internal sealed class AccessContext : IDisposable
     /// <summary>What the store has checked already.</summary>
     public ConcurrentDictionary<(string? JobId, string Subject, Privilege Privilege), bool> Checked { get; } = new();
 
-    /// <summary>Runs as a user until the calling asynchronous method ends.</summary>
-    public static AccessContext Enter(Identity user) =>
-        s_current.Value = new AccessContext(_ => Task.FromResult<Identity?>(user)) { IsOperator = user.IsOperator };
+    /// <summary>Runs for a caller until the calling asynchronous method ends.</summary>
+    public static void Enter(ICaller caller) => s_current.Value = caller.User is { } user
+        ? new AccessContext(caller, _ => Task.FromResult<Identity?>(user)) { IsOperator = user.IsOperator }
+        : new AccessContext(caller, null);
 
-    /// <summary>The same for a user who is looked up only when that matters.</summary>
-    public static AccessContext Enter(Func<CancellationToken, Task<Identity?>> find) => s_current.Value = new AccessContext(find);
+    /// <summary>The same for the owner of a task's job, who is looked up only when that matters.</summary>
+    public static AccessContext Enter(Func<CancellationToken, Task<Identity?>> find) => s_current.Value = new AccessContext(null, find);
 
     /// <summary>Runs as the app until the calling asynchronous method ends, for work whose result all users share.</summary>
-    public static void Leave() => s_current.Value = null;
+    public static void Leave() => s_current.Value = new AccessContext(Caller, null);
 
     /// <summary>The current user; null for the app's own work.</summary>
-    public static async Task<Identity?> FindUserAsync(CancellationToken ct) => Current is { } context ? await context._find(ct) : null;
+    public static async Task<Identity?> FindUserAsync(CancellationToken ct) => Current?._find is { } find ? await find(ct) : null;
 
     public void Dispose() => _hasEnded = true;
 }

@@ -14,8 +14,15 @@ internal interface IGuardedStore
         return store as IGuardedStore;
     }
 
+    /// <summary>Fetches the rules for a file of a store, if that has any.</summary>
+    static Task PrefetchAsync(IObjectStore store, string container, string path, CancellationToken ct) =>
+        Of(store)?.PrefetchAsync(container, path, ct) ?? Task.CompletedTask;
+
     /// <summary>Checks and records all that opening a file would.</summary>
-    ValueTask EnsureReadableAsync(ObjectInfo file, CancellationToken ct);
+    ValueTask EnsureReadableAsync(string container, string path, CancellationToken ct);
+
+    /// <summary>Fetches the rules for a file, so that opening or writing it need not wait for them. It decides nothing.</summary>
+    Task PrefetchAsync(string container, string path, CancellationToken ct);
 }
 
 /// <summary>A privilege of a user or a group, or an ownership.</summary>
@@ -89,6 +96,11 @@ internal class DataAccess
 
     /// <summary>Comes before a table or a view gets a new name, so that its grants follow it.</summary>
     public virtual Task BeforeRenameAsync(string dataset, string newName, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Comes after an object was written or deleted, so that nothing stays cached that was read from it.</summary>
+    public virtual void AfterChange(string container, string path)
+    {
+    }
 
     /// <summary>Comes before a user is removed, so that the next one of that name inherits no grants.</summary>
     public virtual Task BeforeRemoveUserAsync(string user, CancellationToken ct) => Task.CompletedTask;

@@ -38,6 +38,9 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
     /// </summary>
     internal Action<Task>? OnAuditing { get; init; }
 
+    /// <summary>For a query, identifies the versions of all its inputs, which it has resolved already; null if one is unknown.</summary>
+    internal string? Versions { get; init; }
+
     /// <summary>Whether it is a part of a query or a job whose grants have been checked.</summary>
     internal bool IsAdmitted { get; init; }
 
@@ -93,6 +96,7 @@ public sealed record DataUse(string By, IReadOnlyList<string> Inputs, IReadOnlyL
     internal IReadOnlyList<string> SourcesOf(string output) =>
         IsResult(output) ? [.. Inputs.Union(Outputs.Where(other => !IsResult(other)))] : Inputs;
 
-    private static IEnumerable<string> Datasets(IEnumerable<string> subjects) =>
+    /// <summary>The names of the datasets among some inputs or outputs.</summary>
+    internal static IEnumerable<string> Datasets(IEnumerable<string> subjects) =>
         subjects.Where(s => s.StartsWith(Dataset(""), StringComparison.Ordinal)).Select(s => s[Dataset("").Length..]);
 }

@@ -33,8 +33,12 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     }
 
     /// <summary>The datasets that have some.</summary>
-    internal async Task<IReadOnlyList<string>> ListAsync(CancellationToken ct) =>
-        await store.ListAsync(DatasetFolders.Container, "", ct).Where(f => IsSetting(f.Path)).Select(f => f.Path[..^(FileName.Length + 1)]).ToListAsync(ct);
+    internal async Task<IReadOnlyList<string>> ListAsync(CancellationToken ct)
+    {
+        var names = (await store.ListFoldersAsync(DatasetFolders.Container, "", ct)).FindAll(ObjectName.IsSegment);
+        var settings = await Concurrent.SelectAsync(names, name => store.FindAsync(DatasetFolders.Container, PathOf(name), ct), ct);
+        return [.. names.Where((_, i) => settings[i] is not null)];
+    }
 
     /// <summary>Keeps the columns; none ends it for rows that come from now on.</summary>
     internal async Task KeepAsync(string dataset, PseudonymColumns wanted, CancellationToken ct)
@@ -89,9 +93,10 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
     }
 
     /// <summary>Replaces the values of files that a commit is about to add, in their places.</summary>
-    internal async Task<TableChange> ReplaceAsync(string dataset, TableChange change, CancellationToken ct)
+    internal async Task<TableChange> ReplaceAsync(RelationCatalog relations, string dataset, TableChange change, CancellationToken ct)
     {
-        if (change.Added.Count == 0 || await FindAsync(dataset, ct) is not { Columns: { Count: > 0 } columns }) return change;
+        if (change.Added.Count == 0 || await relations.FindPseudonymsAsync(dataset, ct) is not { Columns: { Count: > 0 } columns })
+            return change;
         if (change.PartitionBy?.FirstOrDefault(p => columns.Contains(p, StringComparer.OrdinalIgnoreCase)) is { } partition)
             throw new IncompatibleColumnsException($"Cannot partition dataset '{dataset}' by the pseudonymised column '{partition}': "
                 + "folder names would expose its values. Partition by another column.");
@@ -121,10 +126,15 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
 
     /// <summary>Checks a job's or stream's output like an upload: under another name, a column would keep its real values.</summary>
     /// <exception cref="SchemaMismatchException">A pseudonymised column is missing, or cannot be pseudonymised.</exception>
-    internal static async Task CheckOutputAsync(IObjectStore store, string dataset, IEnumerable<ColumnSchema> output, CancellationToken ct)
+    internal static async Task CheckOutputAsync(
+        IObjectStore store, string dataset, IEnumerable<ColumnSchema> output, CancellationToken ct) =>
+        CheckOutput(await FindAsync(store, dataset, ct), dataset, output);
+
+    /// <inheritdoc cref="CheckOutputAsync"/>
+    internal static void CheckOutput(PseudonymColumns pseudonyms, string dataset, IEnumerable<ColumnSchema> output)
     {
         var known = output.Select(column => new DatasetColumn(column.Name, column.Type, true)).ToList();
-        foreach (var column in (await FindAsync(store, dataset, ct)).Columns) Check(column, $"the output for {dataset}", known);
+        foreach (var column in pseudonyms.Columns) Check(column, $"the output for {dataset}", known);
     }
 
     /// <summary>Makes sure that a file or dataset has a column whose values can become pseudonyms.</summary>
@@ -177,5 +187,5 @@ public sealed class DatasetPseudonyms(IObjectStore store, PseudonymKeys keys, Fo
 
     private static bool Same(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
 
-    private static string PathOf(string dataset) => $"{dataset}/{FileName}";
+    internal static string PathOf(string dataset) => $"{dataset}/{FileName}";
 }

@@ -10,10 +10,10 @@ internal sealed class PseudonymCopies(
     public async Task<Dictionary<string, IReadOnlyList<string>>> FindOutdatedAsync(int generation, CancellationToken ct)
     {
         var copies = new Dictionary<string, IReadOnlyList<string>>();
-        foreach (var (name, table, _) in await new Relations(store, listing.Log).ListAsync("", ct))
+        foreach (var relation in await new RelationCatalog(store, listing.Log).ListAsync("", ct))
         {
-            if (table is null || SchemaNames.IsTemporary(name)) continue;
-            if (await OutdatedColumnsAsync(table, generation, ct) is { Count: > 0 } columns) copies[name] = columns;
+            if (relation.Table is not { } table || SchemaNames.IsTemporary(relation.Name)) continue;
+            if (await OutdatedColumnsAsync(table, generation, ct) is { Count: > 0 } columns) copies[relation.Name] = columns;
         }
 
         return copies;

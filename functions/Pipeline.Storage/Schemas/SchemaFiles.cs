@@ -33,9 +33,10 @@ internal sealed class SchemaFiles(IObjectStore store)
     public async Task<List<StoredSchema>> ListAsync(CancellationToken ct)
     {
         List<StoredSchema> schemas = [new(SchemaNames.Public)];
-        await foreach (var file in store.ListAsync(DatasetFolders.Container, Prefix, ct))
+        var files = await store.ListAsync(DatasetFolders.Container, Prefix, ct).ToListAsync(ct);
+        foreach (var schema in await Concurrent.SelectAsync(files, file => FindAsync(file.Path[Prefix.Length..], ct), ct))
         {
-            if (await FindAsync(file.Path[Prefix.Length..], ct) is not { } schema) continue;
+            if (schema is null) continue;
             if (schema.Name == SchemaNames.Public) schemas[0] = schema;
             else schemas.Add(schema);
         }
@@ -43,10 +44,16 @@ internal sealed class SchemaFiles(IObjectStore store)
         return schemas;
     }
 
-    /// <summary>Gives the schema of a dataset; null for <c>public</c>. A name with a dot is there until its prefix is a schema.</summary>
-    public async Task<Func<string, string?>> ReadMembershipAsync(CancellationToken ct)
+    /// <summary>The schema of a dataset; null for <c>public</c>. A name with a dot is there until its prefix is a schema.</summary>
+    public async Task<string?> SchemaOfAsync(string dataset, CancellationToken ct) =>
+        SchemaNames.PrefixOf(dataset) is { } prefix && !SchemaNames.IsPublic(prefix) ? (await FindAsync(prefix, ct))?.Name : null;
+
+    /// <summary>The same for several datasets. It reads each of their schemas once, and no other.</summary>
+    public async Task<Func<string, string?>> ReadMembershipAsync(IEnumerable<string> datasets, CancellationToken ct)
     {
-        var names = (await ListAsync(ct)).Skip(1).Select(schema => schema.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var samples = datasets.DistinctBy(SchemaNames.PrefixOf, StringComparer.OrdinalIgnoreCase).ToList();
+        var found = await Concurrent.SelectAsync(samples, dataset => SchemaOfAsync(dataset, ct), ct);
+        var names = found.OfType<string>().ToHashSet(StringComparer.OrdinalIgnoreCase);
         return dataset => SchemaNames.PrefixOf(dataset) is { } prefix && names.TryGetValue(prefix, out var schema) ? schema : null;
     }
 

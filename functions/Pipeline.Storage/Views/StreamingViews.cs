@@ -34,8 +34,8 @@ internal static class StreamingViews
     public static async Task<ViewDefinition?> FindPartAsync(DatasetCatalog datasets, string name, CancellationToken ct)
     {
         if (!ObjectName.IsSegment(name) || ConnectedName.Is(name)) return null;
-        if (await datasets.Log.FindAsync(name, ct) is { } table) return Of(table);
-        return await ViewFiles.FindAsync(datasets.Store, name, ct) is { Stream: not null } part ? part : null;
+        var relation = await datasets.Relations.FindAsync(name, ct);
+        return relation is StreamingView or StoredDefinition { View.Stream: not null } ? relation.View : null;
     }
 
     /// <summary>The name of a view's or a sink's stream: its own, if a stream can have that.</summary>

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Pipeline.Sql;
 
@@ -10,15 +9,16 @@ internal static class ViewFiles
     private const string FileName = "_view.json";
 
     /// <summary>The view of a name; null if there is none.</summary>
-    public static async Task<ViewDefinition?> FindAsync(IObjectStore store, string name, CancellationToken ct) =>
-        (await store.FindJsonAsync<ViewDefinition>(DatasetFolders.Container, PathOf(name), JsonSerializerOptions.Web, ct))?.Value;
-
-    /// <summary>The names of all views that the current user may read, but temporary ones.</summary>
-    public static async IAsyncEnumerable<string> ListAsync(IObjectStore store, [EnumeratorCancellation] CancellationToken ct)
+    public static async Task<ViewDefinition?> FindAsync(IObjectStore store, string name, CancellationToken ct)
     {
-        var names = await store.ListAsync(DatasetFolders.Container, "", ct).Select(file => file.Path.Split('/'))
-            .Where(path => path is [_, FileName] && !SchemaNames.IsTemporary(path[0])).Select(path => path[0]).ToListAsync(ct);
-        foreach (var name in await DataAccess.Of(store).FilterAsync(names, DataUse.Dataset, ct)) yield return name;
+        try
+        {
+            return await store.ReadJsonAsync<ViewDefinition>(DatasetFolders.Container, PathOf(name), JsonSerializerOptions.Web, ct);
+        }
+        catch (ObjectNotFoundException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Creates a view, or replaces it. Returns false if another one is in the way.</summary>
@@ -28,6 +28,7 @@ internal static class ViewFiles
         try
         {
             var condition = replaces ? WriteCondition.None : WriteCondition.IfAbsent;
+            await new ViewIndex(store).AddViewAsync(name, ct);
             await new DatasetNames(store).CreateAsync(
                 name, () => store.WriteAsync(DatasetFolders.Container, PathOf(name), new MemoryStream(json), condition, ct), ct);
             return true;
@@ -67,9 +68,9 @@ internal static class ViewFiles
 
     /// <summary>Checks that a table can have a name.</summary>
     /// <exception cref="StorageException">A view has it.</exception>
-    public static async Task EnsureIsNoViewAsync(IObjectStore store, string name, CancellationToken ct)
+    public static async Task EnsureIsNoViewAsync(RelationCatalog relations, string name, CancellationToken ct)
     {
-        if (await store.FindAsync(DatasetFolders.Container, PathOf(name), ct) is not null)
+        if ((await relations.ProbeAsync(name, ct)).ViewFile is not null)
             throw new StorageException($"'{name}' is a view, so it cannot hold rows. Choose another name, or drop the view first.");
     }
 

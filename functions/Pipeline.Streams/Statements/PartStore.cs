@@ -10,7 +10,7 @@ internal sealed class PartStore(DatasetCatalog datasets, TableCommitter tables)
     public async Task<Dictionary<string, ViewDefinition>> ListAsync(CancellationToken ct)
     {
         AccessContext.Leave();
-        var all = await new Relations(datasets).ListAsync("", ct);
+        var all = await datasets.Relations.ListViewsAsync(ct);
         return all.Where(relation => relation.View?.Stream is not null).ToDictionary(relation => relation.Name, relation => relation.View!);
     }
 

@@ -10,18 +10,15 @@ internal static class UnloadedViews
 
     public static async Task<IReadOnlyList<DatasetView>> ListAsync(DatasetCatalog catalog, CancellationToken ct)
     {
-        var withList = new HashSet<string>(StringComparer.Ordinal);
-        var listed = await catalog.ListAsync(withList, ct);
-        if (withList.Count == 0) return listed;
-        var empty = await catalog.Access.FilterAsync(withList.Except(listed.Select(one => one.Name)), DataUse.Dataset, ct);
-        var all = listed.Concat(empty.Select(Empty)).OrderBy(one => one.Name, StringComparer.Ordinal).ToList();
+        var all = (await catalog.Summaries.ListAsync(ct)).FindAll(one => one.Dataset is not null || one.HasUnloadedFiles);
         return await Concurrent.SelectAsync(all, WithFirstAsync, ct);
 
-        async Task<DatasetView> WithFirstAsync(DatasetView dataset)
+        async Task<DatasetView> WithFirstAsync(DatasetSummary summary)
         {
+            var dataset = summary.Dataset ?? Empty(summary.Name);
             try
             {
-                return withList.Contains(dataset.Name) ? await WithFilesAsync(catalog.Store, dataset, MaxInList, ct) : dataset;
+                return summary.HasUnloadedFiles ? await WithFilesAsync(catalog.Store, dataset, MaxInList, ct) : dataset;
             }
             catch (DataPolicyException e)
             {

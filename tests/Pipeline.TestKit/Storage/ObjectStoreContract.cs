@@ -319,6 +319,21 @@ public abstract class ObjectStoreContract
     }
 
     [SkippableFact]
+    public async Task ListFolders_GivesTheTopFoldersOfAPrefix_AndHasObjectsTellsWhichAreThere()
+    {
+        Assert.Empty(await Store.ListFoldersAsync(_container, "", s_ct));
+        Assert.False(await Store.HasObjectsAsync(_container, "a/", s_ct));
+        foreach (var path in new[] { "a/1", "a/deep/er/2", "a-b/3", "é x/4", "afile" }) await WriteAsync(path, "x");
+
+        Assert.Equal(["a", "a-b", "é x"], await Store.ListFoldersAsync(_container, "", s_ct));
+        Assert.Equal(["a", "a-b"], await Store.ListFoldersAsync(_container, "a", s_ct));
+        Assert.Empty(await Store.ListFoldersAsync(_container, "A", s_ct));
+        Assert.True(await Store.HasObjectsAsync(_container, "a/deep/", s_ct));
+        Assert.False(await Store.HasObjectsAsync(_container, "a/de/", s_ct));
+        Assert.False(await Store.HasObjectsAsync(_container, "afile/", s_ct));
+    }
+
+    [SkippableFact]
     public async Task List_GivesTheSameAsFind()
     {
         await WriteAsync("a/1", "one");

@@ -30,11 +30,12 @@ public sealed partial class RecursionTests
         "Imports.EnsureSpecAsync",
 
         // They call their base class, or one target of another kind.
-        "InsertTarget.PlanChangeAsync", "SinkTarget",
+        "ExportHandler", "InsertTarget.PlanChangeAsync", "SinkTarget",
 
         // They follow what the app's code has made: schemas, types, commands, exceptions, stages and sub-orchestrations.
         "AppAccounts.Explain", "BatchTaskRunner.WithLostAsync", "BlobObjectStore.IsOfService", "BlobVersions.Account", "Candidates.AddTo",
-        "ClientSchemas", "EngineErrors.Cause", "EngineFailures.Details", "FooterGuard.CopyStruct", "FunctionCatalog.Readable",
+        "ClientSchemas", "EngineErrors.Cause", "EngineFailures.Details", "FolderListing.Find", "FooterGuard.CopyStruct",
+        "FunctionCatalog.Readable",
         "JsonInputContext.ToEngine", "ProtocolFailures", "PurgeRequest.Purge", "RewindPlan.Make", "RewindRequest.All",
         "RoundRunner.BringToAsync", "SchemaFacts", "SchemaFields.Add", "SchemaWriter", "TemplateWriter", "UsageFaults.Path",
         "WorkerFailureException.Read",

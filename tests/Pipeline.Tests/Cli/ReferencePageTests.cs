@@ -1,14 +1,19 @@
 using System.CommandLine;
+using System.Reflection;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.Azure.Functions.Worker;
+using Pipeline.Batch;
 using Pipeline.Embedded.Cli;
+using Pipeline.Jobs;
+using Pipeline.Sql;
 using Pipeline.Tests.Api;
 using Pipeline.Tests.Architecture;
 using Pipeline.Tests.Infra;
 
 namespace Pipeline.Tests.Cli;
 
-/// <summary>The manual's pages of commands, routes and triggers are generated from the code.</summary>
+/// <summary>The manual's pages of commands, routes, statements and triggers are generated from the code.</summary>
 public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchemas>
 {
     [Fact]
@@ -81,6 +86,38 @@ public sealed class ReferencePageTests(AppSchemas app) : IClassFixture<AppSchema
         {
             var file = sources[type.Assembly.GetName().Name!].Single(path => Regex.IsMatch(Repository.Read(path), $@"class {type.Name}\b"));
             return $"[{type.Name}](../{file["functions/".Length..]})";
+        }
+    }
+
+    [Fact]
+    public void StatementsPage_HasTheFormsOfEveryHandler_WithTheirRolesAndAuditActions()
+    {
+        var handlers = typeof(StatementHandler).Assembly.GetTypes()
+            .Where(type => type.IsSubclassOf(typeof(StatementHandler)) && !type.IsAbstract);
+        var rows = from handler in handlers
+                   let forms = handler.GetProperty("Forms", BindingFlags.Public | BindingFlags.Static | BindingFlags.DeclaredOnly)
+                   from form in (IReadOnlyList<StatementForm>)forms!.GetValue(null)!
+                   orderby form.Example
+                   select RowOf(handler, form);
+        AssertIsCurrent("statements.md",
+        [
+            "# SQL statements",
+            "This page has an example of each kind of statement, with a link to the page that explains it. The role is the lowest that\n"
+                + "may run it; [grants](../Pipeline.Governance/Grants/README.md) may ask for more. "
+                + "The action is its name in the audit log.",
+            $"| statement | purpose | role | action | handler |\n|---|---|---|---|---|\n{string.Join('\n', rows)}",
+            "`EXPLAIN` before any of them returns its plan, and `SHOW TABLES` lists the tables and views. Neither can be a job's query.\n"
+                + "`SET search_path` lasts for a script, a prompt or a connection. Other statements are rejected, each by its name.",
+        ]);
+
+        static string RowOf(Type handler, StatementForm form)
+        {
+            var json = JsonSerializer.SerializeToUtf8Bytes(new { kind = "batch", name = "example", query = form.Example });
+            var spec = BatchSpec.Read(JobSpec.Parse(json, null));
+            Assert.IsType(handler, spec.Handler);
+            var role = AccessSettings.Word(form.NeedsOperator ? Role.Operator : spec.Handler.RoleOf(spec));
+            var action = spec.Statement is AccessStatement ? "the whole statement" : $"`{spec.Handler.CommandOf(spec)}`";
+            return $"| [`{form.Example}`](../{form.Page}) | {form.Summary} | {role} | {action} | `{handler.Name}` |";
         }
     }
 

@@ -1,4 +1,7 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
+using BitFaster.Caching.Lru;
 using Pipeline.Storage;
 
 namespace Pipeline.Api;
@@ -20,6 +23,9 @@ internal sealed class UserStore(IObjectStore store, TimeProvider time)
     // Somebody may have got a key a moment ago from another instance. Guesses must not cost a look each.
     private static readonly TimeSpan s_keptForStrangers = TimeSpan.FromMilliseconds(200);
 
+    // When each key that is no user's, such as one of the host's own, was first shown.
+    private readonly ConcurrentLru<string, long> _strangers = new(capacity: 1_000);
+
     private volatile Kept? _kept;
 
     /// <summary>The grants of the users.</summary>
@@ -32,9 +38,12 @@ internal sealed class UserStore(IObjectStore store, TimeProvider time)
     /// <returns>The caller, or why the key is no longer valid; null where it is nobody's.</returns>
     public async ValueTask<KeyFinding?> FindAsync(string key, CancellationToken cancellationToken)
     {
-        if (((await ListAsync(KeptFor, cancellationToken))?.Whose(key) ?? (await ListAsync(s_keptForStrangers, cancellationToken))?.Whose(key)) is not { } found)
+        var found = (await ListAsync(KeptFor, cancellationToken))?.Whose(key);
+        if (found is null && MayBeNew(key))
+            found = (await ListAsync(s_keptForStrangers, cancellationToken))?.Whose(key);
+        if (found is null)
             return null;
-        var (user, known) = found;
+        var (user, known) = found.Value;
         return known.Expires <= time.GetUtcNow()
             ? new KeyFinding(null,
                 $"This key for {user.Name} expired at {known.Expires:yyyy-MM-dd HH:mm} UTC. "
@@ -79,6 +88,10 @@ internal sealed class UserStore(IObjectStore store, TimeProvider time)
             }
         }
     }
+
+    // A user gets a key only after the list has it. So a list that was read after the key was shown settles that it is nobody's.
+    private bool MayBeNew(string key) =>
+        _strangers.GetOrAdd(Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(key))), _ => time.GetTimestamp()) >= _kept?.At;
 
     private Task<(StoredUsers Value, string ETag)?> LookAsync(CancellationToken cancellationToken) =>
         store.FindJsonAsync<StoredUsers>(Container, Document, StoredJson.Options, cancellationToken);

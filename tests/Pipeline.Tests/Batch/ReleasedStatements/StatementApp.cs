@@ -103,6 +103,7 @@ internal sealed partial class StatementApp : IAsyncDisposable
 
     private IEnumerable<string> PlanOf(JobRun run) =>
         JsonNode.Parse(Volatile().Replace(File.ReadAllText(JobFile($"{run.Folder}plan.json")), "\"…\""))!.AsObject()
+            .Where(field => field.Key != "writtenRows") // The files of a small write, which are its result.
             .Select(field => (field.Key, Json: field.Value?.ToJsonString(s_readable)))
             .Where(field => field.Json is not (null or "[]" or "false" or "\"…\""))
             .Select(field => $"plan.{field.Key}: {field.Json}");

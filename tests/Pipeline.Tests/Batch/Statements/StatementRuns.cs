@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Batch;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Batch.Statements;
@@ -34,13 +35,16 @@ internal static class StatementRuns
     /// <summary>Runs a job up to the stage that writes to its table, or else to its final task.</summary>
     public static async Task<JobRun> BeginAsync(this BatchBed bed, string sql, object? fields = null)
     {
-        var id = Guid.NewGuid().ToString("n")[..12];
-        var spec = await SpecAsync(sql, fields);
-        var (run, shape) = await bed.PlanAsync((await bed.ExpandAsync(spec, isStep: true))?.ToJsonString() ?? spec, $"job-{id}", id);
+        var run = await bed.SubmitAsync(sql, fields);
+        await bed.RunQueryStagesAsync(run, await bed.Activities.PlanBatch(run, default));
+        return run;
+    }
+
+    private static async Task RunQueryStagesAsync(this BatchBed bed, JobRun run, BatchShape shape)
+    {
         Assert.True(shape.Error is null, $"{shape.Error}");
         foreach (var (index, _) in (await StagesAsync(bed, run)).Where(stage => !WritesTable(stage.Item)))
             await bed.RunStageAsync(run, shape, index);
-        return run;
     }
 
     /// <summary>Runs the stages that write to a table, and returns the first error.</summary>
@@ -65,7 +69,30 @@ internal static class StatementRuns
     public static async Task<string> EndAsync(this BatchBed bed, JobRun run)
     {
         if (await bed.WriteFilesAsync(run) is { } failure) return failure;
-        var outcome = await bed.Activities.RunFinalTask(run, default);
+        return bed.RowsOf(await bed.Activities.RunFinalTask(run, default));
+    }
+
+    /// <summary>Stores the spec of a job.</summary>
+    public static async Task<JobRun> SubmitAsync(this BatchBed bed, string sql, object? fields = null)
+    {
+        var id = Guid.NewGuid().ToString("n")[..12];
+        var spec = await SpecAsync(sql, fields);
+        using var json = new MemoryStream(Encoding.UTF8.GetBytes((await bed.ExpandAsync(spec, isStep: true))?.ToJsonString() ?? spec));
+        await bed.Get<IObjectStore>().WriteAsync(JobFiles.Container, JobFiles.Spec($"job-{id}"), json, WriteCondition.None, default);
+        return new JobRun($"job-{id}", id);
+    }
+
+    /// <summary>Runs a job that has been submitted, a small write in one activity, and returns its rows or its error.</summary>
+    public static async Task<string> RunAsync(this BatchBed bed, JobRun run)
+    {
+        var shape = await bed.Activities.StartBatch(run, default);
+        if (shape.Outcome is { } outcome) return bed.RowsOf(outcome);
+        await bed.RunQueryStagesAsync(run, shape);
+        return await bed.EndAsync(run);
+    }
+
+    private static string RowsOf(this BatchBed bed, BatchOutcome outcome)
+    {
         if (outcome.Report.Error is { } error) return error.Message;
         var files = string.Join(", ", outcome.Files.Select(file => $"'{bed.Folder[JobFiles.Results, file]}'"));
         var rows = bed.Duck.Rows($"SELECT coalesce(COLUMNS(*)::VARCHAR, '-') FROM read_parquet([{files}])");
@@ -74,7 +101,7 @@ internal static class StatementRuns
 
     /// <summary>Runs a job. A statement returns <c>inserted,updated,deleted,version</c>.</summary>
     public static async Task<string> SqlAsync(this BatchBed bed, string sql, object? fields = null) =>
-        await bed.EndAsync(await bed.BeginAsync(sql, fields));
+        await bed.RunAsync(await bed.SubmitAsync(sql, fields));
 
     /// <summary>Why a job is refused.</summary>
     public static async Task<string> RefusedAsync(this BatchBed bed, string sql, object? fields = null)

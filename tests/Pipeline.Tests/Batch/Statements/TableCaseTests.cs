@@ -172,13 +172,16 @@ public sealed class TableCaseTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Resolve_OfAnExactName_ListsNothing()
+    public async Task Resolve_OfTheExactNameOfACachedTable_ListsNothing()
     {
         var store = new CountingStore(_store);
+        using var log = new DeltaLog(store, TimeProvider.System);
+        await log.FindAsync("sales", default);
+        store.Take();
 
-        Assert.Equal("sales", await new DatasetNames(store).ResolveAsync("sales", default));
+        Assert.Equal("sales", await new RelationCatalog(store, log).Names.ResolveAsync("sales", default));
 
-        Assert.Equal((1, 0), store.Take());
+        Assert.Equal((2, 0), store.Take());
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class JobRecoveryTests(StoppingApp app) : IClassFixture<StoppingAp
         string[] statements = [$"create table {_id} as select 1 as n", $"insert into {_id} values (1)", $"update {_id} set n = n + 1"];
 
         foreach (var (i, sql) in statements.Index())
-            AssertRestarted(await app.RunAsync($"{_id}{i}", $""" "kind": "batch", "query": "{sql}" """, new Stop("RunFinalTask")));
+            AssertRestarted(await app.RunAsync($"{_id}{i}", $""" "kind": "batch", "query": "{sql}" """, new Stop("PlanBatch")));
 
         Assert.Equal(2, await app.CountAsync($"(from {_id} where n = 2)"));
     }
@@ -69,7 +69,7 @@ public sealed class JobRecoveryTests(StoppingApp app) : IClassFixture<StoppingAp
               "b": { "query": "insert into {{_id}} values (2)", "after": ["a"] },
               "c": { "query": "insert into {{_id}} values (3)", "after": ["b"] } }
             """;
-        var stop = new Stop("RunFinalTask", $"{_id}--b", victims.Replace("@", _id, StringComparison.Ordinal).Split(' '));
+        var stop = new Stop("PlanBatch", $"{_id}--b", victims.Replace("@", _id, StringComparison.Ordinal).Split(' '));
 
         AssertRestarted(await app.RunAsync(_id, spec, stop));
 

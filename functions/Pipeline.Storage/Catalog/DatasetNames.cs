@@ -7,10 +7,10 @@ namespace Pipeline.Storage;
 /// The names of datasets and views. Folders are case-sensitive and SQL is not, so SQL finds a name in any case, and no second name may
 /// differ from an existing one only by case. Pairs that are stored already keep working under their exact names.
 /// </summary>
-internal sealed class DatasetNames(IObjectStore store)
+/// <param name="store">The store.</param>
+/// <param name="relations">Has the probes of a statement; null to probe at each call.</param>
+internal sealed class DatasetNames(IObjectStore store, RelationCatalog? relations = null)
 {
-    // A listing that is longer than this is split by the next letter of the name.
-    private const int MaxListed = 1_000;
     private const int ClaimAttempts = 12;
 
     // A claim that is older was left by a process that died.
@@ -22,7 +22,7 @@ internal sealed class DatasetNames(IObjectStore store)
     {
         if (!ObjectName.IsSegment(name)) return null;
         if (await ExistsAsync(name, ct)) return name;
-        var others = await OtherSpellingsAsync(name, ct);
+        var others = await OtherSpellingsOnceAsync(name, ct);
         return others.Count <= 1 ? others.FirstOrDefault() : throw new AmbiguousNameException(
             $"'{name}' is ambiguous: there are the datasets '{string.Join("' and '", others)}'. Write the name exactly as it is stored.");
     }
@@ -31,8 +31,22 @@ internal sealed class DatasetNames(IObjectStore store)
     /// <exception cref="StorageException">It exists only in another case.</exception>
     public async Task EnsureIsAvailableAsync(string name, CancellationToken ct)
     {
-        if (ObjectName.IsSegment(name) && !await ExistsAsync(name, ct)) await EnsureNoOtherSpellingAsync(name, ct);
+        if (ObjectName.IsSegment(name) && !await ExistsAsync(name, ct))
+            EnsureNoOtherSpelling(name, await OtherSpellingsOnceAsync(name, ct));
     }
+
+    /// <summary>Whether a table, a view or a folder has exactly this name.</summary>
+    public async Task<bool> ExistsAsync(string name, CancellationToken ct)
+    {
+        if (!ObjectName.IsSegment(name)) return false;
+        var probe = await (relations?.ProbeAsync(name, ct) ?? RelationProbe.ReadAsync(store, name, ct));
+        return probe.HasLog || probe.ViewFile is not null
+            || (probe.HasObjects && await OnceAsync(name, nameof(IsTakenByFilesAsync), () => IsTakenByFilesAsync(name, ct)));
+    }
+
+    /// <summary>The stored names that differ from a name only by case. A statement asks this early for a name that it creates.</summary>
+    public Task<List<string>> OtherSpellingsOnceAsync(string name, CancellationToken ct) =>
+        OnceAsync(name, nameof(OtherSpellingsAsync), () => OtherSpellingsAsync(name, ct));
 
     /// <summary>
     /// Runs a write that may create a name, while nobody can create it in another case. Each creator stores a claim and then looks for
@@ -52,13 +66,15 @@ internal sealed class DatasetNames(IObjectStore store)
             var claim = await store.WriteAsync(DatasetFolders.Container, path, Stream.Null, WriteCondition.None, ct);
             try
             {
+                // In this order: a rival withdraws its claim only after it has created its name.
                 var claims = await LiveClaimsAsync(anySpelling, claim.LastModified, ct);
-                await EnsureNoOtherSpellingAsync(name, ct);
+                EnsureNoOtherSpelling(name, await OtherSpellingsAsync(name, ct));
                 if (claims.TrueForAll(other => other.StartsWith(thisSpelling, StringComparison.Ordinal))) return await write();
             }
             finally
             {
-                await WithdrawAsync(path);
+                var withdrawing = WithdrawAsync(path);
+                await (relations?.AwaitOrDeferAsync(withdrawing) ?? withdrawing);
             }
 
             await Task.Delay(Random.Shared.Next(attempt * 50), ct);
@@ -67,16 +83,10 @@ internal sealed class DatasetNames(IObjectStore store)
         throw new StorageException($"A dataset whose name differs from '{name}' only by case is being created. Choose another name.");
     }
 
-    // Tables and views are found without a listing.
-    private async Task<bool> ExistsAsync(string name, CancellationToken ct)
-    {
-        foreach (var path in (string[])[DeltaPath.Commit(name, 0), ViewFiles.PathOf(name), DeltaPath.LastCheckpoint(name)])
-        {
-            if (await store.FindAsync(DatasetFolders.Container, path, ct) is not null) return true;
-        }
+    private Task<T> OnceAsync<T>(string name, string question, Func<Task<T>> ask) => relations?.OnceAsync(name, question, ask) ?? ask();
 
-        return await store.ListAsync(DatasetFolders.Container, $"{name}/", ct).AnyAsync(file => TakesName(file.Path), ct);
-    }
+    private async Task<bool> IsTakenByFilesAsync(string name, CancellationToken ct) =>
+        await store.ListAsync(DatasetFolders.Container, $"{name}/", ct).AnyAsync(file => TakesName(file.Path), ct);
 
     // Files that wait for a commit do not, but settings do: a policy may be set before its dataset is written.
     private static bool TakesName(string path)
@@ -85,37 +95,27 @@ internal sealed class DatasetNames(IObjectStore store)
         return DeltaPath.IsOfLog(path) || !(isInHiddenFolder || DatasetFolders.IsTableFile(path));
     }
 
-    private async Task EnsureNoOtherSpellingAsync(string name, CancellationToken ct)
+    private static void EnsureNoOtherSpelling(string name, List<string> others)
     {
-        if (await OtherSpellingsAsync(name, ct) is not [var other, ..]) return;
+        if (others is not [var other, ..]) return;
         throw new StorageException(
             $"Cannot create '{name}': '{other}' exists, and SQL cannot tell names apart by case. Write '{other}', or choose another name.");
     }
 
-    // A store lists only by exact prefixes. So this lists both cases of the first letter, and of further ones where those have many files.
+    // A store lists only by exact prefixes, so this lists the folders for each case of the first letter.
     private async Task<List<string>> OtherSpellingsAsync(string name, CancellationToken ct)
     {
-        var folder = $"{name}/";
-        var found = new SortedSet<string>(StringComparer.Ordinal);
-        var prefixes = new Queue<string>(Longer("", folder));
-        while (prefixes.TryDequeue(out var prefix))
+        var first = Rune.GetRuneAt(name, 0);
+        var letters = new[] { first, Rune.ToUpperInvariant(first), Rune.ToLowerInvariant(first) }.Distinct();
+        var folders = await Task.WhenAll(letters.Select(letter => store.ListFoldersAsync(DatasetFolders.Container, $"{letter}", ct)));
+        var others = new List<string>();
+        foreach (var other in folders.SelectMany(names => names).Order(StringComparer.Ordinal))
         {
-            var paths = store.ListAsync(DatasetFolders.Container, prefix, ct).Select(file => file.Path);
-            var listed = await (prefix.Length < folder.Length ? paths : paths.Where(TakesName)).Take(MaxListed).ToListAsync(ct);
-            found.UnionWith(listed.Where(path => path.StartsWith(folder, StringComparison.OrdinalIgnoreCase) && TakesName(path))
-                .Select(path => path[..name.Length]));
-            if (listed.Count < MaxListed || prefix.Length == folder.Length) continue;
-            foreach (var longer in Longer(prefix, folder)) prefixes.Enqueue(longer);
+            if (other != name && other.Equals(name, StringComparison.OrdinalIgnoreCase) && await IsTakenByFilesAsync(other, ct))
+                others.Add(other);
         }
 
-        found.Remove(name);
-        return [.. found];
-    }
-
-    private static IEnumerable<string> Longer(string prefix, string folder)
-    {
-        var next = Rune.GetRuneAt(folder, prefix.Length);
-        return new[] { next, Rune.ToUpperInvariant(next), Rune.ToLowerInvariant(next) }.Distinct().Select(letter => $"{prefix}{letter}");
+        return others;
     }
 
     private async Task<List<string>> LiveClaimsAsync(string prefix, DateTimeOffset now, CancellationToken ct)

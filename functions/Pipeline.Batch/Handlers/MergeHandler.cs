@@ -1,0 +1,45 @@
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Handles MERGE, UPDATE and DELETE, whose queries compute a change set. The <see cref="ChangeTarget"/> commits that.</summary>
+internal sealed class MergeHandler(MergeStatement merge) : RowChangeHandler(merge)
+{
+    private readonly MergeStatement _merge = merge;
+
+    public static IReadOnlyList<StatementForm> Forms =>
+    [
+        new("UPDATE t SET n = n + 1 WHERE id = 1", "Changes rows.", Pages.Statements),
+        new("DELETE FROM t WHERE id = 1", "Deletes rows.", Pages.Statements),
+        new("MERGE INTO t USING s USING (id) WHEN MATCHED THEN UPDATE", "Inserts, updates and deletes rows by a source.", Pages.Statements),
+    ];
+
+    public override string CommandOf(BatchSpec spec) => _merge.Operation;
+
+    public override DataUse UseOf(BatchSpec spec, DataUse use) => ReadingTarget(spec, use);
+
+    protected override BatchOutputSpec OutputOf(string dataset) =>
+        new(dataset, [], BatchOutputSpec.DefaultCompression, BatchOutputSpec.Change);
+
+    protected override async Task<(RowChangeHandler Handler, List<ColumnSchema> Columns)> EvolveAsync(
+        QueryLowering lowering, LoweredQuery job, StatementTarget target, CancellationToken ct)
+    {
+        if (!_merge.EvolvesSchema) return (this, []);
+        var described = await lowering.DescribeAsync(job, $"{ChangeQuery.Ctes(_merge)} FROM {ChangeQuery.Source}", ct);
+        var source = ParquetCarrier.WithStoredNames(described);
+        var spelledOut = SchemaEvolution.WithoutStars(_merge, source);
+        return (new MergeHandler(spelledOut), SchemaEvolution.Changes(spelledOut, source, target));
+    }
+
+    protected override async Task<LoweredQuery> LowerAsync(
+        QueryLowering lowering, LoweredQuery job, DatasetSnapshot dataset, StatementTarget target, CancellationToken ct)
+    {
+        var others = job.Tables.Where(other => !NameScope.Same(other.Schema.Name, _merge.Target));
+        var withRowIds = new OpenTable(lowering.Datasets, dataset, target.Schema.Name, MetadataColumns.RowId) { VariantOf = _merge.Target };
+        var query = job with { Tables = [.. others, new OpenTable(lowering.Datasets, dataset, _merge.Target), withRowIds] };
+        var types = await ValueTypes.BindAsync(_merge, target, sql => lowering.DescribeAsync(query, sql, ct));
+        var changes = ChangeQuery.Of(_merge, target, types);
+        return query.With(changes.Sql) with { Statement = new(_merge.Operation, target.Schema.Name, changes.Updated) };
+    }
+}

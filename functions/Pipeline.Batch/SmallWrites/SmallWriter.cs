@@ -1,0 +1,114 @@
+using System.Diagnostics;
+using Pipeline.Jobs;
+using Pipeline.Sql;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>Runs the query of a small statement while its job is planned, and writes its data files where they belong.</summary>
+/// <remarks>
+/// The files are recorded in the plan, which only one attempt can store. After any error, the plan is stored without them. The final task
+/// then runs the query as for a large statement, with the same retries and messages.
+/// </remarks>
+internal sealed class SmallWriter(BatchPublisher publisher, JobPlans plans, TimeProvider time)
+{
+    private const long MaxBytes = 16 << 20;
+
+    // What takes longer should show progress and be cancellable, as the final task is.
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
+
+    private readonly IObjectStore _store = publisher.Store;
+
+    /// <summary>Stores a plan, with its files if it is a small write.</summary>
+    /// <param name="plan">The plan.</param>
+    /// <param name="run">The job.</param>
+    /// <param name="relations">The job's catalog.</param>
+    /// <param name="isNew">Whether the plan was just made with that, and not when the job was submitted.</param>
+    /// <param name="ct">Cancels the work.</param>
+    /// <returns>The plan that holds, and what the commit needs if it is to follow at once.</returns>
+    public async Task<(BatchPlan Plan, FirstAttempt? Attempt)> StoreAsync(
+        BatchPlan plan, JobRun run, RelationCatalog relations, bool isNew, CancellationToken ct)
+    {
+        if (plan is { Stages.Count: 0, Checks: null, Target.IsQuick: true }) return await StoreAsync(plan, run, ct);
+        if (plan is not { Stages.Count: 0, Score: null, Target: ISmallWriteTarget target, Output.Dataset: var dataset }
+            || target.BytesOf(plan) > MaxBytes || await relations.HasPseudonymsAsync(dataset, ct))
+            return (await plans.WriteAsync(run, plan, ct), null);
+
+        var files = new AttemptFiles(_store, publisher.Datasets.Footers, dataset);
+        var written = await TryWriteAsync(target, new SmallWrite(plan, run, files, relations, UsesCache: isNew), ct);
+        var (stored, attempt) = written is null
+            ? (await plans.WriteAsync(run, plan, ct), null)
+            : await StoreAsync(plan with { WrittenRows = written }, run, ct);
+        if (attempt is not null) files.Cache();
+        else if (stored.WrittenRows is not null) await files.DeleteAsync(ct);
+        else if (files.HasStarted) await DeleteLeftoversAsync(dataset, run, ct);
+        return (stored, attempt);
+    }
+
+    // All that the commit needs is fetched while the plan is stored.
+    private async Task<(BatchPlan Plan, FirstAttempt? Attempt)> StoreAsync(BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        var resolved = publisher.Datasets.Relations.ForCommit();
+        var dataset = plan.WrittenRows is null ? null : plan.Output!.Dataset;
+        var marker = dataset is null ? Task.FromResult<ObjectInfo?>(null) : SuccessMarkers.FindAsync(_store, dataset, ct);
+        await using var cancellation = JobCancellation.Watch(_store, run.JobId, time, ct);
+        var storing = plans.WriteAsync(run, plan, ct);
+        await Task.WhenAll(
+            storing, marker, cancellation.IsJobCancelledAsync(), resolved.PrefetchAsync([], dataset is null ? [] : [dataset], ct),
+            IGuardedStore.PrefetchAsync(_store, JobFiles.Results, BatchFiles.Summary(run), ct));
+        var stored = await storing;
+        return (stored, ReferenceEquals(stored, plan) ? new FirstAttempt(resolved, await marker) : null);
+    }
+
+    private async Task<WrittenRows?> TryWriteAsync(ISmallWriteTarget target, SmallWrite write, CancellationToken ct)
+    {
+        using var timeout = new CancellationTokenSource(s_timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ct);
+        try
+        {
+            return await WriteAsync(target, write, either.Token);
+        }
+        catch (Exception) when (!ct.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    private async Task<WrittenRows> WriteAsync(ISmallWriteTarget target, SmallWrite write, CancellationToken ct)
+    {
+        var plan = write.Plan;
+        var warnings = ReadWarnings.Collect();
+        var watch = Stopwatch.StartNew();
+        using var folder = TaskFolder.Create();
+        var path = folder.File("rows.parquet");
+        TaskReport report;
+        using (var session = TaskSessions.Open(plan.Options, folder, time, plan.Threads))
+        {
+            var input = new TaskInput(session, folder) { UsesCache = write.UsesCache };
+            await publisher.Inputs.AddAsync(input, plan, write.Run, plan.FinalInputs, ct);
+            var fetchMs = watch.ElapsedMilliseconds;
+            session.Confine(path);
+            var columns = DeltaTypes.StoredColumns(plan.ResultColumns);
+            var written = await session.WriteAsync(plan.FinalSql, columns, path, plan.Output!.Compression, [], ct);
+            await publisher.Inputs.EnsureUnchangedAsync(input, ct);
+            report = input.Report with { Rows = written.Sum(file => file.Rows), FetchMs = fetchMs };
+        }
+
+        var queried = watch.ElapsedMilliseconds;
+        var changes = await target.WriteFilesAsync(publisher, write, path, ct);
+        return new WrittenRows(changes, report with
+        {
+            QueryMs = queried - report.FetchMs,
+            WriteMs = watch.ElapsedMilliseconds - queried,
+            Warnings = warnings.All,
+        });
+    }
+
+    // The stored plan has no files, so those of any attempt at a small write can never be committed.
+    private async Task DeleteLeftoversAsync(string dataset, JobRun run, CancellationToken ct)
+    {
+        var files = _store.ListAsync(DatasetFolders.Container, $"{dataset}/", ct).Select(file => file.Path);
+        foreach (var path in await files.Where(path => BatchFiles.IsOfSmallWrite(run, path)).ToListAsync(ct))
+            await AttemptFiles.DeleteAsync(_store, dataset, path, ct);
+    }
+}

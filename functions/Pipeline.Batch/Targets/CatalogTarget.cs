@@ -1,0 +1,27 @@
+using Pipeline.Jobs;
+using Pipeline.Sql;
+
+namespace Pipeline.Batch;
+
+/// <summary>The catalog, for a statement that writes no rows. This class commits one that has nothing to do.</summary>
+internal class CatalogTarget(PlannedStatement statement) : JobTarget
+{
+    public override IReadOnlyList<ColumnSchema> SummaryColumns => StatementResult.Columns;
+
+    public override bool NeedsRows => false;
+
+    public override bool IsQuick => true;
+
+    public sealed override async Task<string[]> CommitAsync(BatchPublisher publisher, BatchPlan plan, JobRun run, CancellationToken ct)
+    {
+        await publisher.Checks.GuardAsync(plan, null, ct);
+        var result = await RunAsync(publisher, run, ct);
+        await publisher.Timings.ApplyAsync(statement, run, ct);
+        await publisher.Timings.CleanUpAsync(statement, ct);
+        return result.ToSql();
+    }
+
+    /// <summary>Changes the catalog. If it runs twice, it has its effect once.</summary>
+    protected virtual Task<StatementResult> RunAsync(BatchPublisher publisher, JobRun run, CancellationToken ct) =>
+        Task.FromResult(StatementResult.Nothing);
+}

@@ -1,0 +1,91 @@
+using System.Diagnostics;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+
+namespace Pipeline.Batch;
+
+/// <summary>One attempt to begin a job: it plans it, stores the plan, and returns its shape.</summary>
+internal sealed class PlanTask(JobSpecs specs, BatchPlanner planner, JobPlans plans, BatchPublisher publisher, TimeProvider time)
+{
+    // A custom status may have 16 KB.
+    private const int MaxStagesShown = 50;
+
+    private readonly IObjectStore _store = publisher.Store;
+    private readonly DatasetCatalog _catalog = planner.Datasets.ForStatement();
+
+    private enum PlanOrigin
+    {
+        Here,
+        Submission,
+        EarlierAttempt,
+    }
+
+    /// <param name="run">The job.</param>
+    /// <param name="mayCommit">Whether the caller runs the final task of a small statement itself.</param>
+    /// <param name="ct">Cancels the work.</param>
+    /// <returns>The shape, and what that final task needs; null if the orchestrator is to run it.</returns>
+    public async Task<(BatchShape Shape, FirstAttempt? First)> RunAsync(JobRun run, bool mayCommit, CancellationToken ct)
+    {
+        var watch = Stopwatch.StartNew();
+        DataFlow.EnterJob(run.JobId);
+        var preparing = PrepareAsync(run, ct);
+        run = run with { StartedAt = null };
+        try
+        {
+            if (await RunMarkers.FindRemainderAsync(_store, run, ct) is { } remainder) return (remainder, null);
+            var (plan, origin) = await MakePlanAsync(run, findsEarlier: mayCommit, ct);
+            await preparing;
+            if (plan.Stages.Count > 0 && TaskSessions.IsLocal(_store, plan))
+                plan = plan with { Cores = Math.Min(plan.Options.ParallelTasks, TaskSessions.Cores) };
+            var planMs = watch.ElapsedMilliseconds;
+            var (stored, first) = mayCommit && origin != PlanOrigin.EarlierAttempt
+                ? await new SmallWriter(publisher, plans, time).StoreAsync(plan, run, _catalog.Relations, origin == PlanOrigin.Here, ct)
+                : (await plans.WriteAsync(run, plan, ct), null);
+            return (ShapeOf(stored, run, planMs), first);
+        }
+        catch (Exception e)
+        {
+            if (await ConfidentialErrors.DescribeAsync(_store, run.JobId, e, "plan", JobFaults.Describe) is { } error)
+                return (new BatchShape([], 1, watch.ElapsedMilliseconds, error), null);
+            throw;
+        }
+        finally
+        {
+            await preparing;
+        }
+    }
+
+    // These requests do not depend on the plan, so they run beside those of the planner.
+    private Task PrepareAsync(JobRun run, CancellationToken ct) => Task.WhenAll(
+        JobCancellation.ForgetAsync(_store, run.JobId, run.StartedAt, ct),
+        IGuardedStore.PrefetchAsync(_store, JobFiles.Container, JobFiles.Spec(run.JobId), ct),
+        AccessContext.FindUserAsync(ct));
+
+    // The run's own commit may have made the spec invalid.
+    private async Task<(BatchPlan Plan, PlanOrigin Origin)> MakePlanAsync(JobRun run, bool findsEarlier, CancellationToken ct)
+    {
+        var spec = await specs.ReadAsync(run.JobId, ct);
+        if (run.Restarts > 0 && await plans.FindAsync<BatchPlan>(run, "plan", ct) is { } earlier)
+            return (earlier, PlanOrigin.EarlierAttempt);
+        if (spec.Find<BatchPlan>() is { } admitted) return (admitted, PlanOrigin.Submission);
+        try
+        {
+            return (await planner.PlanAsync(spec.Once(BatchSpec.Read), _catalog, run.JobId, ct), PlanOrigin.Here);
+        }
+        catch (Exception e) when (findsEarlier && e is SpecException or StorageException { MayHeal: false })
+        {
+            if (await plans.FindAsync<BatchPlan>(run, "plan", ct) is { } stored) return (stored, PlanOrigin.EarlierAttempt);
+            throw;
+        }
+    }
+
+    private BatchShape ShapeOf(BatchPlan plan, JobRun run, long planMs)
+    {
+        var shown = PlanExplanation.Stages(plan).Select(s => new StageProgress(s.Name, s.DependsOn, 0, s.Tasks)).ToList();
+        return new BatchShape(
+            [.. plan.Stages.Select((s, i) => s.Shape with { DependsOn = plan.DependenciesOf(i), Probes = StageBundles.ProbesOf(plan, i) })],
+            plan.Options.ParallelTasks, planMs, Plan: shown.Count <= MaxStagesShown ? shown : null,
+            Shuffles: plan.Stages.Count > 0 || plan.Output is not null,
+            Races: _store.LocalPath(JobFiles.Container, JobFiles.Spec(run.JobId)) is null);
+    }
+}

@@ -1,0 +1,50 @@
+namespace Pipeline.Storage;
+
+/// <summary>The data files of one attempt, which takes over none of another: the two may have computed different rows.</summary>
+internal sealed class AttemptFiles(IObjectStore store, FooterReader footers, string dataset) : DataFileWriter(store, footers)
+{
+    // The next statement on a small table is likely to read what this one has written.
+    private const long MaxCachedBytes = 4 << 20;
+
+    private readonly IObjectStore _store = store;
+    private readonly FooterReader _footers = footers;
+    private readonly List<(ObjectInfo File, ParquetFooter Footer, byte[]? Content)> _written = [];
+
+    /// <summary>Whether it has tried to write a file. That fails if another attempt has written it.</summary>
+    public bool HasStarted { get; private set; }
+
+    /// <summary>Caches the files, once it is certain that no other attempt will use their names.</summary>
+    public void Cache()
+    {
+        foreach (var (file, footer, content) in _written)
+        {
+            var logged = DatasetListing.ObjectOf(dataset, TableCommitter.Describe(dataset, file));
+            _footers.Add(logged, footer);
+            if (content is not null) _footers.Chunks.Add(logged, 0, content);
+        }
+    }
+
+    /// <summary>Deletes the files, which no commit will have.</summary>
+    public async Task DeleteAsync(CancellationToken ct)
+    {
+        foreach (var (file, _, _) in _written) await DeleteAsync(_store, dataset, file.Path, ct);
+        _written.Clear();
+    }
+
+    /// <summary>Deletes an uncommitted data file, with the list of its rows' origins.</summary>
+    public static async Task DeleteAsync(IObjectStore store, string dataset, string path, CancellationToken ct)
+    {
+        await store.DeleteAsync(DatasetFolders.Container, FileOrigin.ListOf(dataset, path), ct);
+        await store.DeleteAsync(DatasetFolders.Container, path, ct);
+    }
+
+    protected override async Task<(ObjectInfo File, ParquetFooter Footer)> StoreAsync(string path, string local, CancellationToken ct)
+    {
+        HasStarted = true;
+        var (file, footer) = await CreateAsync(path, local, ct);
+        var isCached = _store.Innermost() is not DirectoryObjectStore
+            && _written.Sum(earlier => earlier.File.Length) + file.Length <= MaxCachedBytes;
+        _written.Add((file, footer, isCached ? await PortableFile.ReadAllBytesAsync(local, ct) : null));
+        return (file, footer);
+    }
+}

@@ -1,0 +1,97 @@
+using System.Net;
+using System.Text.Json;
+using Microsoft.Azure.Functions.Worker;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Pipeline.Governance;
+using Pipeline.Jobs;
+using Pipeline.Storage;
+using Pipeline.Tests.Infra;
+using Pipeline.Tests.Hosting;
+
+namespace Pipeline.Tests.Batch.Budgets;
+
+/// <summary>An instance of the app on a <see cref="RemoteStore"/>. Its caches never expire, and it has no background work.</summary>
+internal sealed class RemoteApp(RemoteStore store) : IAsyncDisposable
+{
+    private TestHost _host = null!;
+
+    public RemoteStore Store => store;
+
+    public StillClock Clock { get; } = new();
+
+    public string OperatorKey => _host.Host.FunctionKey;
+
+    public async Task StartAsync()
+    {
+        var settings = AppFunction.All.Where(function => function.Trigger is TimerTriggerAttribute or BlobTriggerAttribute)
+            .ToDictionary(function => $"AzureWebJobs.{function.Name}.Disabled", _ => (string?)"true");
+        _host = await TestHost.StartAsync(
+            [typeof(PipelineApp)],
+            (builder, configuration) =>
+            {
+                builder.Services.Replace(ServiceDescriptor.Singleton<TimeProvider>(Clock));
+                builder.Services.Replace(ServiceDescriptor.Singleton<IObjectStore>(store));
+                PipelineApp.Configure(builder, configuration);
+            },
+            """{ "version": "2.0", "extensions": { "http": { "routePrefix": "" } } }""",
+            options: options => options with { Settings = settings });
+    }
+
+    public T Get<T>() where T : notnull => _host.Host.Services.GetRequiredService<T>();
+
+    /// <summary>Adds a user, and returns the key.</summary>
+    public async Task<string> AddUserAsync(string name, string role) => (await Get<UserKeys>().AddAsync(name, role, null, default)).Key;
+
+    /// <summary>Sends SQL or a request such as <c>GET datasets</c>, and waits for its job. It must succeed.</summary>
+    public async Task<string> RunAsync(string line, string? key = null)
+    {
+        var (status, body) = await SendAsync(line, key);
+        Assert.True(status < HttpStatusCode.BadRequest, $"{line}: {body}");
+        if (status != HttpStatusCode.Accepted) return body;
+        var id = JsonSerializer.Deserialize<JobAccepted>(body, Responses.Json)!.Id;
+        var job = await Poll.UntilAsync(
+            async () => JsonSerializer.Deserialize<JobView>((await SendAsync($"GET jobs/{id}")).Body, Responses.Json)!,
+            found => found.Status is JobStatus.Completed or JobStatus.Failed);
+        Assert.Null(job.Error);
+        return body;
+    }
+
+    /// <summary>The body of a PUT or a POST follows its route after a space.</summary>
+    public async Task<(HttpStatusCode Status, string Body)> SendAsync(string line, string? key = null)
+    {
+        var parts = (char.IsUpper(line[0]) ? line : $"POST query {line}").Split(' ', 3);
+        using var request = new HttpRequestMessage(new HttpMethod(parts[0]), $"api/{parts[1]}");
+        request.Headers.Add("x-functions-key", key ?? OperatorKey);
+        request.Content = parts.Length > 2 ? new StringContent(parts[2]) : null;
+        using var response = await _host.Client.SendAsync(request);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+
+    /// <summary>The requests that a line makes.</summary>
+    public async Task<List<StoreRequest>> RequestsOfAsync(string line, string? key = null)
+    {
+        store.Take();
+        await RunAsync(line, key);
+        // The history of queries is written in batches, which no request waits for.
+        return store.Take().FindAll(request => !request.Path.StartsWith("queries/", StringComparison.Ordinal));
+    }
+
+    public ValueTask DisposeAsync() => _host.DisposeAsync();
+}
+
+/// <summary>A clock that has the real time of day, but on which no time elapses unless a test says so, and no timer fires.</summary>
+internal sealed class StillClock : TimeProvider
+{
+    private long _ticks;
+
+    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+    public void Advance(TimeSpan time) => Interlocked.Add(ref _ticks, time.Ticks);
+
+    // No two moments are equal.
+    public override long GetTimestamp() => Interlocked.Increment(ref _ticks);
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        base.CreateTimer(_ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+}

@@ -1,0 +1,219 @@
+using System.Net;
+using System.Text;
+using Pipeline.Storage;
+using Xunit.Abstractions;
+
+namespace Pipeline.Tests.Batch.Budgets;
+
+/// <summary>Holds statements and the dashboard's pages to a number of storage requests, on a warm instance.</summary>
+[Trait("Tier", "Full")]
+public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetime
+{
+    // A stall of the processor can only pull concurrent requests apart, so the shortest of several runs is the true sequence.
+    private const int MaxRuns = 12;
+    private const int Tables = 1_000;
+    private const int Commits = 10_000;
+
+    // A # stands for a number that is new in each run. SQL is in lower case.
+    private static readonly Budget[] s_ofOneTable =
+    [
+        new("select count(*), max(n) from t", Requests: 4, InSequence: 2),
+        new("select name, # from names where id = 7", 4, 2),
+        new("select name, sum(n), # from t join names using (id) group by 1", 7, 2),
+        new("select *, # from plain", 9),
+        new("insert into t values (#, 1)", 26, 10),
+        new("update t set n = n + 1 where id = 1", 26, 12),
+        new("merge into t using (select 2 id, # n) s using (id) when matched then update", 26, 12),
+        new("delete from t where id = 3 and n < 0", 21, 12),
+        new("create table new_# (id int, n int)", 35, 10),
+        new("create table copy_# as from names", 45),
+        new("create view view_# as from names", 37),
+        new("refresh materialized view total", 17, 8),
+        new("alter table wide add column c# int", 24),
+        new("comment on table wide is '#'", 22),
+        new("create schema s#", 17),
+        new("show create table t", 6),
+        new("describe t", 4),
+        new("explain select * from t", 3),
+        new("PUT datasets/inbox/files/#.csv a,b\n1,x\n", 16, 8),
+        new("GET datasets/t", 4),
+        new("GET datasets/names/rows", 3),
+        new("GET catalog?table=t", 4),
+        new("GET jobs", 0),
+        new("GET streams", 1),
+        new("GET models", 1),
+        new("GET schedules", 1),
+    ];
+
+    // These describe every table, and may make so many requests for each.
+    private static readonly Budget[] s_ofAllTables =
+    [
+        new("GET datasets", Requests: 4, InSequence: 3),
+        new("GET datasets?details=1", 4, 3),
+        new("GET catalog", 4),
+        new("GET lineage", 4),
+        new("show tables", 4),
+    ];
+
+    private readonly RemoteApp _app = new(new RemoteStore());
+    private int _number = 1_000;
+
+    public async Task InitializeAsync()
+    {
+        await _app.StartAsync();
+        await _app.RunAsync("create table t as select range::int id, 0 n from range(100)");
+        await _app.RunAsync("create table names as select range::int id, 'n' || range as name from range(100)");
+    }
+
+    public Task DisposeAsync() => _app.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task Statements_BesideAThousandTablesAndAfterTenThousandCommits_MakeTheSameFewRequests()
+    {
+        await _app.RunAsync("create table wide (id int)");
+        await _app.RunAsync("create view plain as from names");
+        await _app.RunAsync("create materialized view total as select count(*) n from names");
+        var small = new List<int>();
+        foreach (var budget in s_ofOneTable) small.Add((await MeasureAsync(budget)).Count);
+        foreach (var budget in s_ofAllTables) await MeasureAsync(budget with { Requests = int.MaxValue });
+        var dropInSmall = await DropAsync();
+
+        await AddTablesAsync();
+        await AddCommitsAsync("t");
+
+        Assert.Equal(dropInSmall, await DropAsync());
+        foreach (var (budget, requests) in s_ofOneTable.Zip(small))
+            AssertAtMost(requests, budget, await MeasureAsync(budget with { InSequence = null }));
+        var names = await _app.Store.Objects.ListFoldersAsync(DatasetFolders.Container, "", default);
+        foreach (var budget in s_ofAllTables)
+        {
+            // Views and plain folders take some more.
+            var requests = await MeasureAsync(new Budget(budget.Line, (budget.Requests * names.Count) + 100));
+            Assert.DoesNotContain(requests.SelectMany(request => request.Listed), IsFileOfTable);
+        }
+
+        _app.Store.Take();
+        var (status, error) = await _app.SendAsync("from namse");
+        Assert.Equal(HttpStatusCode.BadRequest, status);
+        Assert.Contains("Did you mean", error, StringComparison.Ordinal);
+        AssertAtMost(30, new Budget("from namse", 30), _app.Store.Take());
+    }
+
+    [Fact]
+    public async Task Query_OfAnAnalyst_MakesTheSameRequestsWithTenAncestorsAsWithNone()
+    {
+        var analyst = await _app.AddUserAsync("analyst", "analyst");
+        await _app.RunAsync("create table a0 as from names");
+        for (var i = 1; i <= 10; i++) await _app.RunAsync($"create table a{i} as from a{i - 1}");
+        await _app.RunAsync("grant select on names to analyst");
+
+        var withNone = await MeasureAsync(new Budget("select *, # from t", 4, 2), analyst);
+        await MeasureAsync(new Budget("select *, # from a10", withNone.Count, 2), analyst);
+
+        // Once the lineage has expired, all ancestors are checked again at once.
+        await MeasureAsync(new Budget("select *, # from a10", 4 * 11, 7), analyst, before: () => _app.Clock.Advance(UserStore.KeptFor));
+    }
+
+    [Fact]
+    public async Task Instances_ThatShareAStore_SeeEachOthersWritesAndClosedRowsAtOnce()
+    {
+        await using var other = new RemoteApp(_app.Store);
+        await other.StartAsync();
+        var analyst = await _app.AddUserAsync("analyst", "analyst");
+        await _app.AddUserAsync("owner", "submitter");
+        await _app.RunAsync("grant select on names to owner");
+        Assert.Contains("[[100,0]]", await other.RunAsync("select count(*), sum(n)::int from t", analyst), StringComparison.Ordinal);
+
+        await _app.RunAsync("update t set n = 1 where id < 5");
+        Assert.Contains("[[100,5]]", await other.RunAsync("select count(*), sum(n)::int from t", analyst), StringComparison.Ordinal);
+        await other.RunAsync("from t", analyst);
+
+        await _app.RunAsync("insert into t select id, length(name) from names");
+        Assert.Equal(HttpStatusCode.Forbidden, (await other.SendAsync("from t", analyst)).Status);
+    }
+
+    [Fact]
+    public async Task Erasure_EmptiesTheCachedChunks_OfItsInstanceAndOfOneThatNextOpensTheTable()
+    {
+        await using var other = new RemoteApp(_app.Store);
+        await other.StartAsync();
+        await _app.RunAsync("drop table t");
+        await other.RunAsync("from names");
+        var chunks = other.Get<FooterReader>().Chunks;
+        Assert.NotEqual(0, chunks.Bytes);
+
+        await _app.RunAsync("delete from names where id = 7");
+        var table = await _app.Get<DatasetCatalog>().Log.FindAsync("names", default);
+        await _app.Get<DatasetListing>().Upkeep.ForgetPastAsync(table!, default);
+
+        Assert.Equal(0, _app.Get<FooterReader>().Chunks.Bytes);
+        await other.RunAsync("GET datasets/names");
+        Assert.Equal(0, chunks.Bytes);
+        Assert.Equal(HttpStatusCode.BadRequest, (await other.SendAsync("from names at (version => 0)")).Status);
+    }
+
+    private static bool IsFileOfTable(string path) => DatasetFolders.IsTableFile(path);
+
+    private static void AssertAtMost(int max, Budget budget, List<StoreRequest> requests) =>
+        Assert.True(requests.Count <= max, $"{budget.Line}: {requests.Count} requests, not {max}\n{string.Join('\n', requests.Take(99))}");
+
+    // Runs a line until it is warm, and asserts its budget.
+    private async Task<List<StoreRequest>> MeasureAsync(Budget budget, string? key = null, Action? before = null)
+    {
+        await RunAsync();
+        await RunAsync();
+        _app.Store.IsSlow = budget.InSequence is not null;
+        var requests = await RunAsync();
+        for (var run = 1; run < MaxRuns && RemoteStore.InSequence(requests) > budget.InSequence; run++) requests = await RunAsync();
+        _app.Store.IsSlow = false;
+
+        var inSequence = RemoteStore.InSequence(requests);
+        output.WriteLine($"{requests.Count,5} requests{(budget.InSequence is null ? "" : $", {inSequence} in sequence")}: {budget.Line}");
+        AssertAtMost(budget.Requests, budget, requests);
+        Assert.False(inSequence > budget.InSequence, $"{budget.Line}: {inSequence} in sequence\n{string.Join('\n', requests)}");
+        return requests;
+
+        Task<List<StoreRequest>> RunAsync()
+        {
+            before?.Invoke();
+            return _app.RequestsOfAsync(budget.Line.Replace("#", $"{++_number}", StringComparison.Ordinal), key);
+        }
+    }
+
+    // The number of requests of a DROP TABLE.
+    private async Task<int> DropAsync()
+    {
+        var name = $"dropped_{++_number}";
+        await _app.RunAsync($"create table {name} as select 1 as n");
+        await _app.RunAsync("GET datasets");
+        var requests = await _app.RequestsOfAsync($"drop table {name}");
+        Assert.DoesNotContain(requests.SelectMany(request => request.Listed), path => IsFileOfTable(path) && !path.Contains(name));
+        output.WriteLine($"{requests.Count,5} requests: drop table");
+        return requests.Count;
+    }
+
+    // Copies a table as its commit would have stored it.
+    private async Task AddTablesAsync()
+    {
+        var objects = _app.Store.Objects;
+        for (var i = 0; i < Tables; i++) await new ViewIndex(objects).AddTableAsync($"t{i}", default);
+        foreach (var file in await objects.ListAsync(DatasetFolders.Container, "names/", default).ToListAsync())
+        {
+            var content = await objects.ReadAllAsync(file.Container, file.Path, default);
+            for (var i = 0; i < Tables; i++) await WriteAsync($"t{i}/{file.Path["names/".Length..]}", content);
+        }
+    }
+
+    private async Task AddCommitsAsync(string dataset)
+    {
+        var table = await _app.Get<DatasetCatalog>().Log.FindAsync(dataset, default);
+        for (var version = table!.Version + 1; version <= Commits; version++)
+            await WriteAsync(DeltaPath.Commit(dataset, version), Encoding.UTF8.GetBytes("""{"commitInfo":{"operation":"WRITE"}}"""));
+        await _app.RunAsync($"insert into {dataset} values (-1, 0)"); // It writes the checkpoint.
+    }
+
+    private Task<ObjectInfo> WriteAsync(string path, byte[] content) =>
+        _app.Store.Objects.WriteAsync(DatasetFolders.Container, path, new MemoryStream(content), WriteCondition.None, default);
+
+    private sealed record Budget(string Line, int Requests, int? InSequence = null);
+}
