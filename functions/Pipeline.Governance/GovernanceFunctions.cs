@@ -51,7 +51,7 @@ public sealed class GovernanceFunctions(DatasetPolicies policies, AuditLog audit
         CancellationToken cancellationToken) =>
             Responses.Ok(await policies.SetAsync(name, null, takesUnknown: false, IsSet(request, "dryRun"), cancellationToken));
 
-    /// <summary>Lists audit records, newest first, and verifies the log's hash chain.</summary>
+    /// <summary>Lists audit records, newest first, and verifies their hashes.</summary>
     [Function("GetAudit")]
     [RequiresRole(Role.Operator)]
     [Query("top", "Maximum number of records.", 1, 1_000, 100)]

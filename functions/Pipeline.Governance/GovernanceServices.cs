@@ -21,7 +21,12 @@ public static class GovernanceServices
             .AddSingleton(AppRegion.Read(configuration))
             .AddSingleton(provider => new Ungoverned((IObjectStore)(registered.ImplementationInstance ?? registered.ImplementationFactory!(provider))))
             .AddSingleton(provider => new PolicyStore(provider.GetRequiredService<Ungoverned>().Store, provider.GetRequiredService<AppRegion>(), provider.GetRequiredService<TimeProvider>()))
-            .AddSingleton(provider => new AuditLog(provider.GetRequiredService<Ungoverned>().Store, provider.GetRequiredService<AppRegion>(), provider.GetRequiredService<TimeProvider>()))
+            .AddSingleton(provider => new AuditLog(
+                provider.GetRequiredService<Ungoverned>().Store, provider.GetRequiredService<AppRegion>(),
+                provider.GetRequiredService<TimeProvider>())
+            {
+                SealsOnDispose = provider.GetService<Topology>() is { IsSingleProcess: true },
+            })
             .Replace(ServiceDescriptor.Singleton<IRequestAudit>(provider => new RequestAudit(
                 provider.GetRequiredService<AuditLog>(), provider.GetRequiredService<TimeProvider>(),
                 provider.GetService<Topology>() is { IsSingleProcess: true }

@@ -3,6 +3,7 @@ using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Pipeline.Governance;
 using Pipeline.Jobs;
 using Pipeline.Monitoring;
 using Pipeline.Uploads;
@@ -27,11 +28,15 @@ internal sealed partial class MinuteTasks(
             Start<ScheduleFunctions>("StartScheduledJobs", schedules => schedules.StartAsync(timer, client, ct), ct),
             Start<ViewSubscriptions>("RefreshSubscribedViews", views => views.RunAsync(timer, client, ct), ct),
             Start<ArrivalSweep>(ArrivalSweep.Name, sweep => sweep.RunAsync(client, ct), ct),
+            Start(AuditLog.SealTask, () => services.GetRequiredService<AuditLog>().SealAsync(ct), ct),
             Start<MetricsFunctions>("SampleMetrics", metrics => metrics.SampleAsync(timer, client, ct), ct));
         await all.WaitAsync(s_maxWait, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private Task Start<TFunctions>(string function, Func<TFunctions, Task> run, CancellationToken ct)
+    private Task Start<TFunctions>(string function, Func<TFunctions, Task> run, CancellationToken ct) =>
+        Start(function, () => run(ActivatorUtilities.CreateInstance<TFunctions>(services)), ct);
+
+    private Task Start(string function, Func<Task> run, CancellationToken ct)
     {
         if (FunctionSettings.IsDisabled(configuration, function)) return Task.CompletedTask;
         lock (_running)
@@ -44,7 +49,7 @@ internal sealed partial class MinuteTasks(
         {
             try
             {
-                await run(ActivatorUtilities.CreateInstance<TFunctions>(services));
+                await run();
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {

@@ -43,7 +43,10 @@ public sealed class IdleCostTests
     public async Task Functions_ThatTheMinuteTimerRuns_CanStillBeDisabled()
     {
         string[] disabled =
-            ["SweepArrivals", "StartScheduledJobs", "RefreshSubscribedViews", "SampleMetrics", "StreamTick", "CompactDatasets"];
+        [
+            "SweepArrivals", "StartScheduledJobs", "RefreshSubscribedViews", "SampleMetrics", "SealAuditLog", "StreamTick",
+            "CompactDatasets",
+        ];
 
         var hour = await IdleHour.MeasureAsync(disabled.ToDictionary(name => $"AzureWebJobs.{name}.Disabled", _ => "true"));
 

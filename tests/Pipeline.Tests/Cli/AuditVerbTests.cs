@@ -30,7 +30,8 @@ public sealed class AuditVerbTests(WholeApp app) : IClassFixture<WholeApp>, IDis
         Assert.Equal("sign-in", rows[0][2]);
         Assert.StartsWith("The audit log is intact: ", whole.Out, StringComparison.Ordinal);
 
-        await ((IObjectStore)app.Host.Services.GetService(typeof(IObjectStore))!).Innermost().DeleteAsync("audit", "log/000000000001.json", default);
+        var store = ((IObjectStore)app.Host.Services.GetService(typeof(IObjectStore))!).Innermost();
+        await store.DeleteAsync("audit", "batches/000000001/000000000/001.json", default);
         var broken = await RunAsync("audit", "verify");
 
         Assert.Equal(9, broken.ExitCode);

@@ -108,7 +108,7 @@ public sealed class AuditOutcomeTests(TeamApp app) : IClassFixture<TeamApp>
     public async Task Request_ThatCannotBeRecorded_IsNotDone()
     {
         var store = app.Get<IObjectStore>().Innermost();
-        var log = Path.GetDirectoryName(store.LocalPath(AuditLog.Container, "log/000000000001.json"))!;
+        var log = Path.Combine(((DirectoryObjectStore)store).FolderOf(AuditLog.Container), "batches");
         Directory.Move(log, $"{log}-moved");
         await File.WriteAllTextAsync(log, "A file in the place of the folder.");
         try

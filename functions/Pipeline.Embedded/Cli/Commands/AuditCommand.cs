@@ -41,7 +41,7 @@ internal sealed class AuditVerifyCommand : Verb
     public override async Task RunAsync(CliContext context, ParseResult parsed)
     {
         await using var app = await context.ConnectAsync();
-        var (records, broken) = (0L, new List<long>());
+        var (records, broken) = (0L, new SortedSet<long>());
         await foreach (var page in AuditPages.ReadAsync(app.Client, context.Interrupted))
         {
             records += page.Records.Count;
@@ -50,7 +50,7 @@ internal sealed class AuditVerifyCommand : Verb
         }
         if (broken.Count > 0)
             throw new CliException(CliFault.Unhealthy(
-                $"The audit log was modified: record {string.Join(", ", broken.Order())} is missing, unreadable or altered. {Shown.Count(records, "record")} can be read.",
+                $"The audit log was modified: record {string.Join(", ", broken)} is missing, unreadable or altered. {Shown.Count(records, "record")} can be read.",
                 "Restore the 'audit' container from a backup or an earlier version, and check who has write access."));
         context.Out.WriteLine($"The audit log is intact: {Shown.Count(records, "record")}.");
     }
