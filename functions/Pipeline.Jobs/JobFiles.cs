@@ -11,7 +11,7 @@ public static class JobFiles
     /// <summary>The container of results, a folder a job.</summary>
     public const string Results = "results";
 
-    /// <summary>The folder, in <see cref="Container"/>, of jobs' claims on slots. No job can have this id.</summary>
+    /// <summary>The folder, in <see cref="Container"/>, where version 1.3 stored claims on slots. No job can have this id.</summary>
     internal const string Slots = "_slots";
 
     /// <summary>The folder, in <see cref="Container"/>, of the local files that users have sent for command jobs.</summary>

@@ -11,7 +11,7 @@ internal sealed class ProgramAdmission(SlotLedger ledger, Topology topology, Tim
     private readonly InstanceCapacity _instance = member ?? new InstanceCapacity(Resources.OfMachine);
 
     /// <param name="request">Null for a job of an earlier version, whose orchestration cannot wait.</param>
-    /// <param name="task">Names the task within its job, without a dot.</param>
+    /// <param name="task">Names the task within its job.</param>
     /// <param name="isPlaced">Whether a slot was found for it before, as for a gang of several hosts.</param>
     /// <param name="run">Runs the program.</param>
     /// <param name="refused">Makes the result of a task that must wait.</param>
@@ -25,46 +25,29 @@ internal sealed class ProgramAdmission(SlotLedger ledger, Topology topology, Tim
             return await RunHereAsync(request, isFirst: true, run, refusal => Task.FromResult(refused(refusal)));
 
         var claim = request.ToClaim(task, time.GetUtcNow().UtcDateTime);
-        var others = await ReadOthersAsync(claim, ct);
-        if (!isPlaced && new SlotUsage(pool, others).JudgeProgram(claim) is { } early)
-            return await RefuseAsync(new SlotRefusal(early));
+        var verdict = await ledger.ClaimProgramAsync(pool, claim, isPlaced, ct);
+        if (verdict.Refusal is { } note)
+            return await RefuseAsync(new SlotRefusal(note));
         try
         {
-            // Of two that claim the last slot at once, at least one sees the other now.
-            await ledger.WriteAsync(claim, ct);
-            others = await ReadOthersAsync(claim, ct);
-            if (!isPlaced && new SlotUsage(pool, others).JudgeProgram(claim) is { } late)
-                return await RefuseAsync(new SlotRefusal(late));
-            var isFirst = isPlaced || !others.Exists(other => other.Share.Job == claim.Share.Job && !other.IsWaiting);
-            return await RunHereAsync(request, isFirst, () => HoldAsync(claim, others, run), RefuseAsync);
+            var isFirst = isPlaced || !verdict.Others.Exists(other => other.Share.Job == claim.Share.Job && !other.IsWaiting);
+            return await RunHereAsync(request, isFirst, () => HoldAsync(claim, verdict, run), RefuseAsync);
         }
         finally
         {
-            await DeleteAsync([claim]);
+            await BestEffortAsync(verdict.Table.RemoveAsync(claim.IsOfSameTask, CancellationToken.None));
         }
 
         async Task<T> RefuseAsync(SlotRefusal refusal)
         {
-            await WaitAsync(claim with { Task = SlotClaim.Waiting }, others, ct);
+            await WaitAsync(request, ct);
             return refused(refusal);
         }
     }
 
     /// <summary>Records that a job waits, so that jobs with a larger share leave it their next slots.</summary>
-    public async Task WaitAsync(SlotRequest request, CancellationToken ct)
-    {
-        var claim = request.ToClaim(SlotClaim.Waiting, time.GetUtcNow().UtcDateTime);
-        await WaitAsync(claim, await ReadOthersAsync(claim, ct), ct);
-    }
-
-    private async Task WaitAsync(SlotClaim claim, List<SlotClaim> others, CancellationToken ct)
-    {
-        await ledger.WriteAsync(claim, ct);
-        await EndEarlierWaitsAsync(claim, others);
-    }
-
-    private Task EndEarlierWaitsAsync(SlotClaim claim, List<SlotClaim> others) => DeleteAsync(
-        others.Where(other => other.IsWaiting && other.Share.Job == claim.Share.Job && other != claim));
+    public Task WaitAsync(SlotRequest request, CancellationToken ct) =>
+        ledger.Jobs.PutAsync(request.ToClaim(SlotClaim.Waiting, time.GetUtcNow().UtcDateTime), ct);
 
     private async Task<T> RunHereAsync<T>(SlotRequest request, bool isFirst, Func<Task<T>> run, Func<SlotRefusal, Task<T>> refuse)
     {
@@ -81,13 +64,14 @@ internal sealed class ProgramAdmission(SlotLedger ledger, Topology topology, Tim
         }
     }
 
-    private async Task<T> HoldAsync<T>(SlotClaim claim, List<SlotClaim> others, Func<Task<T>> run)
+    private async Task<T> HoldAsync<T>(SlotClaim claim, ProgramVerdict verdict, Func<Task<T>> run)
     {
-        await EndEarlierWaitsAsync(claim, others);
+        if (verdict.Others.Find(other => other.IsWaiting && other.Share.Job == claim.Share.Job) is { } ended)
+            await BestEffortAsync(ledger.Jobs.RemoveAsync(other => other == ended, CancellationToken.None));
         using var timer = new PeriodicTimer(SlotClaim.RenewInterval, time);
         var running = run();
         while (await Task.WhenAny(running, timer.WaitForNextTickAsync().AsTask()) != running)
-            await BestEffortAsync(ledger.WriteAsync(claim, CancellationToken.None));
+            await BestEffortAsync(verdict.Table.PutAsync(claim, CancellationToken.None));
         return await running;
     }
 
@@ -102,16 +86,6 @@ internal sealed class ProgramAdmission(SlotLedger ledger, Topology topology, Tim
             throw new CommandException(e.Message);
         }
     }
-
-    // The claim of an earlier delivery of the same task is left by an instance that has died.
-    private async Task<List<SlotClaim>> ReadOthersAsync(SlotClaim own, CancellationToken ct)
-    {
-        var isOwn = (await ledger.ReadAsync(ct)).ToLookup(claim => claim.Share.Job == own.Share.Job && claim.Task == own.Task);
-        await DeleteAsync(isOwn[true].Where(claim => claim != own));
-        return [.. isOwn[false]];
-    }
-
-    private Task DeleteAsync(IEnumerable<SlotClaim> claims) => BestEffortAsync(ledger.DeleteAsync(claims));
 
     // A claim that stays expires, and one that is missing is renewed. Neither is worth a program's work.
     private static async Task BestEffortAsync(Task change) => await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

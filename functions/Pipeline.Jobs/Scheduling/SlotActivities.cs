@@ -34,37 +34,25 @@ public sealed class SlotActivities(IServiceProvider services)
         {
             Seconds = MinClaimSeconds + (int)(2 * demand.TaskSeconds),
         };
-        var claims = await Ledger.ReadAsync(cancellationToken);
-        var outdated = claims.FindAll(IsOwn);
         if (demand.Width == 0 || await Ledger.ReadPoolAsync(cancellationToken) is not { } pool)
         {
-            await Ledger.DeleteAsync(outdated);
+            await Ledger.Jobs.RemoveAsync(IsOwn, cancellationToken);
             return demand.Width;
         }
-        if (demand.Class == TaskClass.Short)
+        var programs = await Ledger.ReadShardedAsync(pool, cancellationToken);
+        return await Ledger.Jobs.UpdateAsync(claims =>
         {
-            await ReplaceAsync(claim);
-            return UsageOf(claims).AllotShort(claim);
-        }
-        if (UsageOf(claims).AdmitsPeers(claim))
-        {
-            // Of two that claim the last slots at once, at least one sees the other now.
-            await ReplaceAsync(claim);
-            if (UsageOf(await Ledger.ReadAsync(cancellationToken)).AdmitsPeers(claim))
-                return demand.Width;
-        }
-        await ReplaceAsync(claim with { Task = SlotClaim.Waiting });
-        return 0;
+            var usage = new SlotUsage(pool, [.. claims.Where(other => !IsOwn(other)), .. programs]);
+            if (demand.Class == TaskClass.Short)
+            {
+                Ledger.Jobs.Replace(claims, IsOwn, claim);
+                return usage.AllotShort(claim);
+            }
+            var isAdmitted = usage.AdmitsPeers(claim);
+            Ledger.Jobs.Replace(claims, IsOwn, isAdmitted ? claim : claim with { Task = SlotClaim.Waiting });
+            return isAdmitted ? demand.Width : 0;
+        }, cancellationToken);
 
         bool IsOwn(SlotClaim other) => other.Share.Job == claim.Share.Job && (other.Task == claim.Task || other.IsWaiting);
-
-        SlotUsage UsageOf(List<SlotClaim> all) => new(pool, all.FindAll(other => !IsOwn(other)));
-
-        async Task ReplaceAsync(SlotClaim next)
-        {
-            await Ledger.WriteAsync(next, cancellationToken);
-            await Ledger.DeleteAsync(outdated.Where(old => old != next));
-            outdated = [next];
-        }
     }
 }

@@ -5,6 +5,7 @@ using Pipeline.Storage;
 namespace Pipeline.Jobs;
 
 /// <summary>The claims of all jobs on the slots of several instances. No result depends on them.</summary>
+/// <remarks>A small pool has all claims in one table. A larger one has those of its programs in <see cref="ProgramShards"/>.</remarks>
 internal sealed class SlotLedger(
     IObjectStore store, TimeProvider time, IConfiguration? configuration = null, Topology? topology = null,
     IClusterDirectory? cluster = null) : ITaskQueue, IJobRemains
@@ -12,9 +13,18 @@ internal sealed class SlotLedger(
     /// <summary>The setting with the slots of an app that has scaled out fully.</summary>
     public const string Setting = "PipelineMaxSlots";
 
+    /// <summary>A container of working state, which has no versions.</summary>
+    public const string Container = "slots";
+
+    private const int SlotsPerShard = 32;
+
     private static readonly TimeSpan s_maxNoteAge = TimeSpan.FromSeconds(3);
 
     private volatile Sample? _last;
+    private volatile CountedPool? _counted;
+
+    /// <summary>The claims of short tasks, of peers and of waiting jobs; in a small pool, also those of programs.</summary>
+    public ClaimTable Jobs { get; } = new(store, time, "jobs.json");
 
     /// <summary>Whether the app has several instances, and can count their slots.</summary>
     public bool IsInUse => topology?.IsSingleProcess != true && (cluster is not null || configuration?[Setting] is { Length: > 0 });
@@ -34,39 +44,28 @@ internal sealed class SlotLedger(
                 ? new SlotPool(slots)
                 : throw new FormatException($"The setting {Setting} is '{text}'; it must be a positive integer.");
         }
-        return await new TaskPlacement(configuration, cluster).FindMembersAsync([], ct) is { } members
-            ? new SlotPool(Math.Max(1, members.Sum(member => member.Slots)), members.Count(member => member.Slots > 1))
-            : null;
+        // Counting reads the heartbeats of all members, so each member of a large cluster does it less often.
+        if (_counted is { } counted && time.GetElapsedTime(counted.Timestamp).TotalSeconds < counted.Pool.Slots / SlotsPerShard)
+            return counted.Pool;
+        if (await new TaskPlacement(configuration, cluster).FindMembersAsync([], ct) is not { } members)
+            return null;
+        var pool = new SlotPool(Math.Max(1, members.Sum(member => member.Slots)), members.Count(member => member.Slots > 1));
+        _counted = new CountedPool(pool, time.GetTimestamp());
+        return pool;
     }
 
-    /// <summary>Reads all claims, and deletes those that have expired.</summary>
-    public async Task<List<SlotClaim>> ReadAsync(CancellationToken ct)
-    {
-        var claims = new List<SlotClaim>();
-        await foreach (var blob in store.ListAsync(JobFiles.Container, SlotClaim.Prefix, ct))
-        {
-            if (SlotClaim.Read(blob, time.GetUtcNow()) is { } claim)
-                claims.Add(claim);
-            else
-                await store.DeleteAsync(JobFiles.Container, blob.Path, ct);
-        }
-        return claims;
-    }
+    /// <returns>Null for a small pool.</returns>
+    public ProgramShards? ShardsOf(SlotPool pool) =>
+        pool.Slots > SlotsPerShard ? new ProgramShards(store, time, ((pool.Slots - 1) / SlotsPerShard) + 1) : null;
 
-    public Task WriteAsync(SlotClaim claim, CancellationToken ct) =>
-        store.WriteAsync(JobFiles.Container, claim.Path, new MemoryStream(), WriteCondition.None, ct);
-
-    public Task DeleteAsync(IEnumerable<SlotClaim> claims) =>
-        Task.WhenAll(claims.Select(claim => store.DeleteAsync(JobFiles.Container, claim.Path, CancellationToken.None)));
+    /// <summary>The claims that are not in <see cref="Jobs"/>.</summary>
+    public async Task<List<SlotClaim>> ReadShardedAsync(SlotPool pool, CancellationToken ct) =>
+        ShardsOf(pool) is { } shards ? [.. (await shards.ReadSummaryAsync(ct)).ToClaims()] : [];
 
     /// <summary>Ends the claims of a cancelled job. Its programs end their own when they have stopped.</summary>
-    public async Task RemoveAsync(string jobId, CancellationToken cancellationToken)
-    {
-        if (!IsInUse)
-            return;
-        var claims = await ReadAsync(cancellationToken);
-        await DeleteAsync(claims.Where(claim => claim.Share.Job == jobId && (claim.IsWaiting || claim.Class != TaskClass.Program)));
-    }
+    public Task RemoveAsync(string jobId, CancellationToken cancellationToken) => IsInUse
+        ? Jobs.RemoveAsync(claim => claim.Share.Job == jobId && (claim.IsWaiting || claim.Class != TaskClass.Program), cancellationToken)
+        : Task.CompletedTask;
 
     public async Task<JobView> ExplainAsync(JobView job, CancellationToken ct)
     {
@@ -85,8 +84,9 @@ internal sealed class SlotLedger(
     {
         try
         {
-            var claims = await ReadAsync(ct);
-            return claims.Count > 0 && await ReadPoolAsync(ct) is { } pool ? new SlotUsage(pool, claims) : null;
+            return await ReadPoolAsync(ct) is { } pool
+                ? new SlotUsage(pool, [.. await Jobs.ReadAsync(ct), .. await ReadShardedAsync(pool, ct)])
+                : null;
         }
         catch (Exception e) when (e is StorageException or FormatException)
         {
@@ -95,4 +95,6 @@ internal sealed class SlotLedger(
     }
 
     private sealed record Sample(SlotUsage? Usage, long Timestamp);
+
+    private sealed record CountedPool(SlotPool Pool, long Timestamp);
 }

@@ -8,10 +8,10 @@ internal sealed class SlotUsage(SlotPool pool, IReadOnlyList<SlotClaim> others)
     private const string BehindOthers = "waiting for its turn behind other jobs";
     private const double Tolerance = 1e-6;
 
-    private readonly int _programs = Running(others, TaskClass.Program).Count();
+    private readonly int _programs = Running(others, TaskClass.Program).Sum(claim => claim.Width);
     private readonly int _peers = Running(others, TaskClass.Peer).Sum(claim => claim.Width);
     private readonly Dictionary<string, int> _programsByJob =
-        Running(others, TaskClass.Program).CountBy(claim => claim.Share.Job).ToDictionary();
+        Running(others, TaskClass.Program).AggregateBy(claim => claim.Share.Job, 0, (sum, claim) => sum + claim.Width).ToDictionary();
 
     private readonly Dictionary<string, int> _longByOwner = others.Where(claim => claim is { IsWaiting: false, Class: not TaskClass.Short })
         .AggregateBy(claim => claim.Share.Owner, 0, (sum, claim) => sum + claim.Width).ToDictionary();
@@ -33,10 +33,12 @@ internal sealed class SlotUsage(SlotPool pool, IReadOnlyList<SlotClaim> others)
     }
 
     /// <summary>Why a program must wait; null if it may start.</summary>
-    public string? JudgeProgram(SlotClaim task)
+    /// <param name="task">The program.</param>
+    /// <param name="isFull">Whether its shard has no room, whatever the claims say.</param>
+    public string? JudgeProgram(SlotClaim task, bool isFull = false)
     {
         var free = FreeFor(task);
-        if (free <= 0)
+        if (free <= 0 || isFull)
             return NoSlot();
         var fair = others.All(claim => claim.Class == TaskClass.Program) ? null : FairShares([.. others, task with { Width = pool.Slots }]);
         if (Yields(task))
@@ -50,6 +52,9 @@ internal sealed class SlotUsage(SlotPool pool, IReadOnlyList<SlotClaim> others)
         bool Yields(SlotClaim claim) => (!IsFirst(claim) && _programsByJob[claim.Share.Job] + Tolerance >= fair?[claim.Share.Job])
             || TakesRoomOfPeers(claim);
     }
+
+    /// <summary>How many programs may run, with this one.</summary>
+    public int LimitFor(SlotClaim program) => (IsFirst(program) ? pool.MaxLongForFirst : pool.MaxLong) - (HasSpares ? 0 : _peers);
 
     /// <summary>Whether all peers of a job may start together.</summary>
     public bool AdmitsPeers(SlotClaim job)
@@ -94,8 +99,7 @@ internal sealed class SlotUsage(SlotPool pool, IReadOnlyList<SlotClaim> others)
 
     private bool IsFirst(SlotClaim program) => !_programsByJob.ContainsKey(program.Share.Job);
 
-    private int FreeFor(SlotClaim program) =>
-        (IsFirst(program) ? pool.MaxLongForFirst : pool.MaxLong) - _programs - (HasSpares ? 0 : _peers);
+    private int FreeFor(SlotClaim program) => LimitFor(program) - _programs;
 
     private bool FitsBesidePrograms(SlotClaim peers) => HasSpares || _programs == 0 || _programs + peers.Width <= pool.Slots;
 

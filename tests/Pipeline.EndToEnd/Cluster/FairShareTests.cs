@@ -126,8 +126,8 @@ public sealed class FairShareTests(FairShareTests.Fixture fixture, ITestOutputHe
 
         internal int Lines(string text) => _members.Sum(member => member.Output.AsSpan().Count(text));
 
-        internal async Task<List<string>> ClaimsAsync() => await new BlobContainerClient(_account!.ConnectionString, JobFiles.Container)
-            .GetBlobsAsync(default, default, SlotClaim.Prefix, None).Select(blob => blob.Name).ToListAsync();
+        internal Task<List<SlotClaim>> ClaimsAsync() =>
+            new SlotLedger(new BlobObjectStore(new(_account!.ConnectionString)), TimeProvider.System).Jobs.ReadAsync(None);
 
         private async Task<HttpClient> StartAsync()
         {

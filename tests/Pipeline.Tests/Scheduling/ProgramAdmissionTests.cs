@@ -44,11 +44,11 @@ public sealed class ProgramAdmissionTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Programs_ThatAskAtOnce_NeverExceedTheQuota()
+    public async Task Programs_ThatAskAtOnce_GetExactlyTheQuota()
     {
         var answers = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(() => AskAsync("anna"))));
 
-        Assert.InRange(answers.Count(answer => answer is null), 0, 6);
+        Assert.Equal(6, answers.Count(answer => answer is null));
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class ProgramAdmissionTests : IAsyncLifetime, IDisposable
 
         Assert.Null(await AskAsync("anna", 4, instance));
         await EndOldestAsync();
-        Assert.Empty(await Store.ListAsync(JobFiles.Container, SlotClaim.Prefix, default).ToListAsync());
+        Assert.Empty(await new SlotLedger(Store, _time).Jobs.ReadAsync(default));
     }
 
     // What the task waits for; null if it runs now.

@@ -42,9 +42,10 @@ internal sealed class MemoryStore(TimeProvider? time = null) : IObjectStore
 
     public async Task<int> ReadRangeAsync(string container, string path, long offset, Memory<byte> buffer, string? ifMatch, CancellationToken ct)
     {
-        if (ifMatch is not null && (await FindAsync(container, path, ct))?.ETag != ifMatch)
+        var found = _objects.GetValueOrDefault($"{container}/{path}");
+        if (ifMatch is not null && (found is null || Info(container, path, found).ETag != ifMatch))
             throw ConditionFailedException.Changed(container, path);
-        await using var stream = await OpenReadAsync(container, path, ct);
+        await using var stream = new MemoryStream(found?.Bytes ?? throw new ObjectNotFoundException(container, path), writable: false);
         stream.Position = Math.Min(offset, stream.Length);
         return await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, ct);
     }
