@@ -33,8 +33,6 @@ internal sealed class BlobListener(
 
     // A file of this age or less may still be being written by a program that does not rename it into place.
     private static readonly TimeSpan s_settleTime = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan s_directoryPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_blobPause = TimeSpan.FromSeconds(2);
 
     // Every file of an upload signals a change, and every look lists them all. So changes are debounced, the longer the more there is.
     private const int ObjectsPerDebounce = 1_000;
@@ -48,7 +46,6 @@ internal sealed class BlobListener(
     private readonly ConcurrentDictionary<string, Task> _running = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, BlobReceipt> _receipts = new(StringComparer.Ordinal);
     private DirectoryWatch? _watch;
-    private int _listed;
     private Task _loop = Task.CompletedTask;
 
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -76,17 +73,15 @@ internal sealed class BlobListener(
     private async Task ListenAsync()
     {
         var failing = false;
-        var before = TimeSpan.Zero;
+        var pace = new ListingPace(isRemote: store is not DirectoryObjectStore);
         while (!_stopping.IsCancellationRequested)
         {
-            // A look costs a listing, so that the pause grows with what it took: looking takes a fiftieth at most. The quicker of
-            // two counts, since the first one connects to the store and others may meet with a busy moment.
             var started = Stopwatch.GetTimestamp();
-            var settled = true;
+            var listing = new Listing(0, HasArrivals: false, IsSettled: true);
             try
             {
                 _watch?.Arm();
-                settled = await LookAsync();
+                listing = await LookAsync();
                 failing = false;
             }
             catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -100,39 +95,33 @@ internal sealed class BlobListener(
                 failing = true;
             }
 
-            var shortest = !settled ? s_settleTime : store is DirectoryObjectStore ? s_directoryPause : s_blobPause;
-            var took = Stopwatch.GetElapsedTime(started);
-            var pause = TimeSpan.FromTicks(Math.Max(shortest.Ticks, 50 * Math.Min(took.Ticks, before.Ticks)));
-            before = took;
-            await PauseAsync(pause, settled);
+            await PauseAsync(pace.Next(listing, Stopwatch.GetElapsedTime(started), listing.IsSettled ? null : s_settleTime), listing);
         }
     }
 
-    private async Task PauseAsync(TimeSpan pause, bool settled)
+    private async Task PauseAsync(TimeSpan pause, Listing listing)
     {
         using var done = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         // A file's age is told by the system's clock, and so is the pause until it is old enough.
-        var delay = Task.Delay(pause, settled ? time : TimeProvider.System, done.Token);
-        await (settled && _watch is not null ? Task.WhenAny(delay, ChangedAsync(_watch)) : Task.WhenAny(delay));
+        var delay = Task.Delay(pause, listing.IsSettled ? time : TimeProvider.System, done.Token);
+        await (listing.IsSettled && _watch is not null ? Task.WhenAny(delay, ChangedAsync(_watch)) : Task.WhenAny(delay));
         await done.CancelAsync();
 
         async Task ChangedAsync(DirectoryWatch watch)
         {
-            await Task.Delay(_listed / ObjectsPerDebounce * s_debounce, time, done.Token);
+            await Task.Delay(listing.Objects / ObjectsPerDebounce * s_debounce, time, done.Token);
             await watch.ChangedAsync(done.Token);
         }
     }
 
     /// <summary>Lists the objects and starts what is due.</summary>
-    /// <returns>Whether all that was seen was old enough to be whole.</returns>
-    private async Task<bool> LookAsync()
+    private async Task<Listing> LookAsync()
     {
-        var settled = true;
-        _listed = 0;
+        var (objects, hasArrivals, settled) = (0, false, true);
         var seen = new HashSet<string>(StringComparer.Ordinal);
         await foreach (var found in store.ListAsync(_pattern.Container, _pattern.Prefix, _stopping.Token))
         {
-            _listed++;
+            objects++;
             if (_pattern.Match(found.Path) is not { } values) continue;
             seen.Add(found.Path);
             var receipt = _receipts.GetValueOrDefault(found.Path);
@@ -145,6 +134,7 @@ internal sealed class BlobListener(
 
             var attempts = receipt?.ETag == found.ETag ? receipt.Attempts : 0;
             Begin(new BlobTriggerInput(found, values, store), attempts);
+            hasArrivals = true;
         }
 
         // What is gone is new when it comes again.
@@ -154,7 +144,7 @@ internal sealed class BlobListener(
             await state.DeleteReceiptAsync(function.Name, _pattern.Container, path);
         }
 
-        return settled;
+        return new Listing(objects, hasArrivals, settled);
     }
 
     // File times are the system's, whatever clock the app runs on.

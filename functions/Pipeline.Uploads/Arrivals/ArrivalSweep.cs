@@ -6,7 +6,7 @@ using Pipeline.Storage;
 namespace Pipeline.Uploads;
 
 /// <summary>Finds the blobs whose notifications were lost or never sent: in the datasets, in the inbox, and for subscriptions.</summary>
-/// <remarks>It costs a listing of all datasets. On Azure the interval therefore grows with their objects, so the cost does not.</remarks>
+/// <remarks>It costs a listing of all datasets. In Blob storage the interval grows with their objects, so the cost does not.</remarks>
 internal sealed class ArrivalSweep(
     DatasetSweep datasets, JobSweep jobs, IObjectStore store, IConfiguration configuration, TimeProvider time)
 {
@@ -16,6 +16,7 @@ internal sealed class ArrivalSweep(
     private const string IntervalSetting = "PipelineSweepInterval";
     private const string StateName = "sweep";
     private const double ObjectsPerMinute = 2_500;
+    private const double ObjectsPerMinuteElsewhere = 15_000;
 
     private static readonly TimeSpan s_minIntervalOnAzure = TimeSpan.FromMinutes(5);
 
@@ -46,7 +47,8 @@ internal sealed class ArrivalSweep(
                 : throw new StorageException($"The setting {IntervalSetting} is '{text}'; it must be a duration such as 15m.");
         }
 
-        if (!FlexPlan.IsInUse(configuration)) return TimeSpan.Zero;
+        if (!FlexPlan.IsInUse(configuration))
+            return store.Innermost() is DirectoryObjectStore ? TimeSpan.Zero : TimeSpan.FromMinutes(objects / ObjectsPerMinuteElsewhere);
         var interval = TimeSpan.FromMinutes(objects / ObjectsPerMinute);
         return interval > s_minIntervalOnAzure ? interval : s_minIntervalOnAzure;
     }

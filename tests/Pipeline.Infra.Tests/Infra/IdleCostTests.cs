@@ -40,6 +40,14 @@ public sealed class IdleCostTests
     }
 
     [Fact]
+    public async Task Sweep_OfAClusterWithManyFiles_Lists15000NamesAMinute()
+    {
+        var hour = await IdleHour.MeasureAsync(new Dictionary<string, string>(), tables: 45, minutes: 6, isOnAzure: false);
+
+        Assert.Equal(60 * 15_000 / 5_000, hour.Pages);
+    }
+
+    [Fact]
     public async Task Functions_ThatTheMinuteTimerRuns_CanStillBeDisabled()
     {
         string[] disabled =

@@ -26,7 +26,9 @@ internal sealed record IdleHour(int Executions, int Writes, int Reads)
     /// <param name="deployed">The settings.</param>
     /// <param name="tables">How many datasets of 1,000 files there are.</param>
     /// <param name="minutes">How long it runs. The counts are the mean of an hour, rounded up.</param>
-    public static async Task<IdleHour> MeasureAsync(IReadOnlyDictionary<string, string> deployed, int tables = 0, int minutes = 60)
+    /// <param name="isOnAzure">False for a cluster on Blob storage.</param>
+    public static async Task<IdleHour> MeasureAsync(
+        IReadOnlyDictionary<string, string> deployed, int tables = 0, int minutes = 60, bool isOnAzure = true)
     {
         using var folder = new TemporaryFolder();
         var time = new FakeTimeProvider(new DateTimeOffset(2027, 1, 5, 12, 0, 0, TimeSpan.Zero));
@@ -36,7 +38,7 @@ internal sealed record IdleHour(int Executions, int Writes, int Reads)
         var timers = AppFunction.All.Where(one => one.Trigger is TimerTriggerAttribute)
             .Where(one => !settings.ContainsKey($"AzureWebJobs.{one.Name}.Disabled"))
             .ToDictionary(one => one.Name, one => TimerSchedule.Parse(((TimerTriggerAttribute)one.Trigger).Schedule));
-        settings["WEBSITE_SITE_NAME"] = "idle";
+        settings["WEBSITE_SITE_NAME"] = isOnAzure ? "idle" : null;
         await using var test = await TestHost.StartAsync([typeof(TimerCalls)], (worker, configuration) =>
         {
             worker.Services.AddSingleton<IObjectStore>(store);

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Pipeline.Embedded.Triggers;
 using Pipeline.Storage;
+using Pipeline.Tests.Storage;
 
 namespace Pipeline.Tests.Hosting;
 
@@ -62,6 +63,36 @@ public sealed class BlobTriggerTests : IDisposable
         time.Advance(TimeSpan.FromMilliseconds(400));
 
         Assert.StartsWith("a one", await _runs.Reader.ReadAsync());
+    }
+
+    [Fact]
+    public async Task Blob_InAnIdleAccountOfTenThousand_IsListedSeldomAndStillFound()
+    {
+        var (store, time, listings) = (new FaultyStore(new MemoryStore()), new PauseWatch(), 0);
+        for (var i = 0; i < 10_000; i++) await store.WriteAsync("things", $"inbox/{i}.bin", Stream.Null, WriteCondition.None, default);
+        store.BeforeLookAt = path => Interlocked.Add(ref listings, path == "inbox/" ? 1 : 0);
+        await using var host = await StartAsync(typeof(Inbox), services => services.AddSingleton<IObjectStore>(store), time);
+
+        var end = time.GetUtcNow().AddMinutes(10);
+        var pause = await time.Pauses.Reader.ReadAsync();
+        for (; time.GetUtcNow() + pause < end; pause = await time.Pauses.Reader.ReadAsync()) time.Advance(pause);
+
+        // After 4, 8, 16 and 32 seconds, and then every 40. Every 2 seconds would make 300.
+        Assert.InRange(listings, 1, 18);
+        await WriteAsync(host, "inbox/a.json", "one");
+        time.Advance(pause);
+        Assert.StartsWith("a one", await _runs.Reader.ReadAsync());
+    }
+
+    [Fact]
+    public void Pause_InAnAccount_DoublesWhileNothingArrives_AndIsShortAgainAfterAnArrival()
+    {
+        var pace = new ListingPace(isRemote: true);
+        bool[] arrivals = [false, false, false, false, false, false, true, false];
+
+        var pauses = arrivals.Select(arrived => pace.Next(new Listing(10_000, arrived, IsSettled: true), TimeSpan.Zero).TotalSeconds);
+
+        Assert.Equal([4, 8, 16, 32, 40, 40, 2, 4], pauses.ToList());
     }
 
     [Fact]
@@ -204,6 +235,19 @@ public sealed class BlobTriggerTests : IDisposable
         {
             var timer = base.CreateTimer(callback, state, dueTime, period);
             if (dueTime == expected) Started.TrySetResult();
+            return timer;
+        }
+    }
+
+    private sealed class PauseWatch : FakeTimeProvider
+    {
+        public Channel<TimeSpan> Pauses { get; } = Channel.CreateUnbounded<TimeSpan>();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var timer = base.CreateTimer(callback, state, dueTime, period);
+            // The host has other timers too.
+            if (Environment.StackTrace.Contains(nameof(BlobListener), StringComparison.Ordinal)) Pauses.Writer.TryWrite(dueTime);
             return timer;
         }
     }
