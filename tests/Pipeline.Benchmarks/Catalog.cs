@@ -10,6 +10,7 @@ using Pipeline.Benchmarks.Grid;
 using Pipeline.Benchmarks.Measuring;
 using Pipeline.Benchmarks.Publishing;
 using Pipeline.Benchmarks.Queries;
+using Pipeline.Benchmarks.Remote;
 using Pipeline.Benchmarks.Simulation;
 using Pipeline.Benchmarks.Streams;
 using Pipeline.Benchmarks.Training;
@@ -33,6 +34,7 @@ internal static class Catalog
         new FairnessBenchmark(),
         new GrantsBenchmark(),
         new SmallQueryBenchmark(),
+        new RemoteBenchmark(),
     ];
 
     public static IReadOnlyDictionary<string, Measurement> Measurements { get; } =

@@ -1,6 +1,6 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -29,6 +29,9 @@ internal sealed partial class StorageProxy : IDisposable
 
     /// <summary>Gets the service (0 blobs, 1 queues, 2 tables) and the first line of each request.</summary>
     public Action<int, string>? OnRequest { get; set; }
+
+    /// <summary>Gets the same as each response begins, with the <see cref="Stopwatch"/> timestamp of its request.</summary>
+    public Action<int, string, long>? OnResponse { get; set; }
 
     /// <summary>Gets the bytes that the member sends, as they arrive. If it returns true, they never reach the account.</summary>
     public Func<string, bool>? Holds { get; set; }
@@ -66,19 +69,24 @@ internal sealed partial class StorageProxy : IDisposable
         member.NoDelay = true;
         await account.ConnectAsync(IPAddress.Loopback, target, stop);
         var (from, to) = (member.GetStream(), account.GetStream());
-        var losesReply = new StrongBox<bool>();
-        await Task.WhenAny(SendAsync(from, to, service, losesReply, stop), ReplyAsync(to, from, losesReply, stop));
+        var exchange = new Exchange();
+        await Task.WhenAny(SendAsync(from, to, service, exchange, stop), ReplyAsync(to, from, service, exchange, stop));
     }
 
-    private static async Task ReplyAsync(Stream from, Stream to, StrongBox<bool> losesReply, CancellationToken stop)
+    private async Task ReplyAsync(Stream from, Stream to, int service, Exchange exchange, CancellationToken stop)
     {
         var buffer = new byte[64 * 1024];
-        while (await from.ReadAsync(buffer, stop) is var length and > 0 && !losesReply.Value)
+        while (await from.ReadAsync(buffer, stop) is var length and > 0 && !exchange.LosesReply)
+        {
+            if (exchange.Unanswered is var (line, started))
+                OnResponse?.Invoke(service, line, started);
+            exchange.Unanswered = null;
             await to.WriteAsync(buffer.AsMemory(0, length), stop);
+        }
     }
 
     // A client waits for each response, so a request always starts a read.
-    private async Task SendAsync(Stream from, Stream to, int service, StrongBox<bool> losesReply, CancellationToken stop)
+    private async Task SendAsync(Stream from, Stream to, int service, Exchange exchange, CancellationToken stop)
     {
         var buffer = new byte[64 * 1024];
         while (await from.ReadAsync(buffer, stop) is var length and > 0 && !IsDown)
@@ -93,7 +101,8 @@ internal sealed partial class StorageProxy : IDisposable
                     return;
                 }
 
-                losesReply.Value = LosesReply?.Invoke(line.Value) == true;
+                exchange.Unanswered = (line.Value, Stopwatch.GetTimestamp());
+                exchange.LosesReply = LosesReply?.Invoke(line.Value) == true;
                 await Task.Delay(Latency, stop);
             }
 
@@ -102,5 +111,13 @@ internal sealed partial class StorageProxy : IDisposable
             else
                 await to.WriteAsync(buffer.AsMemory(0, length), stop);
         }
+    }
+
+    /// <summary>The current request of a connection.</summary>
+    private sealed class Exchange
+    {
+        public (string Line, long Started)? Unanswered { get; set; }
+
+        public bool LosesReply { get; set; }
     }
 }

@@ -1,0 +1,36 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace Pipeline.Benchmarks.Remote;
+
+/// <summary>The app's own blob requests since its creation, without those of the task hub, the cluster and monitoring.</summary>
+internal sealed class BlobRequestLog
+{
+    private readonly long _created = Stopwatch.GetTimestamp();
+    private readonly ConcurrentQueue<(long Start, long End)> _requests = new();
+
+    public int Count => _requests.Count;
+
+    /// <param name="service">0 blobs, 1 queues, 2 tables.</param>
+    /// <param name="line">The request's first line, with a path of the form <c>/account/container/blob</c>.</param>
+    /// <param name="started">The timestamp of the request, whose response begins now.</param>
+    public void Add(int service, string line, long started)
+    {
+        if (service != 0 || started < _created || line.Split(' ')[1].Split('/', '?') is not [_, _, var container, ..])
+            return;
+        if (container != "monitoring" && !container.StartsWith("pipeline-", StringComparison.Ordinal))
+            _requests.Enqueue((started, Stopwatch.GetTimestamp()));
+    }
+
+    /// <summary>The length of the longest series of requests in which each began after the one before had ended.</summary>
+    public int CountInSequence()
+    {
+        var (count, end) = (0, 0L);
+        foreach (var request in _requests.OrderBy(request => request.End))
+        {
+            if (request.Start >= end)
+                (count, end) = (count + 1, request.End);
+        }
+        return count;
+    }
+}
