@@ -1,7 +1,7 @@
-using Azure.Storage.Blobs;
 using Pipeline.EndToEnd.Faults;
 using Pipeline.EndToEnd.Fixtures;
 using Pipeline.Jobs;
+using Pipeline.Storage;
 using Pipeline.Tests.Storage;
 using Xunit.Abstractions;
 

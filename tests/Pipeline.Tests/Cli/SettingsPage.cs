@@ -47,6 +47,8 @@ internal static class SettingsPage
             "`operator`, with a warning on Azure"),
         ("`PipelineEntraLookupClientId`", "the client id of the app's registration, to look up schedules' owners in Entra", "none"),
         ("`PipelineEntraRequired`", "with App Service authentication, whether a key also needs an account", "`true` only with `host`"),
+        ("`AzureWebJobs.SealAuditLog.Disabled`",
+            "`true` turns off the [seal](../Pipeline.Api/Access/README.md#verification) of the audit log each minute", ""),
         ("`PipelineWebhookHosts`", "comma-separated hosts on this machine or a private network that webhooks may call; "
             + "the platform's own addresses are never allowed", ""),
         ("`PipelineNotifyWebhook`, `PipelineNotifySecret`", "the HTTPS URL for failures, and the secret that signs them", ""),
@@ -84,7 +86,7 @@ internal static class SettingsPage
         ("`PipelineSweepInterval`",
             "how often the [sweep](../Pipeline.Uploads/Arrivals/README.md#when-files-are-loaded) looks for missed blobs. "
             + "`AzureWebJobs.SweepArrivals.Disabled` turns it off",
-            "1m; on Azure, by the number of files"),
+            "1m; in Blob storage, by the number of files"),
         ("`PipelineUploadHub`", "the hub of upload notifications in a private network", ""));
 
     private static string Streams => Table(

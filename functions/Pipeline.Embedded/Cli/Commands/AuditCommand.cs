@@ -50,7 +50,8 @@ internal sealed class AuditVerifyCommand : Verb
         }
         if (broken.Count > 0)
             throw new CliException(CliFault.Unhealthy(
-                $"The audit log was modified: record {string.Join(", ", broken)} is missing, unreadable or altered. {Shown.Count(records, "record")} can be read.",
+                $"The audit log was modified: record {string.Join(", ", broken)} is missing, unreadable or altered. "
+                    + $"{Shown.Count(records, "record")} can be read.",
                 "Restore the 'audit' container from a backup or an earlier version, and check who has write access."));
         context.Out.WriteLine($"The audit log is intact: {Shown.Count(records, "record")}.");
     }
