@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Pipeline.Jobs;
-using Pipeline.Sql;
 using Pipeline.Storage;
 
 namespace Pipeline.Batch;
