@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Pipeline.Commands;
 using Pipeline.Jobs;
@@ -72,6 +73,37 @@ public sealed class SlotLedgerTests
         Assert.Equal(1, pool.Writes - writes);
     }
 
+    [Theory]
+    [InlineData(16, 16)]
+    [InlineData(17, 0)]
+    public async Task Peers_InALargePool_StartOnlyIfTheyFitBesideThePrograms(int peers, int granted)
+    {
+        await using var pool = new Pool(64);
+        await pool.StartAsync("anna", 48);
+        await using var services = new ServiceCollection().AddSingleton(pool.CreateLedger()).BuildServiceProvider();
+        var demand = new SlotDemand("ranks", peers, pool.Time.GetUtcNow().UtcDateTime, 1)
+        {
+            Share = new JobShare("job-ben", "ben", 0),
+            Class = TaskClass.Peer,
+        };
+
+        Assert.Equal(granted, await new SlotActivities(services).ClaimSlots(demand, default));
+    }
+
+    [Theory]
+    [InlineData(8, 60)]
+    [InlineData(320, 6)]
+    public async Task Heartbeats_OfALargeCluster_AreReadLessOften(int slots, int reads)
+    {
+        var (time, cluster) = (new FakeTimeProvider(), new CountedCluster(slots));
+        var ledger = new SlotLedger(new MemoryStore(), time, cluster: cluster);
+
+        for (var second = 0; second < 60; second++, time.Advance(TimeSpan.FromSeconds(1)))
+            Assert.Equal(slots, (await ledger.ReadPoolAsync(default))?.Slots);
+
+        Assert.Equal(reads, cluster.Reads);
+    }
+
     // Half of the slots run programs of 10 seconds. Returns the means for a program.
     private static async Task<(double Requests, double Bytes)> MeasureAsync(int slots)
     {
@@ -89,6 +121,23 @@ public sealed class SlotLedgerTests
 
         Assert.Equal(names, pool.Store.Paths(SlotLedger.Container));
         return ((double)(pool.Requests - requests) / programs, (double)(pool.Bytes - bytes) / programs);
+    }
+
+    private sealed class CountedCluster(int slots) : IClusterDirectory
+    {
+        public int Reads { get; private set; }
+
+        public Task<ClusterView> GetAsync(CancellationToken cancellationToken)
+        {
+            Reads++;
+            var member = new ClusterMember("member", MemberStatus.Up, [], [], "", "", slots, default, default, []);
+            return Task.FromResult(new ClusterView([member], default!));
+        }
+
+        public Task<MemberTaskList> ListTasksAsync(string jobId, int top, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public Task MoveHubsAsync(string member, CancellationToken cancellationToken) => throw new NotSupportedException();
     }
 
     private sealed class Pool : IAsyncDisposable
@@ -119,6 +168,8 @@ public sealed class SlotLedgerTests
 
         public long Bytes => _bytes;
 
+        public SlotLedger CreateLedger() => new(_counted, Time, _settings);
+
         /// <summary>Starts programs, after which the summary is due for a refresh.</summary>
         public async Task StartAsync(string user, int count)
         {
@@ -130,7 +181,7 @@ public sealed class SlotLedgerTests
         /// <summary>Asks on a new instance. Returns what the program waits for; null if it runs now.</summary>
         public async Task<string?> AskAsync(string user)
         {
-            var admission = new ProgramAdmission(new SlotLedger(_counted, Time, _settings), Topology.Distributed, Time);
+            var admission = new ProgramAdmission(CreateLedger(), Topology.Distributed, Time);
             var request = new SlotRequest(new JobShare($"job-{user}", user, 0), default, []);
             var started = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
             var end = new TaskCompletionSource<string?>();
