@@ -86,9 +86,10 @@ internal static class BatchCost
             writes++;
         if (plan.Output is not null)
         {
-            // Looking whether there is data, the commit to the log, and the mark for others. Without a stage that writes the dataset, the final task copies the result there.
-            reads += 4;
-            writes += 7;
+            // Resolving and claiming the name of a new table, its commit, and its markers.
+            reads += 10;
+            writes += 16;
+            // Without a stage that writes the dataset, the final task copies the result there.
             if (plan.Graph is not [.., WriteStage])
                 (reads, writes) = (reads + (2L * results), writes + results);
         }

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Pipeline.Governance;
 using Pipeline.Jobs;
 using Pipeline.Storage;
 using Pipeline.Tests.Infra;
@@ -22,7 +21,14 @@ internal sealed class RemoteApp(RemoteStore store) : IAsyncDisposable
 
     public string OperatorKey => _host.Host.FunctionKey;
 
-    public async Task StartAsync()
+    public static async Task<RemoteApp> StartAsync(RemoteStore store)
+    {
+        var app = new RemoteApp(store);
+        await app.StartHostAsync();
+        return app;
+    }
+
+    private async Task StartHostAsync()
     {
         var settings = AppFunction.All.Where(function => function.Trigger is TimerTriggerAttribute or BlobTriggerAttribute)
             .ToDictionary(function => $"AzureWebJobs.{function.Name}.Disabled", _ => (string?)"true");

@@ -55,12 +55,12 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
         new("show tables", 4),
     ];
 
-    private readonly RemoteApp _app = new(new RemoteStore());
+    private RemoteApp _app = null!;
     private int _number = 1_000;
 
     public async Task InitializeAsync()
     {
-        await _app.StartAsync();
+        _app = await RemoteApp.StartAsync(new RemoteStore());
         await _app.RunAsync("create table t as select range::int id, 0 n from range(100)");
         await _app.RunAsync("create table names as select range::int id, 'n' || range as name from range(100)");
     }
@@ -117,8 +117,7 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
     [Fact]
     public async Task Instances_ThatShareAStore_SeeEachOthersWritesAndClosedRowsAtOnce()
     {
-        await using var other = new RemoteApp(_app.Store);
-        await other.StartAsync();
+        await using var other = await RemoteApp.StartAsync(_app.Store);
         var analyst = await _app.AddUserAsync("analyst", "analyst");
         await _app.AddUserAsync("owner", "submitter");
         await _app.RunAsync("grant select on names to owner");
@@ -135,8 +134,7 @@ public sealed class RequestBudgetTests(ITestOutputHelper output) : IAsyncLifetim
     [Fact]
     public async Task Erasure_EmptiesTheCachedChunks_OfItsInstanceAndOfOneThatNextOpensTheTable()
     {
-        await using var other = new RemoteApp(_app.Store);
-        await other.StartAsync();
+        await using var other = await RemoteApp.StartAsync(_app.Store);
         await _app.RunAsync("drop table t");
         await other.RunAsync("from names");
         var chunks = other.Get<FooterReader>().Chunks;

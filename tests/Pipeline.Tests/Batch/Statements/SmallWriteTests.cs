@@ -37,7 +37,7 @@ public sealed class SmallWriteTests : IDisposable
             var writes = 0;
             _store.Before = _ => writes >= step ? throw new FaultyStore.KilledException() : Task.CompletedTask;
             _store.After = _ => Interlocked.Increment(ref writes) >= step ? throw new FaultyStore.KilledException() : Task.CompletedTask;
-            await ((Task)_bed.Activities.StartBatch(run, default)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Record.ExceptionAsync(() => _bed.Activities.StartBatch(run, default));
             wasKilled = writes >= step;
             _store.Before = _store.After = _ => Task.CompletedTask;
 
