@@ -7,10 +7,10 @@ namespace Pipeline.Benchmarks.Remote;
 /// <summary>A cached query on one instance and on several, with the same load on each.</summary>
 internal static class QueryScaling
 {
-    private const int ClientsPerInstance = 8;
+    private const int ClientsPerInstance = 4;
 
     // So slow that storage is the limit, although all instances and Azurite share this machine's cores.
-    private static readonly TimeSpan s_latency = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_latency = TimeSpan.FromMilliseconds(400);
 
     public static async Task MeasureAsync(
         IReadOnlyList<RemoteApp> instances, StorageProxy proxy, Run run, Figures figures, CancellationToken ct)
