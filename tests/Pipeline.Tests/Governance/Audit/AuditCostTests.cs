@@ -112,7 +112,11 @@ public sealed class AuditCostTests
             await chains.TryAddAsync(batch, default);
             seal = HashedObjects.Create(seal.Value with
             {
-                Number = chain, Previous = seal.Hash, After = chain - 1, Batches = [new(chain, 1, 1, batch.Hash)], Chains = chain,
+                Number = chain,
+                Previous = seal.Hash,
+                After = chain - 1,
+                Batches = [new(chain, 1, 1, batch.Hash)],
+                Chains = chain,
             });
             await seals.TryAddAsync(seal, default);
         }
