@@ -11,6 +11,10 @@ internal sealed class JobWait(Topology topology, TimeProvider time)
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
+    // A small write ends within this time, and a usual pause would be a large part of it.
+    private static readonly TimeSpan s_smallJob = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_pauseOfSmallJob = TimeSpan.FromMilliseconds(15);
+
     private readonly Dictionary<string, Loop> _loops = new(StringComparer.Ordinal);
 
     /// <summary>Returns a job when its status or progress changes or the timeout expires; at once if it has ended.</summary>
@@ -78,9 +82,12 @@ internal sealed class JobWait(Topology topology, TimeProvider time)
         var stop = loop.Stop.Token;
         // The embedded task hub signals completion. A shared one would poll for it, beside this loop.
         var end = topology.IsSingleProcess ? WaitForEndAsync(client, job.Id, stop) : Task.CompletedTask;
-        for (var pause = FirstPause; ; pause = pause * 1.5 < LongestPause ? pause * 1.5 : LongestPause)
+        var pause = FirstPause;
+        while (true)
         {
-            var next = Task.Delay(pause, time, stop);
+            var isYoung = !topology.IsSingleProcess && (time.GetUtcNow() - job.CreatedAt).Duration() < s_smallJob;
+            var next = Task.Delay(isYoung ? s_pauseOfSmallJob : pause, time, stop);
+            if (!isYoung) pause = pause * 1.5 < LongestPause ? pause * 1.5 : LongestPause;
             // The signal comes once, and the job may show its end a moment later.
             await (end.IsCompleted ? next : Task.WhenAny(end, next)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stop.IsCancellationRequested)

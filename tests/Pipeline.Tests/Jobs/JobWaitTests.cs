@@ -61,6 +61,18 @@ public sealed class JobWaitTests
     }
 
     [Fact]
+    public async Task ForChange_NewJobOnASharedTaskHub_SeesItsEndWithinTwentyMilliseconds()
+    {
+        (_wait, _job) = (new JobWait(Topology.Distributed, _time), _job with { CreatedAt = _time.GetUtcNow() });
+        var answer = WaitAsync(30);
+
+        _job = _job with { Status = JobStatus.Completed };
+        _time.Advance(TimeSpan.FromMilliseconds(20));
+
+        Assert.Equal(JobStatus.Completed, (await answer).Status);
+    }
+
+    [Fact]
     public async Task ForChange_NothingHappens_AnswersWhenTheTimeIsOver()
     {
         var answer = WaitAsync(2);
