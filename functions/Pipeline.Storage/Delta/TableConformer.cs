@@ -8,6 +8,9 @@ internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog,
 {
     private const int ParallelFiles = 4;
 
+    // An instance's disk must hold the files that are being converted, and their copies.
+    private const long ParallelBytes = 128L << 20;
+
     /// <summary>The change, with converted files in place of those that do not match the columns that the table will have.</summary>
     public async Task<TableChange> ApplyAsync(
         string dataset, DeltaSnapshot? before, TableChange change, IReadOnlyList<DeltaColumn> columns, CancellationToken ct)
@@ -42,7 +45,8 @@ internal sealed class TableConformer(IObjectStore store, DatasetCatalog catalog,
         string dataset, List<DeltaAdd> files, FileSchema schema, CancellationToken ct)
     {
         var converted = new IReadOnlyList<DeltaAdd>?[files.Count];
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelFiles, CancellationToken = ct };
+        var parallel = (int)Math.Clamp(ParallelBytes / files.Select(file => file.Size).Append(1).Max(), 1, ParallelFiles);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = parallel, CancellationToken = ct };
         await Parallel.ForAsync(0, files.Count, options, async (i, token) =>
         {
             var footer = files[i].Footer ?? await catalog.Footers.ReadAsync(DatasetListing.ObjectOf(dataset, files[i]), token);
